@@ -55,6 +55,18 @@ impl Room {
         }
     }
 
+    #[must_use]
+    pub fn privacy(&self) -> Privacy {
+        self.group.as_deref().map_or(Privacy::Everybody, |group| group.privacy)
+    }
+
+    /// The people who may find a private room; nobody if it is public.
+    pub fn insiders(&self) -> impl Iterator<Item = AccountId> {
+        let group = self.group.as_deref().filter(|group| group.privacy != Privacy::Everybody);
+        let people = group.into_iter().flat_map(Group::people);
+        people.filter(|(_, standing)| *standing > Standing::Banned).map(|(person, _)| person)
+    }
+
     /// How many people are in it.
     #[must_use]
     pub fn members(&self) -> usize {
@@ -159,34 +171,24 @@ impl Rooms {
 
     /// Adds a room. The caller has made sure that its id isn't there, nor another of its name that the same people may find.
     pub fn insert(&mut self, room: Room) -> &mut Room {
-        self.list(&room);
+        if room.privacy() == Privacy::Everybody {
+            self.by_name.insert(room.name.folded.clone(), room.id);
+        }
+        self.by_person.extend(room.insiders().map(|person| (person, room.id)));
         if room.maker != Origin(0) {
             *self.makers.entry(room.maker).or_default() += 1;
         }
         self.rooms.entry(room.id).or_insert(room)
     }
 
-    /// Makes a room findable for whom it is.
-    fn list(&mut self, room: &Room) {
-        match room.group.as_deref().filter(|group| group.privacy != Privacy::Everybody) {
-            None => drop(self.by_name.insert(room.name.folded.clone(), room.id)),
-            Some(group) => {
-                let there = group.people().filter(|(_, standing)| *standing > Standing::Banned);
-                self.by_person.extend(there.map(|(person, _)| (person, room.id)));
-            }
-        }
-    }
-
     /// Removes a room. Who is in it must have left.
     pub fn remove(&mut self, id: RoomId) -> Option<Room> {
         let room = self.rooms.remove(&id)?;
-        match room.group.as_deref().filter(|group| group.privacy != Privacy::Everybody) {
-            None => drop(self.by_name.remove(&room.name.folded)),
-            Some(group) => {
-                for (person, _) in group.people() {
-                    self.by_person.remove(&(person, id));
-                }
-            }
+        if room.privacy() == Privacy::Everybody {
+            self.by_name.remove(&room.name.folded);
+        }
+        for person in room.insiders() {
+            self.by_person.remove(&(person, id));
         }
         if let Some(made) = self.makers.get_mut(&room.maker) {
             *made -= 1;

@@ -222,9 +222,8 @@ impl State {
 
     /// The rooms of somebody: those that not everybody may find, and then those where they have read, each the newest first.
     pub fn rooms_of(&self, person: AccountId) -> impl Iterator<Item = &Room> {
-        let is_private = |room: &&Room| room.group.as_deref().is_some_and(|group| group.privacy != Privacy::Everybody);
         let read = self.marks.rooms(person).rev().filter_map(|room| self.rooms.get(room));
-        self.rooms.of(person).rev().chain(read.filter(move |room| !is_private(room)))
+        self.rooms.of(person).rev().chain(read.filter(|room| room.privacy() == Privacy::Everybody))
     }
 
     /// How far people have read.

@@ -3,16 +3,15 @@
 use super::Node;
 use crate::chat::Room;
 use crate::chat::command::{Command, ServerCommand};
-use crate::chat::groups::Group;
 use crate::limits;
-use crate::talk::{Privacy, RoomInfo, Standing};
+use crate::talk::{Privacy, RoomInfo};
 use crate::types::{ConnId, RoomId, Seq};
 
 impl Node {
     /// What is told of a room to whoever speaks on a connection.
     pub(super) fn info(&self, conn: ConnId, room: &Room) -> RoomInfo {
         let (marks, group) = (self.state.marks(), room.group.as_deref());
-        let is_private = group.is_some_and(|group| group.privacy != Privacy::Everybody);
+        let is_private = room.privacy() != Privacy::Everybody;
         let person = self.account_on(conn);
         let unread = person.map_or((0, 0), |person| {
             // Where everybody may come, only those miss something who have been there.
@@ -26,7 +25,7 @@ impl Node {
             members: room.members() as u32,
             position: room.position,
             seq: room.seq,
-            privacy: group.map_or(Privacy::Everybody, |group| group.privacy),
+            privacy: room.privacy(),
             is_archived: group.is_some_and(|group| group.is_archived),
             standing: person.zip(group).and_then(|(person, group)| group.standing(person)),
             unread,
@@ -35,11 +34,9 @@ impl Node {
 
     /// Those of a private room's people who have no session there.
     pub(super) fn absent_from(&self, room: &Room) -> Vec<String> {
-        let group = room.group.as_deref().filter(|group| group.privacy != Privacy::Everybody);
-        let people = group.into_iter().flat_map(Group::people).filter(|(_, standing)| *standing > Standing::Banned);
         let here: Vec<&str> = room.users().collect();
         let names =
-            people.filter_map(|(person, _)| self.state.accounts().get(person)).map(|account| &*account.name.shown);
+            room.insiders().filter_map(|person| self.state.accounts().get(person)).map(|account| &*account.name.shown);
         names.filter(|name| !here.contains(name)).take(limits::WHO_USERS_MAX).map(str::to_string).collect()
     }
 

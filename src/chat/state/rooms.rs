@@ -126,7 +126,7 @@ impl State {
     fn after_place(&mut self, id: RoomId, person: AccountId, items: &mut Items) {
         let Some(room) = self.rooms.get(id) else { return };
         let group = room.group.as_deref();
-        let is_private = group.is_some_and(|group| group.privacy != Privacy::Everybody);
+        let is_private = room.privacy() != Privacy::Everybody;
         let standing = group.and_then(|group| group.standing(person));
         let heir = group
             .into_iter()
@@ -186,7 +186,7 @@ impl State {
     ) -> Result<Outcome, Code> {
         let own = self.speaker(id)?;
         let there = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
-        let privacy = there.group.as_deref().map_or(Privacy::Everybody, |group| group.privacy);
+        let privacy = there.privacy();
         // Everybody's first room stays, and people who talk among themselves have no say over each other.
         if room == RoomId::LOBBY || privacy == Privacy::Direct {
             return Err(Code::NotPermitted);
