@@ -53,6 +53,8 @@ pub enum Wish<'a> {
     Read(Place<'a>),
     Write(Place<'a>),
     Create(Place<'a>),
+    /// To give up one's standing in a room. A private room ends with its last member.
+    Resign(Place<'a>),
     /// To see to the people of a room, and to what they say.
     Moderate(Place<'a>),
     /// To rename, archive or delete it.
@@ -70,6 +72,7 @@ impl<'a> Wish<'a> {
             Wish::Read(place)
             | Wish::Write(place)
             | Wish::Create(place)
+            | Wish::Resign(place)
             | Wish::Moderate(place)
             | Wish::Govern(place) => Some(place),
             Wish::Look | Wish::Steer | Wish::Enter | Wish::Own | Wish::Administer => None,
@@ -85,11 +88,19 @@ pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
     if wish.place().is_some_and(|place| place.name == RECORD) {
         return if let Wish::Read(_) = wish { may(auth, person, Wish::Administer) } else { Err(Code::NotPermitted) };
     }
+    let group = wish.place().and_then(|place| place.group);
+    // Before all other refusals: each of them would tell that the room is there.
+    if is_private(group) && standing(person, group) <= Some(Standing::Banned) {
+        return Err(Code::NoSuchRoom);
+    }
     match (person, wish) {
         (Person::Account(account, _), _) if account.is_suspended => return Err(Code::Suspended),
         (Person::Operator, Wish::Look | Wish::Steer | Wish::Read(_) | Wish::Administer) => {}
         (Person::Operator, _) => return Err(Code::LoginNeeded),
-        (Person::Agent, Wish::Steer | Wish::Administer | Wish::Own | Wish::Moderate(_) | Wish::Govern(_)) => {
+        (
+            Person::Agent,
+            Wish::Steer | Wish::Administer | Wish::Own | Wish::Resign(_) | Wish::Moderate(_) | Wish::Govern(_),
+        ) => {
             return Err(Code::NotPermitted);
         }
         (Person::Agent, _) => {}
@@ -102,7 +113,9 @@ pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
                 Wish::Look | Wish::Enter => true,
                 Wish::Read(room) => reaches(room),
                 Wish::Write(room) | Wish::Create(room) => reach.scope >= Scope::Write && reaches(room),
-                Wish::Moderate(room) | Wish::Govern(room) => reach.scope == Scope::All && reaches(room),
+                Wish::Resign(room) | Wish::Moderate(room) | Wish::Govern(room) => {
+                    reach.scope == Scope::All && reaches(room)
+                }
                 Wish::Own => is_whole,
                 // Where strangers may do it, so may members.
                 Wish::Steer if auth == Auth::Open => is_whole,
@@ -112,7 +125,7 @@ pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
                 return Err(Code::NotPermitted);
             }
         }
-        (Person::Guest, Wish::Administer | Wish::Own | Wish::Moderate(_) | Wish::Govern(_)) => {
+        (Person::Guest, Wish::Administer | Wish::Own | Wish::Resign(_) | Wish::Moderate(_) | Wish::Govern(_)) => {
             return Err(Code::LoginNeeded);
         }
         (Person::Guest, wish) => match (auth, wish) {
@@ -120,40 +133,48 @@ pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
             (Auth::Accounts | Auth::Closed, _) => return Err(Code::LoginNeeded),
         },
     }
-    wish.place().map_or(Ok(()), |place| stands(person, place.group, wish))
+    stands(person, group, wish)
+}
+
+fn is_private(group: Option<&Group>) -> bool {
+    group.is_some_and(|group| group.privacy != Privacy::Everybody)
+}
+
+fn standing(person: Person<'_>, group: Option<&Group>) -> Option<Standing> {
+    match person {
+        Person::Account(account, _) => group?.standing(account.id),
+        Person::Operator | Person::Agent | Person::Guest => None,
+    }
 }
 
 /// Whether the people of a room let somebody do it who may do such things elsewhere.
 fn stands(person: Person<'_>, group: Option<&Group>, wish: Wish<'_>) -> Result<(), Code> {
-    let (standing, administers) = match person {
-        Person::Account(account, _) => {
-            (group.and_then(|group| group.standing(account.id)), account.rank == Rank::Administrator)
-        }
-        Person::Operator | Person::Agent | Person::Guest => (None, false),
-    };
-    let is_private = group.is_some_and(|group| group.privacy != Privacy::Everybody);
-    if is_private && standing <= Some(Standing::Banned) {
-        return Err(Code::NoSuchRoom);
-    }
+    let standing = standing(person, group);
+    let administers = matches!(person, Person::Account(account, _) if account.rank == Rank::Administrator);
     let needed = match wish {
         Wish::Moderate(_) => Standing::Moderator,
         Wish::Govern(_) => Standing::Owner,
         Wish::Write(_) if standing == Some(Standing::Muted) => return Err(Code::Muted),
         Wish::Write(_) if group.is_some_and(|group| group.is_archived) => return Err(Code::Archived),
-        Wish::Read(_) | Wish::Write(_) if standing == Some(Standing::Banned) => return Err(Code::NotPermitted),
+        // In a public room, somebody without a standing may write again.
+        Wish::Resign(_) if standing == Some(Standing::Muted) && !is_private(group) => return Err(Code::Muted),
+        Wish::Read(_) | Wish::Write(_) | Wish::Resign(_) if standing == Some(Standing::Banned) => {
+            return Err(Code::NotPermitted);
+        }
         Wish::Look
         | Wish::Steer
         | Wish::Enter
         | Wish::Read(_)
         | Wish::Write(_)
         | Wish::Create(_)
+        | Wish::Resign(_)
         | Wish::Own
         | Wish::Administer => {
             return Ok(());
         }
     };
     // Rooms that everybody may find are the administrators' business, too.
-    if standing >= Some(needed) || (administers && !is_private) { Ok(()) } else { Err(Code::NotPermitted) }
+    if standing >= Some(needed) || (administers && !is_private(group)) { Ok(()) } else { Err(Code::NotPermitted) }
 }
 
 #[cfg(test)]
@@ -178,6 +199,7 @@ mod tests {
             ('c', Wish::Create(Place::named("ops"))),
             ('R', Wish::Read(Place::named("dev"))),
             ('W', Wish::Write(Place::named("dev"))),
+            ('q', Wish::Resign(Place::named("ops"))),
             ('o', Wish::Own),
             ('a', Wish::Administer),
             ('A', Wish::Read(Place::named(RECORD))),
@@ -195,19 +217,19 @@ mod tests {
         let (ann, root) = (account(Rank::Member, false), account(Rank::Administrator, false));
         let gone = account(Rank::Administrator, true);
         let table = [
-            (Auth::Open, Person::Guest, "lserwcRW-----"),
-            (Auth::Accounts, Person::Guest, "---r--R------"),
-            (Auth::Closed, Person::Guest, "-------------"),
-            (Auth::Closed, Person::Operator, "ls-r--R--aA--"),
-            (Auth::Closed, Person::Agent, "l-erwcRW-----"),
-            (Auth::Closed, Person::Account(&ann, &all), "l-erwcRWo----"),
-            (Auth::Closed, Person::Account(&ann, &write), "l-erwcRW-----"),
-            (Auth::Closed, Person::Account(&ann, &read), "l-er--R------"),
-            (Auth::Closed, Person::Account(&ann, &ops), "l-erwc-------"),
-            (Auth::Closed, Person::Account(&ann, &read_ops), "l-er---------"),
-            (Auth::Closed, Person::Account(&root, &all), "lserwcRWoaA--"),
-            (Auth::Closed, Person::Account(&root, &write), "l-erwcRW-----"),
-            (Auth::Open, Person::Account(&gone, &all), "-------------"),
+            (Auth::Open, Person::Guest, "lserwcRW------"),
+            (Auth::Accounts, Person::Guest, "---r--R-------"),
+            (Auth::Closed, Person::Guest, "--------------"),
+            (Auth::Closed, Person::Operator, "ls-r--R---aA--"),
+            (Auth::Closed, Person::Agent, "l-erwcRW------"),
+            (Auth::Closed, Person::Account(&ann, &all), "l-erwcRWqo----"),
+            (Auth::Closed, Person::Account(&ann, &write), "l-erwcRW------"),
+            (Auth::Closed, Person::Account(&ann, &read), "l-er--R-------"),
+            (Auth::Closed, Person::Account(&ann, &ops), "l-erwc--q-----"),
+            (Auth::Closed, Person::Account(&ann, &read_ops), "l-er----------"),
+            (Auth::Closed, Person::Account(&root, &all), "lserwcRWqoaA--"),
+            (Auth::Closed, Person::Account(&root, &write), "l-erwcRW------"),
+            (Auth::Open, Person::Account(&gone, &all), "--------------"),
         ];
         for (auth, person, wanted) in table {
             assert_eq!(row(auth, person), wanted, "{auth:?} {person:?}");
@@ -262,9 +284,9 @@ mod tests {
             (ann, Privacy::Direct, None, "0000"),
             (ann, Privacy::Direct, Some(Standing::Member), "rw--"),
             (root, Privacy::Members, None, "0000"),
-            (Person::Guest, Privacy::Members, None, "00--"),
-            (Person::Agent, Privacy::Members, None, "00--"),
-            (Person::Operator, Privacy::Members, None, "0---"),
+            (Person::Guest, Privacy::Members, None, "0000"),
+            (Person::Agent, Privacy::Members, None, "0000"),
+            (Person::Operator, Privacy::Members, None, "0000"),
             (Person::Account(&gone, &all), Privacy::Members, Some(Standing::Owner), "----"),
         ] {
             assert_eq!(row(person, privacy, standing, false), wanted, "{person:?} {privacy:?} {standing:?}");

@@ -9,6 +9,7 @@ use crate::chat::command::{Command, LeaderCommand, Stamp};
 use crate::chat::{ActFate, Reply};
 use crate::cluster::ReplicaRole;
 use crate::cluster::message::{ClusterMessage, Entry, EntryKind};
+use crate::doors::Codec;
 use crate::limits;
 use crate::log::{FoundItem, ItemRef, ReadRequest};
 use crate::talk::{Ack, Act, Amendment, Answer, Item, Name, Standing, What};
@@ -234,12 +235,12 @@ impl Node {
             // It is named after its entry.
             Act::Gather { people, .. } => self.invite(RoomId(index.0), people),
             Act::Place { room, person, standing } => {
-                self.review();
+                self.review_readers();
                 if *standing > Some(Standing::Banned) {
                     self.invite(*room, std::slice::from_ref(person));
                 }
             }
-            Act::Change { .. } => self.review(),
+            Act::Change { .. } => self.review_readers(),
             // What was encoded of the room still says it.
             Act::Amend { room, amendment: Amendment::Deleted, .. } => self.fanout.reset(self.state.end_of(*room)),
             _ => {}
@@ -252,7 +253,10 @@ impl Node {
         let people: Vec<AccountId> =
             people.iter().filter_map(|name| accounts.named(&name.folded)).map(|it| it.id).collect();
         for conn in self.connections.ids() {
-            if !self.account_on(conn).is_some_and(|account| people.contains(&account)) {
+            // Other clients would take it for the answer to a question of theirs.
+            let codec = self.connections.get(conn).and_then(|connection| connection.codec);
+            let takes_news = matches!(codec, Some(Codec::Native(2..) | Codec::Page));
+            if !takes_news || !self.account_on(conn).is_some_and(|account| people.contains(&account)) {
                 continue;
             }
             if let Ok(Some(room)) = self.room_for(conn, room) {

@@ -123,15 +123,19 @@ impl Node {
         self.review();
     }
 
-    /// Ends the connections of all who follow a room that they may not read any more, who come from where nobody may, or whose session was
-    /// ended: their clients come again, and are told why.
-    pub(super) fn review(&mut self) {
+    /// Ends the connections that follow a room without the right to read it. Their clients come again, and are told why.
+    pub(super) fn review_readers(&mut self) {
         for (conn, room) in self.fanout.subscriptions() {
             if !matches!(self.room_for(conn, room), Ok(Some(_))) {
                 self.fanout.forget(conn);
                 self.fatal(conn, "what this connection may read has changed");
             }
         }
+    }
+
+    /// Also ends connections from banned networks, and tells clients whose session was ended.
+    pub(super) fn review(&mut self) {
+        self.review_readers();
         for conn in self.connections.ids() {
             if self.keeps_out(self.origin_of(conn)) {
                 self.fatal(conn, KEPT_OUT);

@@ -261,5 +261,7 @@ impl Node {
         self.effects.push_back(Effect::Trim(self.state.trimmed()));
         // What became of commands in between is in the state now.
         self.connections.doubt_all(self.now.tick);
+        // So are the rights that readers have lost.
+        self.review_readers();
     }
 }

@@ -158,6 +158,7 @@ impl Node {
             }
             Ask::OwnRooms { id } => {
                 let rooms = self.account_on(conn).into_iter().flat_map(|person| self.state.rooms_of(person));
+                let rooms = rooms.filter(|room| self.may(conn, Wish::Read((*room).into())).is_ok());
                 let rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE).map(|room| self.info(conn, room)).collect();
                 self.reply(conn, Answer::Rooms { id, rooms, more: false });
             }
@@ -176,8 +177,9 @@ impl Node {
                 if let Err(code) = self.may_read_any(conn) {
                     return self.refuse(conn, id, code);
                 }
-                // A server that is behind doesn't know the newest rooms: that there is none is said only by one who can know.
-                if until == Until::Now || (!ends && self.state.room(room).is_none()) {
+                // A server that is behind doesn't know the newest rooms: that there is none is said only by one who can know. A
+                // private room takes the same way, or the speed of the answer would tell of it.
+                if until == Until::Now || (!ends && matches!(self.room_for(conn, room), Ok(None))) {
                     self.ask_fresh(conn, Question::Subscribe { id, room, from, ends });
                 } else {
                     self.subscribe(conn, id, room, from, ends, true);

@@ -9,7 +9,7 @@ use super::super::rights::{Person, Place, Wish, may};
 use super::super::rooms::{Room, Rooms};
 use super::{ActFate, Items, Reply, State};
 use crate::limits;
-use crate::talk::{Act, Auth, Code, DedupKey, Head, Name, Numbered, Outcome, Standing};
+use crate::talk::{Act, Auth, Code, DedupKey, Head, Name, Numbered, Outcome, Privacy, Standing};
 use crate::types::{LogIndex, Origin, RoomId, SessionId};
 
 impl State {
@@ -180,10 +180,13 @@ impl State {
     }
 
     fn leave(&mut self, id: SessionId, room: RoomId, items: &mut Items) -> Result<Outcome, Code> {
+        let person = self.speaker(id).ok();
         let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
         let room = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?;
         if !session.leave(room.id) {
-            return Err(Code::NotMember);
+            let is_known =
+                room.privacy() == Privacy::Everybody || room.insiders().any(|insider| Some(insider) == person);
+            return Err(if is_known { Code::NotMember } else { Code::NoSuchRoom });
         }
         if room.exit(&session.name.folded) {
             items.push(room.place(false));
@@ -252,9 +255,8 @@ fn permit(auth: Auth, person: Person<'_>, rooms: &Rooms, act: &Act<'_>) -> Resul
             }
             _ => Wish::Enter,
         },
-        // Everybody may go.
         Act::Place { room, person, standing: None } if own.is_some_and(|own| own.name.folded == person.folded) => {
-            Wish::Read(place(*room)?)
+            Wish::Resign(place(*room)?)
         }
         Act::Place { room, .. } => Wish::Moderate(place(*room)?),
         Act::Change { room, .. } => Wish::Govern(place(*room)?),

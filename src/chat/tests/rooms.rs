@@ -65,6 +65,9 @@ fn a_private_room_is_not_there_for_others_whatever_they_try() {
     assert_eq!(log.place(cy, room, "cy", None), nothing);
     assert_eq!(log.does(cy, Act::Change { room, change: RoomChange::Deleted }), nothing);
     assert_eq!(log.does(cy, Act::Topic { room, text: "x".into() }), nothing);
+    assert_eq!(log.leave(cy, room).0, nothing);
+    let guest = log.open("guest", 9);
+    assert_eq!(log.does(guest, Act::Change { room, change: RoomChange::Deleted }), nothing);
     // Nor does the name tell.
     let own = log.does(cy, Act::Create { room: name("plans"), or_find: false });
     assert!(matches!(own, Outcome::Room { created: true, .. }), "{own:?}");
@@ -108,6 +111,18 @@ fn nobody_rises_above_whom_they_may() {
     assert_eq!((group.privacy, group.standing(log.named("bob").id)), (Privacy::Members, Some(Standing::Owner)));
     assert_eq!(log.place(bob, room, "bob", None), Outcome::Done);
     assert!(log.state.room(room).is_none());
+}
+
+#[test]
+fn leaving_a_public_room_lifts_no_mute_and_no_ban() {
+    let (mut log, [ann, bob, _]) = people();
+    log.does(ann, Act::Create { room: name("ops"), or_find: false });
+    let room = log.state.room_named(None, "ops").unwrap().id;
+    for (standing, code) in [(Standing::Muted, Code::Muted), (Standing::Banned, Code::NotPermitted)] {
+        log.place(ann, room, "bob", Some(standing));
+        log.place(bob, room, "bob", None);
+        assert_eq!(log.say(bob, room, "x"), refused(code));
+    }
 }
 
 #[test]

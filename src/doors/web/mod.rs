@@ -285,7 +285,8 @@ impl Conversation {
         }
         let route = route(request)?;
         let is_near = self.is_near && FORWARDED.iter().all(|name| request.header(name).is_none());
-        if matches!(route, Route::Page | Route::Talk) && !is_near && !self.access.has_remote_page {
+        // The policy that comes with each file names all servers.
+        if matches!(route, Route::Page | Route::File(_) | Route::Talk) && !is_near && !self.access.has_remote_page {
             let text = "this page is for browsers on the server's own machine: for those of others, write `remote_page = true` below [http] in the \
                         servers' configuration";
             return Err(Refusal::new(403, "local_page", text));
