@@ -1,6 +1,6 @@
 //! Who belongs to a room, and what each may do there.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits;
 use crate::talk::{Code, Privacy, Standing};
@@ -13,6 +13,8 @@ pub struct Group {
     /// Nothing more is said there.
     pub is_archived: bool,
     people: BTreeMap<AccountId, Standing>,
+    /// People to whom the name of this private room meant another room first. See `Rooms::find`.
+    pub(super) numbered_for: BTreeSet<AccountId>,
 }
 
 impl Group {
@@ -20,7 +22,7 @@ impl Group {
     #[must_use]
     pub fn of(privacy: Privacy, people: impl IntoIterator<Item = AccountId>) -> Group {
         let people = people.into_iter().map(|person| (person, Standing::Member)).collect();
-        Group { privacy, is_archived: false, people }
+        Group { privacy, people, ..Group::default() }
     }
 
     /// What somebody is there.
@@ -39,6 +41,9 @@ impl Group {
     /// # Errors
     /// [`Code::AccountsFull`].
     pub fn place(&mut self, person: AccountId, standing: Option<Standing>) -> Result<bool, Code> {
+        if standing <= Some(Standing::Banned) {
+            self.numbered_for.remove(&person);
+        }
         let Some(standing) = standing else { return Ok(self.people.remove(&person).is_some()) };
         if self.people.len() >= limits::PEOPLE_PER_ROOM_MAX && !self.people.contains_key(&person) {
             return Err(Code::AccountsFull);

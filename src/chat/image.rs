@@ -122,6 +122,8 @@ pub enum Row {
     Named(AccountId, Vec<(RoomId, Seq)>),
     /// A message of which its room is reminded: when that is due, who asked for it, how the message begins, and how often. By when it is due.
     Reminder(u64, RoomId, Seq, String, String, u64),
+    /// The people for whom a private room has its numbered name, by account; by room.
+    Numbered(RoomId, Vec<AccountId>),
 }
 
 /// An outcome as it stands in a row.
@@ -160,6 +162,7 @@ impl Row {
             Row::Seen(_) => 16,
             Row::Named(..) => 17,
             Row::Reminder(..) => 18,
+            Row::Numbered(..) => 19,
         }
     }
 }
@@ -256,6 +259,10 @@ impl State {
             .chain(self.reminders.all().map(|(at_ms, room, seq, reminder)| {
                 let Reminder { user, text, every_ms } = reminder.clone();
                 Row::Reminder(at_ms, room, seq, user, text, every_ms)
+            }))
+            .chain(self.rooms_after(RoomId(0)).filter_map(|room| {
+                let people = &room.group.as_deref()?.numbered_for;
+                (!people.is_empty()).then(|| Row::Numbered(room.id, people.iter().copied().collect()))
             }))
     }
 }

@@ -105,8 +105,11 @@ pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
         }
         (Person::Agent, _) => {}
         (Person::Account(account, reach), wish) => {
-            let reaches =
-                |room: Place<'_>| reach.rooms.is_empty() || reach.rooms.iter().any(|other| **other == *room.name);
+            // A key is bound to the room that the name means to its account.
+            let is_namesake = group.is_some_and(|group| group.numbered_for.contains(&account.id));
+            let reaches = |room: Place<'_>| {
+                reach.rooms.is_empty() || (!is_namesake && reach.rooms.iter().any(|other| **other == *room.name))
+            };
             // One that is bound to rooms must not give itself more.
             let is_whole = reach.scope == Scope::All && reach.rooms.is_empty();
             let is_permitted = match wish {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::groups::Group;
 use super::names::Shown;
+use crate::limits;
 use crate::ordered_table::OrderedTable;
 use crate::talk::{Code, Name, Privacy, Standing};
 use crate::types::{AccountId, Origin, Position, RoomId, Seq};
@@ -65,6 +66,16 @@ impl Room {
         let group = self.group.as_deref().filter(|group| group.privacy != Privacy::Everybody);
         let people = group.into_iter().flat_map(Group::people);
         people.filter(|(_, standing)| *standing > Standing::Banned).map(|(person, _)| person)
+    }
+
+    /// `plans~4711`: a name that no other room has.
+    fn numbered_name(&self) -> String {
+        let (name, number) = (&self.name.folded, format!("~{}", self.id));
+        name[..name.floor_char_boundary(limits::ROOM_NAME_BYTES_MAX - number.len())].to_string() + &number
+    }
+
+    fn is_numbered_for(&self, person: AccountId) -> bool {
+        self.group.as_deref().is_some_and(|group| group.numbered_for.contains(&person))
     }
 
     /// How many people are in it.
@@ -169,7 +180,7 @@ impl Rooms {
         self.insert(Room::new(id, Name::new(&name.shown, &name.folded)))
     }
 
-    /// Adds a room. The caller has made sure that its id isn't there, nor another of its name that the same people may find.
+    /// Adds a room. The caller has made sure that its id isn't there, nor, if it is public, a public room of its name.
     pub fn insert(&mut self, room: Room) -> &mut Room {
         if room.privacy() == Privacy::Everybody {
             self.by_name.insert(room.name.folded.clone(), room.id);
@@ -201,7 +212,12 @@ impl Rooms {
 
     /// Gives a room another name, which is free.
     pub fn rename(&mut self, id: RoomId, name: &Name) {
+        let insiders = self.get(id).into_iter().flat_map(Room::insiders);
+        let numbered_for = insiders.filter(|person| self.is_taken_for(*person, name, id)).collect();
         let Some(room) = self.rooms.get_mut(&id) else { return };
+        if let Some(group) = &mut room.group {
+            group.numbered_for = numbered_for;
+        }
         let old = std::mem::replace(&mut room.name, Name::new(&name.shown, &name.folded));
         if self.by_name.get(&old.folded) == Some(&id) {
             self.by_name.remove(&old.folded);
@@ -214,12 +230,14 @@ impl Rooms {
     /// # Errors
     /// What [`Group::place`] says.
     pub fn place(&mut self, id: RoomId, person: AccountId, standing: Option<Standing>) -> Result<bool, Code> {
+        let is_taken = self.get(id).is_some_and(|room| self.is_taken_for(person, &room.name, id));
         let room = self.rooms.get_mut(&id).ok_or(Code::NoSuchRoom)?;
         let group = room.group.get_or_insert_default();
         let is_new = group.place(person, standing)?;
         if group.privacy != Privacy::Everybody {
             if standing > Some(Standing::Banned) {
                 self.by_person.insert((person, id));
+                group.numbered_for.extend(is_taken.then_some(person));
             } else {
                 self.by_person.remove(&(person, id));
             }
@@ -261,11 +279,33 @@ impl Rooms {
         all.filter_map(|(_, id)| self.rooms.get(id))
     }
 
-    /// The room that somebody means by a folded name: a private one, if there is one for them.
+    /// The room that somebody means by a folded name. Private rooms may share a name with other rooms, since a refusal would tell of them. For
+    /// each person the name stays with the room that had it first, and the others have their numbered names. Otherwise an invitation into a
+    /// stranger's `ops` would divert all that the person sends to `ops`.
     #[must_use]
     pub fn find(&self, person: Option<AccountId>, folded: &str) -> Option<&Room> {
-        let own = person.and_then(|person| self.of(person).rfind(|room| *room.name.folded == *folded));
-        own.or_else(|| self.named(folded))
+        let Some(person) = person else { return self.named(folded) };
+        let numbered = folded.rsplit_once('~').and_then(|(_, id)| self.get(RoomId(id.parse().ok()?)));
+        let is_known =
+            |room: &Room| room.privacy() == Privacy::Everybody || self.by_person.contains(&(person, room.id));
+        numbered
+            .filter(|room| is_known(room) && room.numbered_name() == folded)
+            .or_else(|| self.of(person).rfind(|room| *room.name.folded == *folded && !room.is_numbered_for(person)))
+            .or_else(|| self.named(folded))
+    }
+
+    /// The name by which somebody finds a room.
+    #[must_use]
+    pub fn name_for(&self, person: Option<AccountId>, room: &Room) -> Arc<str> {
+        let is_first = room.privacy() == Privacy::Direct
+            || self.find(person, &room.name.folded).is_some_and(|found| found.id == room.id);
+        if is_first { Arc::clone(&room.name.shown) } else { room.numbered_name().into() }
+    }
+
+    /// Whether a name means a room other than `id` to somebody.
+    #[must_use]
+    pub fn is_taken_for(&self, person: AccountId, name: &Name, id: RoomId) -> bool {
+        self.find(Some(person), &name.folded).is_some_and(|other| other.id != id)
     }
 
     /// The room of that id.

@@ -12,6 +12,7 @@ mod commands;
 mod rooms;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::accounts::Accounts;
 use super::applied::{ActFate, Applied, Reply};
@@ -218,6 +219,12 @@ impl State {
     #[must_use]
     pub fn room_named(&self, person: Option<AccountId>, folded: &str) -> Option<&Room> {
         self.rooms.find(person, folded)
+    }
+
+    /// The name by which somebody finds a room.
+    #[must_use]
+    pub fn room_name(&self, person: Option<AccountId>, room: &Room) -> Arc<str> {
+        self.rooms.name_for(person, room)
     }
 
     /// The rooms of somebody: those that not everybody may find, and then those where they have read, each the newest first.

@@ -20,7 +20,7 @@ impl Node {
         });
         RoomInfo {
             room: room.id,
-            name: room.name.shown.to_string(),
+            name: self.state.room_name(person, room).to_string(),
             topic: room.topic.to_string(),
             members: room.members() as u32,
             position: room.position,

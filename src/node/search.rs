@@ -92,7 +92,10 @@ impl Node {
         let item = command.item(&stamp, (room.id, found.position, found.seq))?;
         let of = if let What::Amended(of, _) = &item.what { *of } else { item.seq };
         let is_shown = !self.state.is_deleted(room.id, of);
-        is_shown.then(|| Hit { room: room.name.shown.to_string(), item: item.into_owned() })
+        is_shown.then(|| Hit {
+            room: self.state.room_name(self.account_on(conn), room).to_string(),
+            item: item.into_owned(),
+        })
     }
 
     /// The log can't be read now: the client asks again.

@@ -266,6 +266,15 @@ impl Builder {
                 let is_taken = is_there && fits && self.state.reminders.restore((at_ms, room, seq), reminder);
                 is_taken.then_some(()).ok_or(ImageError::Order("a reminder"))
             }
+            Row::Numbered(id, people) => {
+                check_piece(people.len(), limits::PEOPLE_PER_ROOM_MAX, "the people of a room")?;
+                let group = self.state.rooms.get_mut(id).and_then(|room| room.group.as_deref_mut());
+                let group = group.filter(|group| {
+                    group.privacy != Privacy::Everybody && people.iter().all(|person| group.standing(*person).is_some())
+                });
+                group.ok_or(ImageError::Contradiction("a numbered name for strangers"))?.numbered_for.extend(people);
+                Ok(())
+            }
             Row::Gone(messages) if self.state.gone == 0 && messages > 0 => {
                 self.state.gone = messages;
                 Ok(())

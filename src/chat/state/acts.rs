@@ -127,7 +127,12 @@ impl State {
                 Ok(Outcome::Done)
             }
         };
-        let outcome = done.unwrap_or_else(Outcome::Refused);
+        let mut outcome = done.unwrap_or_else(Outcome::Refused);
+        if let Outcome::Room { room, name, .. } = &mut outcome
+            && let Some(room) = self.rooms.get(*room)
+        {
+            *name = self.room_name(self.speaker(id).ok(), room);
+        }
         if let Some(session) = self.sessions.get_mut(id) {
             let known = session.outcomes();
             session.record(outcome.clone());
@@ -147,8 +152,7 @@ impl State {
     ) -> Result<Outcome, Code> {
         let owner = self.speaker(session).ok();
         // A private room of that name is what its people mean, and no business of others.
-        let there = if or_find { self.rooms.find(owner, &name.folded) } else { self.rooms.named(&name.folded) };
-        if let Some(room) = there {
+        if let Some(room) = self.rooms.find(owner, &name.folded) {
             return if or_find { Ok(found(room, false)) } else { Err(Code::RoomExists) };
         }
         let mut group = Group::default();

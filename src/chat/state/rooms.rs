@@ -61,11 +61,13 @@ impl State {
             all.insert(self.accounts.named(&person.folded).ok_or(Code::NoSuchAccount)?.id);
         }
         let (name, group) = match name {
-            Some(name) if self.rooms.of(own).any(|room| room.name.folded == name.folded) => {
+            Some(name) if self.rooms.is_taken_for(own, name, room) => {
                 return Err(Code::RoomExists);
             }
             Some(name) => {
-                let mut group = Group::of(Privacy::Members, all);
+                let mut group = Group::of(Privacy::Members, all.iter().copied());
+                group.numbered_for =
+                    all.into_iter().filter(|person| self.rooms.is_taken_for(*person, name, room)).collect();
                 group.place(own, Some(Standing::Owner))?;
                 (name.clone(), group)
             }
@@ -193,11 +195,9 @@ impl State {
         }
         match change {
             RoomChange::Name(name) => {
-                let is_taken = match privacy {
-                    Privacy::Everybody => self.rooms.named(&name.folded).is_some_and(|other| other.id != room),
-                    _ => self.rooms.of(own).any(|other| other.id != room && other.name.folded == name.folded),
-                };
-                if is_taken {
+                let is_public_name = privacy == Privacy::Everybody
+                    && self.rooms.named(&name.folded).is_some_and(|other| other.id != room);
+                if is_public_name || self.rooms.is_taken_for(own, name, room) {
                     return Err(Code::RoomExists);
                 }
                 self.rooms.rename(room, name);

@@ -9,7 +9,7 @@ use crate::talk::{Name, Outcome};
 use crate::types::Origin;
 use std::sync::Arc;
 
-fn build(rows: impl IntoIterator<Item = Row>) -> Result<State, ImageError> {
+pub(super) fn build(rows: impl IntoIterator<Item = Row>) -> Result<State, ImageError> {
     let mut builder = Builder::new();
     for row in rows {
         builder.take(row)?;
@@ -179,6 +179,9 @@ fn spoil_row(rng: &mut Rng, row: &mut Row) {
         Row::Seen(marks) => spoil_number(rng, &mut marks[0].2.0),
         Row::Named(person, _) => spoil_number(rng, &mut person.0),
         Row::Reminder(_, _, seq, ..) => spoil_number(rng, &mut seq.0),
+        Row::Numbered(room, _) => spoil_number(rng, &mut room.0),
+        Row::Repeats(repeats) => repeats.clear(),
+        Row::Edited(edits) => spoil_number(rng, &mut edits[0].1.0),
         Row::Changes(changes) => spoil_number(rng, &mut changes[0].0),
         Row::Auth(auth) => *auth = Auth::Open,
         Row::Account(account) => match rng.below(3) {

@@ -22,7 +22,9 @@ fn people() -> (Log, [SessionId; 3]) {
 
 impl Log {
     fn does(&mut self, id: SessionId, act: Act<'static>) -> Outcome {
-        self.next(id, |head, user| Command::Act(Numbered { head, user, act })).0
+        let (outcome, _) = self.next(id, |head, user| Command::Act(Numbered { head, user, act }));
+        assert_eq!(super::image::build(self.state.rows()).as_ref(), Ok(&self.state), "a checkpoint has all of it");
+        outcome
     }
 
     fn gather(&mut self, id: SessionId, room: Option<&str>, people: &[&str]) -> Result<RoomId, Code> {
@@ -73,6 +75,37 @@ fn a_private_room_is_not_there_for_others_whatever_they_try() {
     assert!(matches!(own, Outcome::Room { created: true, .. }), "{own:?}");
     assert_eq!(log.state.room_named(Some(log.named("bob").id), "plans").map(|room| room.id), Some(room));
     assert!(log.state.room_named(Some(log.named("cy").id), "plans").is_some_and(|other| other.id != room));
+}
+
+#[test]
+fn nobody_takes_over_the_name_of_another_persons_room() {
+    let (mut log, [ann, bob, cy]) = people();
+    let older = log.gather(bob, Some("harmless"), &["ann"]).unwrap();
+    let own = log.gather(ann, Some("plans"), &[]).unwrap();
+    let meant = |log: &mut Log, room: &str| match log.does(ann, Act::Create { room: name(room), or_find: true }) {
+        Outcome::Room { room, name, .. } => (room, name.to_string()),
+        other => panic!("{other:?}"),
+    };
+    let stays_hers = |log: &mut Log, other: RoomId| {
+        assert_eq!(meant(log, "plans"), (own, "plans".to_string()));
+        let numbered = format!("plans~{other}");
+        assert_eq!(meant(log, &numbered), (other, numbered));
+    };
+    let newer = log.gather(cy, Some("plans"), &["ann"]).expect("he learns nothing of hers");
+    stays_hers(&mut log, newer);
+    log.place(cy, newer, "ann", None);
+    assert_eq!(log.join(ann, &format!("plans~{newer}")).0, refused(Code::NoSuchRoom));
+    log.place(cy, newer, "ann", Some(Standing::Member));
+    stays_hers(&mut log, newer);
+    log.does(bob, Act::Change { room: older, change: RoomChange::Name(name("plans")) });
+    stays_hers(&mut log, older);
+    let guest = log.open("guest", 9);
+    log.does(guest, Act::Create { room: name("plans"), or_find: false });
+    let public = log.state.room_named(None, "plans").unwrap().id;
+    stays_hers(&mut log, public);
+    log.does(bob, Act::Change { room: older, change: RoomChange::Name(name("free")) });
+    assert_eq!(meant(&mut log, "free"), (older, "free".to_string()));
+    assert_eq!(log.gather(cy, Some("lobby"), &["ann"]), Err(Code::RoomExists));
 }
 
 #[test]

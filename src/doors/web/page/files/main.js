@@ -67,10 +67,7 @@ const chat = new Chat({
     const is_open = room === current;
     if (item.event === "placed" && item.person === chat.me && !item.standing && item.position > room.told) return chat.forget(room);
     if (what === "people" || item.event === "placed") return is_open && people.change(room);
-    if (is_open && item.event === "titled") {
-      travel(() => show("at-messages", address(room)));
-      composer.call(room);
-    }
+    if (item.event === "titled" && item.position > room.told) retitle(room);
     if (!changed && what !== "older") return;
     const is_news = item.position > room.told;
     if (is_news) {
@@ -191,6 +188,14 @@ function begin() {
       chat.make(room);
     })));
   }
+}
+
+/** A room has another name. Only the servers know whether it has a number behind it for this user. @param {Room} room */
+async function retitle(room) {
+  await chat.look_around();
+  if (room !== current) return;
+  composer.call(room);
+  if (document.body.classList.contains("at-messages")) travel(() => show("at-messages", address(room)));
 }
 
 /** To the room that is always there. @param {string} [why] */

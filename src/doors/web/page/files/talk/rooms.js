@@ -103,7 +103,6 @@ export class Room {
     this.position = Math.max(this.position, item.position);
     this.seq = Math.max(this.seq, item.seq);
     if (item.event === "topic") this.topic = item.text ?? "";
-    if (item.event === "titled") this.name = item.text ?? this.name;
     if (item.event === "archived") this.archived = item.on ?? false;
     if (item.event === "joined" || item.event === "left") return { what: "people" };
     if (item.of !== undefined) return this.amend(item);
