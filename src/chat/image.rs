@@ -124,6 +124,10 @@ pub enum Row {
     Reminder(u64, RoomId, Seq, String, String, u64),
     /// The people for whom a private room has its numbered name, by account; by room.
     Numbered(RoomId, Vec<AccountId>),
+    /// The last messages that repeated the reminder of the row before.
+    Repeats(Vec<Seq>),
+    /// Where the texts of edited messages stand now, by room and number, at most `limits::IMAGE_SAID_MAX`.
+    Edited(Vec<((RoomId, Seq), Position)>),
 }
 
 /// An outcome as it stands in a row.
@@ -161,8 +165,9 @@ impl Row {
             Row::Deleted(_) => 15,
             Row::Seen(_) => 16,
             Row::Named(..) => 17,
-            Row::Reminder(..) => 18,
+            Row::Reminder(..) | Row::Repeats(_) => 18,
             Row::Numbered(..) => 19,
+            Row::Edited(_) => 20,
         }
     }
 }
@@ -256,14 +261,16 @@ impl State {
             .chain(pieces(self.deleted.iter().copied(), limits::IMAGE_SAID_MAX).map(Row::Deleted))
             .chain(pieces(self.marks.all(), limits::MARKS_PER_COMMAND).map(Row::Seen))
             .chain(self.marks.all_named().map(|(person, named)| Row::Named(person, named)))
-            .chain(self.reminders.all().map(|(at_ms, room, seq, reminder)| {
-                let Reminder { user, text, every_ms } = reminder.clone();
-                Row::Reminder(at_ms, room, seq, user, text, every_ms)
+            .chain(self.reminders.all().flat_map(|(at_ms, room, seq, reminder)| {
+                let Reminder { user, text, every_ms, repeats } = reminder.clone();
+                let repeats = (!repeats.is_empty()).then_some(Row::Repeats(repeats));
+                std::iter::once(Row::Reminder(at_ms, room, seq, user, text, every_ms)).chain(repeats)
             }))
             .chain(self.rooms_after(RoomId(0)).filter_map(|room| {
                 let people = &room.group.as_deref()?.numbered_for;
                 (!people.is_empty()).then(|| Row::Numbered(room.id, people.iter().copied().collect()))
             }))
+            .chain(pieces(self.edited.iter().map(|(of, at)| (*of, *at)), limits::IMAGE_SAID_MAX).map(Row::Edited))
     }
 }
 

@@ -14,6 +14,17 @@ pub struct Reminder {
     /// How the message begins.
     pub text: String,
     pub every_ms: u64,
+    /// The last messages that repeated it. People take the one that they see.
+    pub repeats: Vec<Seq>,
+}
+
+impl Reminder {
+    pub(super) fn repeated_as(&mut self, seq: Seq) {
+        if self.repeats.len() >= limits::REMINDER_REPEATS_MAX {
+            self.repeats.remove(0);
+        }
+        self.repeats.push(seq);
+    }
 }
 
 /// All of them, by the log age in milliseconds at which each is due.
@@ -39,7 +50,7 @@ impl Reminders {
     /// # Errors
     /// [`Code::AccountsFull`].
     pub(super) fn add(&mut self, age_ms: u64, (room, seq): (RoomId, Seq), reminder: Reminder) -> Result<(), Code> {
-        self.end(|other, of| (other, of) == (room, seq));
+        self.end(room, seq);
         if self.due.len() >= limits::REMINDERS_MAX {
             return Err(Code::AccountsFull);
         }
@@ -54,9 +65,18 @@ impl Reminders {
         self.due.remove(&key)
     }
 
-    /// Ends those of which this is true.
-    pub(super) fn end(&mut self, is_over: impl Fn(RoomId, Seq) -> bool) {
-        self.due.retain(|(_, room, seq), _| !is_over(*room, *seq));
+    /// Ends the reminder of a message, or the reminder that the message repeats.
+    pub(super) fn end(&mut self, room: RoomId, seq: Seq) {
+        self.due.retain(|(_, there, of), reminder| *there != room || (*of != seq && !reminder.repeats.contains(&seq)));
+    }
+
+    pub(super) fn end_all(&mut self, room: RoomId) {
+        self.due.retain(|(_, there, _), _| *there != room);
+    }
+
+    /// The one that is due last.
+    pub(super) fn last_mut(&mut self) -> Option<&mut Reminder> {
+        self.due.values_mut().next_back()
     }
 
     /// All, by when they are due.

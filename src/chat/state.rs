@@ -8,10 +8,11 @@
 
 mod accounts;
 mod acts;
+mod amendments;
 mod commands;
 mod rooms;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::accounts::Accounts;
@@ -49,6 +50,8 @@ pub struct State {
     pub(super) rooms: Rooms,
     /// Messages that nobody is shown any more.
     pub(super) deleted: BTreeSet<(RoomId, Seq)>,
+    /// Where the text of an edited message stands now.
+    pub(super) edited: BTreeMap<(RoomId, Seq), Position>,
     pub(super) recent: Recent,
     pub(super) marks: Marks,
     pub(super) reminders: Reminders,
@@ -85,6 +88,7 @@ impl State {
             bans: Bans::default(),
             rooms,
             deleted: BTreeSet::new(),
+            edited: BTreeMap::new(),
             recent: Recent::default(),
             marks: Marks::default(),
             reminders: Reminders::default(),

@@ -30,6 +30,8 @@ pub const AMEND_WITHIN: Span = Span::from_ms(3_600_000);
 pub const RECENT_MAX: usize = 16_384;
 /// Messages that were deleted, at some 30 bytes each: they aren't shown, wherever they are still in the log.
 pub const DELETED_MAX: usize = 262_144;
+/// Edited messages whose earlier texts a search leaves out, at some 40 bytes each. Beyond it, some are found by all their texts.
+pub const EDITED_MAX: usize = 65_536;
 /// Bytes of the sign with which a message is marked: the longest family of people is shorter.
 pub const REACTION_BYTES_MAX: usize = 32;
 /// Outcomes that are kept for all sessions together, at 40 bytes each. Beyond it, a session with more than [`OUTCOMES_FEW`] must acknowledge
@@ -48,6 +50,8 @@ pub const MARKS_INTERVAL: Span = Span::from_ms(2_000);
 pub const MARKS_SOON: Span = Span::from_ms(50);
 /// Messages of which rooms are reminded.
 pub const REMINDERS_MAX: usize = 1024;
+/// The last repetitions by which a reminder can be taken, beside its message.
+pub const REMINDER_REPEATS_MAX: usize = 64;
 /// How often a room can be reminded of the same.
 pub const REMINDER_EVERY: (Span, Span) = (Span::from_ms(60_000), Span::from_ms(24 * 3_600_000));
 /// Bytes of what a reminder repeats.

@@ -12,12 +12,9 @@ use crate::cluster::message::{ClusterMessage, Entry, EntryKind};
 use crate::doors::Codec;
 use crate::limits;
 use crate::log::{FoundItem, ItemRef, ReadRequest};
-use crate::talk::{Ack, Act, Amendment, Answer, Item, Name, Standing, What};
+use crate::talk::{Ack, Act, Amendment, Answer, Item, Name, Standing};
 use crate::types::{AccountId, GroupId, LogIndex, Part, Position, RoomId, Seq, Span, Tick};
 use crate::wire::{Error, entry};
-
-/// What stands in the place of a message that was deleted.
-const DELETED: &str = "(deleted)";
 
 /// How long to wait before committed entries that the reader couldn't give are asked for again.
 const READ_AGAIN: Span = Span::from_ms(100);
@@ -284,10 +281,9 @@ impl Node {
             .collect();
         let items: Vec<Item<'_>> = opened
             .iter()
-            .map_while(|(position, seq, stamp, command)| command.item(stamp, (channel.0, *position, *seq)))
-            .map(|item| match self.state.is_deleted(item.room, item.seq) {
-                true => Item { what: What::Message(DELETED.into()), ..item },
-                false => item,
+            .map_while(|(position, seq, stamp, command)| {
+                let item = command.item(stamp, (channel.0, *position, *seq))?;
+                Some(if self.state.is_withdrawn(command, &item) { item.withdrawn() } else { item })
             })
             .collect();
         if items.len() < found.len() {

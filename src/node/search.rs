@@ -84,14 +84,13 @@ impl Node {
         }
     }
 
-    /// What was found, if whoever asks may read it, and it wasn't deleted.
+    /// What was found, if whoever asks may read it, and its message still says it.
     fn hit(&self, conn: ConnId, room: RoomId, found: &FoundItem) -> Option<Hit> {
         let room = self.room_for(conn, room).ok()??;
         let mut commands = entry::open(&found.entry.payload).ok()?;
         let (stamp, command) = commands.nth(usize::from(found.part.0))?.ok()?;
         let item = command.item(&stamp, (room.id, found.position, found.seq))?;
-        let of = if let What::Amended(of, _) = &item.what { *of } else { item.seq };
-        let is_shown = !self.state.is_deleted(room.id, of);
+        let is_shown = !self.state.is_withdrawn(&command, &item) && !self.state.is_outdated(&item);
         is_shown.then(|| Hit {
             room: self.state.room_name(self.account_on(conn), room).to_string(),
             item: item.into_owned(),
@@ -107,13 +106,5 @@ impl Node {
 }
 
 fn length(what: &What<'_>) -> usize {
-    match what {
-        What::Message(text) => text.len(),
-        What::Notice(notice) => notice.len(),
-        What::Amended(_, amendment) => match &**amendment {
-            crate::talk::Amendment::Text(text) => text.len(),
-            _ => 0,
-        },
-        _ => 0,
-    }
+    if let What::Notice(notice) = what { notice.len() } else { what.text().map_or(0, str::len) }
 }

@@ -45,7 +45,10 @@ impl Past {
         match &**amendment {
             Amendment::Text(text) => {
                 if let Some(message) = self.held.get_mut(at) {
-                    message.what = What::Message(text.clone());
+                    // A moderator's words must not pass for the author's.
+                    let by =
+                        if later.user == message.user { String::new() } else { format!(" (edited by {})", later.user) };
+                    message.what = What::Message(format!("{text}{by}").into());
                 }
                 true
             }

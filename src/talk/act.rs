@@ -117,6 +117,16 @@ impl Act<'_> {
         }
     }
 
+    /// The text of the message that it posts, if it posts one.
+    #[must_use]
+    pub fn said(&self) -> Option<&str> {
+        match self {
+            Act::Post { text, .. } => Some(text),
+            Act::Notify { notice, .. } => Some(&notice.text),
+            _ => None,
+        }
+    }
+
     /// What the items say that it makes, if it makes any. Whether it makes any, and where, only applying tells.
     #[must_use]
     pub fn what(&self) -> What<'_> {

@@ -271,9 +271,7 @@ impl Code {
             Code::Muted => "you may only read in that room; ask one of its moderators",
             Code::Archived => "the room is archived, and nothing more is said there; use another",
             Code::NoSuchMessage => "there is no such message, or it was deleted; look at its number again",
-            Code::NotAuthor => {
-                "only its author can change a message, and only for an hour; moderators of the room can delete it"
-            }
+            Code::NotAuthor => "a message can be changed by its author for an hour; ask a moderator of the room",
             Code::Other(_) => "refused for a reason that this program doesn't know; upgrade it",
         }
     }

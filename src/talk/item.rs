@@ -45,6 +45,26 @@ impl Item<'_> {
         Item { room, position, seq, lamport, time_ms, session, client_seq, user: own(user), what }
     }
 
+    /// The number of the message that it is or amends; 0 if there is none.
+    #[must_use]
+    pub fn subject(&self) -> Seq {
+        if let What::Amended(of, _) = self.what { of } else { self.seq }
+    }
+
+    /// The same without the words of its message, which was deleted.
+    #[must_use]
+    pub fn withdrawn(mut self) -> Self {
+        const DELETED: Cow<'_, str> = Cow::Borrowed("(deleted)");
+        match &mut self.what {
+            What::Amended(_, amendment) => match &mut **amendment {
+                Amendment::Text(text) | Amendment::Reminder { text, .. } => *text = DELETED,
+                Amendment::Deleted | Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => {}
+            },
+            message => *message = What::Message(DELETED),
+        }
+        self
+    }
+
     /// By what others call it who know no positions: its Lamport time, which no other message of the cluster has, in twelve characters.
     #[must_use]
     pub fn id(&self) -> String {
@@ -75,6 +95,20 @@ pub enum What<'a> {
 }
 
 impl What<'_> {
+    /// The text of a message, or of its edit.
+    #[must_use]
+    pub fn text(&self) -> Option<&str> {
+        match self {
+            What::Message(text) => Some(text),
+            What::Notice(notice) => Some(&notice.text),
+            What::Amended(_, amendment) => match &**amendment {
+                Amendment::Text(text) => Some(text),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
     /// Whether it is something that was said, and counts among the messages.
     #[must_use]
     pub fn is_message(&self) -> bool {

@@ -67,7 +67,7 @@ pub enum RoomChange {
 /// What becomes of a message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Amendment<'a> {
-    /// Its author says it otherwise.
+    /// Its author, or a moderator, says it otherwise.
     Text(Cow<'a, str>),
     /// Nobody is shown it any more.
     Deleted,

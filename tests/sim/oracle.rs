@@ -463,6 +463,8 @@ impl Oracle {
     /// A client was shown an item.
     pub fn shown(&self, item: &Item) -> Result<(), String> {
         let made = self.item(item.room, item.position)?;
+        // The leader says it, in the words of a message that may be deleted by now.
+        let is_reminder = made.session.0 == 0 && made.what.is_message();
         let right = made.seq == item.seq
             && made.stamp.lamport == item.lamport
             && made.stamp.time_ms == item.time_ms
@@ -471,7 +473,8 @@ impl Oracle {
             && made.user == item.user
             && (made.what == item.what
                 || What::Message(said(&made.what).into()) == item.what
-                || self.model.is_deleted(item.room, item.seq));
+                || (*item == item.clone().withdrawn()
+                    && (is_reminder || self.model.is_deleted(item.room, item.subject()))));
         if right { Ok(()) } else { Err(format!("a reader was shown {item:?}, and there stands {made:?}")) }
     }
 

@@ -262,9 +262,27 @@ impl Builder {
             Row::Reminder(at_ms, room, seq, user, text, every_ms) => {
                 let is_there = self.state.rooms.get(room).is_some_and(|room| (Seq(1)..=room.seq).contains(&seq));
                 let fits = user.len() <= limits::NAME_BYTES_MAX && text.len() <= limits::REMINDER_BYTES_MAX;
-                let reminder = Reminder { user, text, every_ms };
+                let reminder = Reminder { user, text, every_ms, repeats: Vec::new() };
                 let is_taken = is_there && fits && self.state.reminders.restore((at_ms, room, seq), reminder);
                 is_taken.then_some(()).ok_or(ImageError::Order("a reminder"))
+            }
+            Row::Repeats(repeats) => {
+                check_piece(repeats.len(), limits::REMINDER_REPEATS_MAX, "repetitions of a reminder")?;
+                let reminder = self.state.reminders.last_mut().filter(|reminder| reminder.repeats.is_empty());
+                reminder.ok_or(ImageError::Order("repetitions of a reminder"))?.repeats = repeats;
+                Ok(())
+            }
+            Row::Edited(edits) => {
+                check_piece(edits.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
+                let state = &mut self.state;
+                for (message, position) in edits {
+                    let is_there = state.rooms.get(message.0).is_some_and(|room| position <= room.position);
+                    if !is_there || state.edited.last_key_value().is_some_and(|(last, _)| *last >= message) {
+                        return Err(ImageError::Order("edited messages"));
+                    }
+                    state.edited.insert(message, position);
+                }
+                check_piece(state.edited.len(), limits::EDITED_MAX, "edited messages")
             }
             Row::Numbered(id, people) => {
                 check_piece(people.len(), limits::PEOPLE_PER_ROOM_MAX, "the people of a room")?;

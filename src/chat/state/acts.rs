@@ -95,9 +95,8 @@ impl State {
                             let (room, seq, time_ms) = (posted.room, posted.seq, self.clock.time_ms);
                             self.recent.push(Said { room, seq, author, time_ms });
                         }
-                        if let Act::Post { text, .. } = act
-                            && !self.accounts.is_unused()
-                            && text.contains('@')
+                        if !self.accounts.is_unused()
+                            && let Some(text) = act.said().filter(|text| text.contains('@'))
                         {
                             // Whoever may not read it isn't told how often they are named: see `Node::info`.
                             let named = marks::names(text).filter_map(|name| self.accounts.named(&name));

@@ -1,17 +1,16 @@
-//! What people do to rooms and to what was said there: private rooms, who belongs to one, names and ends, and messages that change.
+//! What people do to rooms: private rooms, who belongs to one, names and ends.
 
 use std::collections::BTreeSet;
 
 use super::super::command::KeyId;
 use super::super::groups::Group;
-use super::super::reminders::Reminder;
-use super::super::rights::{Person, Wish, may};
+use super::super::rights::Person;
 use super::super::rooms::Room;
 use super::acts::found;
 use super::{Items, State};
 use crate::limits;
-use crate::talk::{Amendment, Code, Name, Outcome, Privacy, RoomChange, Standing};
-use crate::types::{AccountId, Origin, Position, RoomId, Seq, SessionId};
+use crate::talk::{Code, Name, Outcome, Privacy, RoomChange, Standing};
+use crate::types::{AccountId, Origin, Position, RoomId, SessionId};
 
 impl State {
     /// The account that speaks in a session.
@@ -202,7 +201,13 @@ impl State {
                 }
                 self.rooms.rename(room, name);
             }
-            RoomChange::Archived(is_archived) => self.rooms.archive(room, *is_archived),
+            RoomChange::Archived(is_archived) => {
+                self.rooms.archive(room, *is_archived);
+                if *is_archived {
+                    // Nobody could take their messages any more.
+                    self.reminders.end_all(room);
+                }
+            }
             RoomChange::Deleted => {
                 self.empty_seats(room, |_, _| true);
                 self.remove_room(room);
@@ -218,81 +223,11 @@ impl State {
     fn remove_room(&mut self, id: RoomId) {
         if let Some(room) = self.rooms.remove(id) {
             self.gone += room.seq.0;
-            let all = (id, Seq(0))..=(id, Seq(u64::MAX));
-            let deleted: Vec<(RoomId, Seq)> = self.deleted.range(all).copied().collect();
-            for message in deleted {
-                self.deleted.remove(&message);
-            }
+            self.deleted.retain(|(room, _)| *room != id);
+            self.edited.retain(|(room, _), _| *room != id);
             self.marks.forget(|_, room| room == id);
-            self.reminders.end(|room, _| room == id);
+            self.reminders.end_all(id);
         }
-    }
-
-    /// Takes or leaves what somebody wants to become of a message.
-    pub(super) fn amend(
-        &mut self,
-        id: SessionId,
-        (room, seq): (RoomId, Seq),
-        amendment: &Amendment<'_>,
-        items: &mut Items,
-    ) -> Result<Outcome, Code> {
-        let there = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
-        if seq == Seq(0) || seq > there.seq || self.deleted.contains(&(room, seq)) {
-            return Err(Code::NoSuchMessage);
-        }
-        let own = self.speaker(id);
-        let is_author = || own.is_ok_and(|own| self.recent.author(room, seq, self.clock.time_ms) == Some(own));
-        let moderates = || {
-            let key = self.sessions.get(id).map(|session| session.key).unwrap_or_default();
-            may(self.auth, self.accounts.person(&key, self.clock.time_ms), Wish::Moderate(there.into())).is_ok()
-        };
-        let is_permitted = match amendment {
-            Amendment::Text(_) => is_author(),
-            Amendment::Deleted => is_author() || moderates(),
-            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. } => true,
-        };
-        if !is_permitted {
-            // A guest's name may be somebody else's by now.
-            return Err(own.err().unwrap_or(Code::NotAuthor));
-        }
-        if *amendment == Amendment::Deleted {
-            if self.deleted.len() >= limits::DELETED_MAX {
-                return Err(Code::AccountsFull);
-            }
-            self.deleted.insert((room, seq));
-        }
-        match amendment {
-            Amendment::Reminder { text, every_ms } => {
-                let user = self.sessions.get(id).map(|session| session.name.shown.to_string()).unwrap_or_default();
-                let reminder = Reminder { user, text: text.to_string(), every_ms: *every_ms };
-                self.reminders.add(self.clock.age_ms, (room, seq), reminder)?;
-            }
-            Amendment::Taken | Amendment::Settled | Amendment::Deleted => {
-                self.reminders.end(|there, of| (there, of) == (room, seq));
-            }
-            Amendment::Text(_) | Amendment::Reaction(..) => {}
-        }
-        if let Some(room) = self.rooms.get_mut(room) {
-            items.push(room.place(false));
-        }
-        Ok(Outcome::Done)
-    }
-
-    /// Says once more that nobody sees to a message, if that is due and still so.
-    pub(super) fn remind(&mut self, room: RoomId, seq: Seq, items: &mut Items) {
-        let Some(reminder) = self.reminders.take(self.clock.age_ms, room, seq) else { return };
-        if let Some(there) = self.rooms.get_mut(room) {
-            items.push(there.place(true));
-            self.messages += 1;
-            // Its place is free.
-            let _ = self.reminders.add(self.clock.age_ms, (room, seq), reminder);
-        }
-    }
-
-    /// Whether a message was deleted: nobody is shown it.
-    #[must_use]
-    pub fn is_deleted(&self, room: RoomId, seq: Seq) -> bool {
-        !self.deleted.is_empty() && self.deleted.contains(&(room, seq))
     }
 
     /// The last item of a room, if there is the room.

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::chat::accounts::Account;
-use crate::talk::{Amendment, Privacy, Rank, Reach, RoomChange, Standing};
+use crate::talk::{Amendment, Notice, Privacy, Rank, Reach, RoomChange, Standing};
 
 /// Ann, Bob and Cy, each with an account and a session.
 fn people() -> (Log, [SessionId; 3]) {
@@ -227,11 +227,48 @@ fn a_room_is_reminded_until_somebody_sees_to_it() {
 }
 
 #[test]
+fn a_reminder_ends_when_a_repetition_is_taken_or_its_room_is_archived() {
+    let (mut log, [ann, bob, _]) = people();
+    let room = log.gather(ann, Some("plans"), &["bob"]).unwrap();
+    log.say(ann, room, "the disk is full");
+    let take = Act::Amend { room, seq: Seq(2), amendment: Amendment::Taken };
+    for end in [take, Act::Change { room, change: RoomChange::Archived(true) }] {
+        log.amend(bob, room, 1, Amendment::Reminder { text: "the disk".into(), every_ms: 60_000 });
+        for _ in 0..2 {
+            log.age_ms += 60_010;
+            log.apply(&Command::Leader(LeaderCommand::Remind {
+                room,
+                seq: Seq(1),
+                user: "bob".into(),
+                text: "the disk".into(),
+            }));
+        }
+        log.amend(ann, room, 2, Amendment::Reaction("+1".into(), true));
+        assert!(log.state.reminders.next().is_some());
+        assert_eq!(log.does(ann, end), Outcome::Done);
+        assert_eq!(log.state.reminders.next(), None);
+    }
+}
+
+#[test]
+fn moderators_change_messages_at_any_time() {
+    let (mut log, [ann, bob, _]) = people();
+    let room = log.gather(ann, Some("plans"), &["bob"]).unwrap();
+    log.say(bob, room, "the password is hunter2");
+    log.age_ms += limits::AMEND_WITHIN.as_ms() + 1;
+    for amendment in [Amendment::Text("ask me for it".into()), Amendment::Deleted] {
+        assert_eq!(log.amend(bob, room, 1, amendment.clone()), refused(Code::NotAuthor));
+        assert_eq!(log.amend(ann, room, 1, amendment), Outcome::Done);
+    }
+}
+
+#[test]
 fn what_is_read_on_one_machine_is_read_on_all() {
     let (mut log, [ann, bob, _]) = people();
-    for text in ["@Bob, look", "again", "@bob: @cy"] {
-        log.say(ann, LOBBY, text);
-    }
+    log.say(ann, LOBBY, "@Bob, look");
+    log.say(ann, LOBBY, "again");
+    let notice = Notice { text: "@bob: @cy".into(), ..Notice::default() }.into();
+    log.does(ann, Act::Notify { room: LOBBY, notice, dedup: None });
     let person = log.named("bob").id;
     let mut see = |seq| {
         log.apply(&Command::Server(ServerCommand::Seen { marks: vec![(person, LOBBY, Seq(seq))] }));

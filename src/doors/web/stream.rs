@@ -43,6 +43,9 @@ struct Sent<'a> {
     /// Who said it.
     #[serde(skip_serializing_if = "str::is_empty")]
     user: &'a str,
+    /// It is the new text of an earlier message.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    edited: bool,
 }
 
 impl Form {
@@ -58,16 +61,13 @@ impl Form {
         }
     }
 
-    /// Appends an item, if it is a message.
+    /// Appends an item, if it is a message or its edit.
     pub fn item(self, room: &str, item: &Item<'_>, out: &mut Vec<u8>) {
-        if !item.what.is_message() {
-            return;
-        }
+        let Some(text) = item.what.text() else { return };
         if self == Form::Raw {
             return match &item.what {
                 What::Notice(notice) => raw(&notice.plain(), out),
-                What::Message(text) => raw(text, out),
-                _ => {}
+                _ => raw(text, out),
             };
         }
         self.frame(("id", &item.id()), &json(room, item), out);
@@ -87,6 +87,7 @@ impl Form {
             click: "",
             sequence_id: "",
             user: "",
+            edited: false,
         };
         self.frame(("event", event), &text(&sent), out);
     }
@@ -106,11 +107,8 @@ impl Form {
 #[must_use]
 pub fn json(room: &str, item: &Item<'_>) -> String {
     let none = Notice::default();
-    let (said, notice) = match &item.what {
-        What::Message(text) => (&**text, &none),
-        What::Notice(notice) => (&*notice.text, &**notice),
-        _ => ("", &none),
-    };
+    let notice = if let What::Notice(notice) = &item.what { &**notice } else { &none };
+    let said = item.what.text().unwrap_or_default();
     text(&Sent {
         id: &item.id(),
         time: item.time_ms / 1000,
@@ -124,6 +122,7 @@ pub fn json(room: &str, item: &Item<'_>) -> String {
         click: &notice.link,
         sequence_id: &notice.key,
         user: &item.user,
+        edited: !item.what.is_message(),
     })
 }
 

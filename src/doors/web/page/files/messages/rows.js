@@ -9,7 +9,7 @@ import { is_message } from "../talk/rooms.js";
 /**
  * What can be done with a message.
  * @typedef {{act: (act: any) => void, change: (item: Item) => void, may_change: (item: Item) => boolean,
- *   may_remove: (item: Item) => boolean, address: (item: Item) => string}} Acts
+ *   address: (item: Item) => string}} Acts
  */
 
 /** A message so soon after another of the same author needs no name. */
@@ -54,11 +54,10 @@ function said(item, me, by) {
   const text = [item.title, item.text].filter(Boolean).join(": ");
   const fenced = /^```\w*\n?([^]*?)\n?```$/.exec(text);
   const body = make("div", { class: "said" });
-  if (fenced || text.split("\n").length >= PASTED) body.append(pasted(fenced ? fenced[1] : text, me));
-  else {
-    const edited = item.edited !== undefined && make("span", { class: "small", title: `at ${clock(item.edited)}` }, " edited");
-    body.append(make("div", { class: "text", dir: "auto" }, ...rich(text, me), edited));
-  }
+  const editor = item.editor === item.user ? "" : ` by ${item.editor}`;
+  const edited = item.edited === undefined ? "" : make("span", { class: "small", title: `at ${clock(item.edited)}` }, ` edited${editor}`);
+  if (fenced || text.split("\n").length >= PASTED) body.append(pasted(fenced ? fenced[1] : text, me), edited);
+  else body.append(make("div", { class: "text", dir: "auto" }, ...rich(text, me), edited));
   if (item.link && /^https?:/.test(item.link)) body.append(link(item.link, item.link, { class: "small" }));
   const signs = Object.entries(item.signs ?? {}).filter(([, who]) => who.length).map(([sign, who]) => `${sign} ${who.join(", ")}`);
   const care = item.settled ? `${item.taken} has settled it` : item.taken ? `${item.taken} is on it` : "";
@@ -71,8 +70,8 @@ function said(item, me, by) {
 function acts(item, text, me, by) {
   const { room, seq } = item;
   const all = [copier("Copy", text), copier("Copy link", by.address(item))];
-  if (item.user === me && by.may_change(item)) all.push(button("Change", () => by.change(item)));
-  if (by.may_remove(item)) all.push(remover(() => by.act({ delete: { room, seq } })));
+  if (by.may_change(item)) all.push(button("Change", () => by.change(item)), remover(() => by.act({ delete: { room, seq } })));
+  if (!item.taken) all.push(button("Take", () => by.act({ take: { room, seq } }), { title: "Say that you see to it" }));
   if (item.user !== me) {
     const has = item.signs?.["👍"]?.includes(me) ?? false;
     all.push(button("👍", () => by.act({ react: { room, seq, sign: "👍", on: !has } }), { "aria-label": "Agree", "aria-pressed": has }));

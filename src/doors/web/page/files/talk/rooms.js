@@ -11,7 +11,7 @@ const DROPPED = 1000;
  * `earlier` are the numbers of messages whose place it took, `changed` is when it last did, `times` how often an alert has fired on that day.
  * @typedef {{room: number, position: number, seq: number, time: number, session: number, n: number, user: string, event: string, text?: string,
  *   title?: string, link?: string, tags?: string, key?: string, priority?: number, person?: string, standing?: string, on?: boolean, of?: number,
- *   edited?: number, taken?: string, settled?: boolean, signs?: Record<string, string[]>, changed?: number, times?: number, earlier?: number[]}} Item
+ *   edited?: number, editor?: string, taken?: string, settled?: boolean, signs?: Record<string, string[]>, changed?: number, times?: number, earlier?: number[]}} Item
  * @typedef {{what: "nothing" | "people" | "added" | "changed" | "older", item?: Item}} News
  */
 
@@ -157,7 +157,7 @@ export class Room {
       this.orphans.push(item);
       return { what: "nothing" };
     }
-    if (item.event === "edited") Object.assign(of, { text: item.text, edited: item.time });
+    if (item.event === "edited") Object.assign(of, { text: item.text, edited: item.time, editor: item.user });
     if (item.event === "deleted") Object.assign(of, { event: "removed", text: "" });
     if (item.event === "taken") of.taken = item.user;
     if (item.event === "settled") Object.assign(of, { settled: true, taken: of.taken ?? item.user, changed: item.time });
