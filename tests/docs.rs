@@ -205,46 +205,8 @@ fn documented_limits_are_the_limits() {
 
 #[test]
 fn the_codes_stand_in_the_manual_in_their_order() {
-    let codes = [
-        Code::NoSuchRoom,
-        Code::RoomExists,
-        Code::NameTaken,
-        Code::BadName,
-        Code::BadRoomName,
-        Code::EmptyText,
-        Code::TextTooLong,
-        Code::BadText,
-        Code::NotMember,
-        Code::WrongName,
-        Code::TooManyRooms,
-        Code::RoomsFull,
-        Code::SessionsFull,
-        Code::KeysFull,
-        Code::NoSuchSession,
-        Code::WrongSecret,
-        Code::Malformed,
-        Code::NotOpen,
-        Code::Busy,
-        Code::NotYet,
-        Code::LoginNeeded,
-        Code::NotPermitted,
-        Code::Suspended,
-        Code::WrongPassword,
-        Code::BadPassword,
-        Code::BadInvitation,
-        Code::HasAccount,
-        Code::NoSuchAccount,
-        Code::NoSuchKey,
-        Code::AccountsFull,
-        Code::TooFast,
-        Code::TooManySessions,
-        Code::TooManyOwnRooms,
-        Code::NameOwned,
-    ];
-    for (number, code) in codes.iter().enumerate() {
-        assert_eq!(code.number() as usize, number);
-    }
-    let names: Vec<&str> = codes.iter().map(|code| code.name()).collect();
+    let codes = (0..).map(Code::from).take_while(|code| !matches!(code, Code::Other(_)));
+    let names: Vec<&str> = codes.map(Code::name).collect();
     let page = read("man/syncnet-protocol.7").replace('\n', " ");
     assert!(page.contains(&names.join(", ")), "{}", names.join(", "));
 }

@@ -165,14 +165,14 @@ impl Accounts {
     /// A key that has run out, if the account has so many that another needs its place.
     ///
     /// # Errors
-    /// [`Code::AccountsFull`] if none has.
+    /// [`Code::TooManyKeys`] if none has.
     pub fn key_too_many(&self, account: AccountId, now_ms: u64) -> Result<Option<KeyId>, Code> {
         if self.keys_of(account).count() < limits::KEYS_PER_ACCOUNT_MAX {
             return Ok(None);
         }
         let is_over = |key: &Key| key.expires_ms != 0 && key.expires_ms <= now_ms;
         let over = self.keys_of(account).find(|(_, key)| is_over(key)).map(|(id, _)| *id);
-        over.map(Some).ok_or(Code::AccountsFull)
+        over.map(Some).ok_or(Code::TooManyKeys)
     }
 
     /// The key speaks for the account; false if it did so already.
@@ -247,7 +247,7 @@ impl Accounts {
     /// Adds an invitation; false if it is there. Those that have run out make room if there is none.
     ///
     /// # Errors
-    /// [`Code::AccountsFull`].
+    /// [`Code::InvitationsFull`].
     pub fn invite(&mut self, code: KeyId, invitation: Invitation, now_ms: u64) -> Result<bool, Code> {
         if self.invitations.contains_key(&code) {
             return Ok(false);
@@ -256,7 +256,7 @@ impl Accounts {
             self.invitations.retain(|_, invitation| invitation.expires_ms > now_ms);
         }
         if self.invitations.len() >= limits::INVITATIONS_MAX {
-            return Err(Code::AccountsFull);
+            return Err(Code::InvitationsFull);
         }
         self.invitations.insert(code, invitation);
         Ok(true)

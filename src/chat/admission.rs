@@ -22,7 +22,7 @@ pub fn check(act: &mut Act<'_>, text_bytes_max: usize) -> Result<bool, Code> {
         Act::Leave { .. } | Act::Close => Ok(false),
         Act::Gather { name, people } => {
             if people.len() >= limits::DIRECT_PEOPLE_MAX {
-                return Err(Code::AccountsFull);
+                return Err(Code::TooManyPeople);
             }
             let mut is_changed = false;
             if let Some(name) = name {

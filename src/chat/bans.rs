@@ -46,7 +46,7 @@ impl Bans {
     /// is none.
     ///
     /// # Errors
-    /// [`Code::AccountsFull`].
+    /// [`Code::BansFull`].
     pub(super) fn add(&mut self, network: Network, ban: Ban) -> Result<bool, Code> {
         if let Some(there) = self.by_network.get_mut(&network).filter(|there| there.holds(ban.since_ms)) {
             return Ok(std::mem::replace(&mut there.expires_ms, ban.expires_ms) != ban.expires_ms);
@@ -55,7 +55,7 @@ impl Bans {
             self.by_network.retain(|_, other| other.holds(ban.since_ms));
         }
         if self.by_network.len() >= limits::BANS_MAX {
-            return Err(Code::AccountsFull);
+            return Err(Code::BansFull);
         }
         self.by_network.insert(network, ban);
         Ok(true)

@@ -39,14 +39,14 @@ impl Group {
     /// Somebody is that from now on; false if it was so already.
     ///
     /// # Errors
-    /// [`Code::AccountsFull`].
+    /// [`Code::TooManyPeople`].
     pub fn place(&mut self, person: AccountId, standing: Option<Standing>) -> Result<bool, Code> {
         if standing <= Some(Standing::Banned) {
             self.numbered_for.remove(&person);
         }
         let Some(standing) = standing else { return Ok(self.people.remove(&person).is_some()) };
         if self.people.len() >= limits::PEOPLE_PER_ROOM_MAX && !self.people.contains_key(&person) {
-            return Err(Code::AccountsFull);
+            return Err(Code::TooManyPeople);
         }
         Ok(self.people.insert(person, standing) != Some(standing))
     }

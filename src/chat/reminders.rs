@@ -48,11 +48,11 @@ impl Reminders {
     /// Begins one at that age, in the place of an earlier one of the same message.
     ///
     /// # Errors
-    /// [`Code::AccountsFull`].
+    /// [`Code::RemindersFull`].
     pub(super) fn add(&mut self, age_ms: u64, (room, seq): (RoomId, Seq), reminder: Reminder) -> Result<(), Code> {
         self.end(room, seq);
         if self.due.len() >= limits::REMINDERS_MAX {
-            return Err(Code::AccountsFull);
+            return Err(Code::RemindersFull);
         }
         self.due.insert((age_ms.saturating_add(reminder.every_ms), room, seq), reminder);
         Ok(())

@@ -131,7 +131,7 @@ impl Node {
         let key = (Arc::clone(&name), origin);
         let waits = [own.wait(now, &key), of_name.wait(now, &name), of_origin.wait(now, &origin)];
         if waits.iter().any(Option::is_some) {
-            return Err(Code::TooFast);
+            return Err(Code::TooManyTries);
         }
         own.spend(now, key, cost);
         of_name.spend(now, name, small);

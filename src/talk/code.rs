@@ -67,7 +67,7 @@ pub enum Code {
     NoSuchAccount,
     /// There is no such key or invitation.
     NoSuchKey,
-    /// There are as many accounts, keys or invitations as there may be.
+    /// There are as many accounts as there may be.
     AccountsFull,
     /// Somebody has done so much of it that others would suffer.
     TooFast,
@@ -85,6 +85,20 @@ pub enum Code {
     NoSuchMessage,
     /// The message is somebody else's, or too old to be changed.
     NotAuthor,
+    /// The account has as many keys as it may have.
+    TooManyKeys,
+    /// As many invitations are open as there may be.
+    InvitationsFull,
+    /// As many networks are banned as there may be.
+    BansFull,
+    /// The room would have more people than it may have.
+    TooManyPeople,
+    /// As many messages have reminders as there may be.
+    RemindersFull,
+    /// The cluster hides as many deleted messages as it can.
+    DeletionsFull,
+    /// Too many passwords were tried for the name, or from the network.
+    TooManyTries,
     /// A later program's: only its number is known.
     Other(u32),
 }
@@ -103,7 +117,7 @@ impl From<u32> for Code {
 
 impl Code {
     /// By their numbers.
-    const ALL: [Code; 38] = [
+    const ALL: [Code; 45] = [
         Code::NoSuchRoom,
         Code::RoomExists,
         Code::NameTaken,
@@ -142,6 +156,13 @@ impl Code {
         Code::Archived,
         Code::NoSuchMessage,
         Code::NotAuthor,
+        Code::TooManyKeys,
+        Code::InvitationsFull,
+        Code::BansFull,
+        Code::TooManyPeople,
+        Code::RemindersFull,
+        Code::DeletionsFull,
+        Code::TooManyTries,
     ];
 
     /// The number under which it is written.
@@ -158,7 +179,7 @@ impl Code {
     pub fn released(self) -> Code {
         match self {
             Code::LoginNeeded | Code::NotPermitted | Code::Suspended | Code::NameOwned => Code::NameTaken,
-            Code::TooFast => Code::Busy,
+            Code::TooFast | Code::TooManyTries => Code::Busy,
             Code::TooManySessions => Code::SessionsFull,
             Code::TooManyOwnRooms => Code::RoomsFull,
             code if code.number() <= Code::Busy.number() => code,
@@ -214,6 +235,13 @@ impl Code {
             Code::Archived => "archived",
             Code::NoSuchMessage => "no_such_message",
             Code::NotAuthor => "not_author",
+            Code::TooManyKeys => "too_many_keys",
+            Code::InvitationsFull => "invitations_full",
+            Code::BansFull => "bans_full",
+            Code::TooManyPeople => "too_many_people",
+            Code::RemindersFull => "reminders_full",
+            Code::DeletionsFull => "deletions_full",
+            Code::TooManyTries => "too_many_tries",
             Code::Other(_) => "unknown",
         }
     }
@@ -261,8 +289,10 @@ impl Code {
             Code::HasAccount => "this key speaks for another account; log out first: syncnet logout",
             Code::NoSuchAccount => "there is no such account; syncnetctl user list shows all",
             Code::NoSuchKey => "there is no such key or invitation; list them to see which there are",
-            Code::AccountsFull => "there are as many of them as there can be; remove what nobody needs",
-            Code::TooFast => "that was too much at once; try again in a minute",
+            Code::AccountsFull => {
+                "the cluster has 50000 accounts, which is the limit; an administrator can delete some"
+            }
+            Code::TooFast => "too many changes of accounts came from you or your network; try again in two minutes",
             Code::TooManySessions => {
                 "your network has as many sessions as one may have; end some, or try again when silent ones are forgotten"
             }
@@ -272,6 +302,23 @@ impl Code {
             Code::Archived => "the room is archived, and nothing more is said there; use another",
             Code::NoSuchMessage => "there is no such message, or it was deleted; look at its number again",
             Code::NotAuthor => "a message can be changed by its author for an hour; ask a moderator of the room",
+            Code::TooManyKeys => "an account has at most 64 keys; end one with syncnet token revoke",
+            Code::InvitationsFull => {
+                "4096 invitations are open, which is the limit; end some, or wait until they run out"
+            }
+            Code::BansFull => {
+                "1024 networks are banned, which is the limit; lift a ban, or ban a wider network in the place of several"
+            }
+            Code::TooManyPeople => {
+                "at most 8 people talk directly, and 4096 belong to a room; name fewer, or remove some"
+            }
+            Code::RemindersFull => "1024 messages have reminders, which is the limit; take or settle one of them",
+            Code::DeletionsFull => {
+                "the cluster hides 262144 deleted messages, which is the limit; delete a room that has many of them"
+            }
+            Code::TooManyTries => {
+                "too many passwords were tried for that name, or from your network; try again in a minute"
+            }
             Code::Other(_) => "refused for a reason that this program doesn't know; upgrade it",
         }
     }
@@ -299,7 +346,19 @@ mod tests {
     }
 
     #[test]
-    fn the_words_about_names_tell_the_true_limits() {
+    fn the_words_tell_the_true_limits() {
+        for (code, limit) in [
+            (Code::AccountsFull, limits::ACCOUNTS_MAX),
+            (Code::TooManyKeys, limits::KEYS_PER_ACCOUNT_MAX),
+            (Code::InvitationsFull, limits::INVITATIONS_MAX),
+            (Code::BansFull, limits::BANS_MAX),
+            (Code::TooManyPeople, limits::DIRECT_PEOPLE_MAX),
+            (Code::TooManyPeople, limits::PEOPLE_PER_ROOM_MAX),
+            (Code::RemindersFull, limits::REMINDERS_MAX),
+            (Code::DeletionsFull, limits::DELETED_MAX),
+        ] {
+            assert!(code.words().split(' ').any(|word| word == limit.to_string()), "{code}");
+        }
         let bytes = |max: usize| format!("1 to {max} bytes");
         assert!(Code::BadName.to_string().contains(&bytes(limits::NAME_BYTES_MAX)));
         assert!(Code::BadRoomName.to_string().contains(&bytes(limits::ROOM_NAME_BYTES_MAX)));

@@ -37,7 +37,7 @@ impl State {
         }
         if *amendment == Amendment::Deleted {
             if self.deleted.len() >= limits::DELETED_MAX {
-                return Err(Code::AccountsFull);
+                return Err(Code::DeletionsFull);
             }
             self.deleted.insert((room, seq));
         }

@@ -274,7 +274,7 @@ fn a_network_is_kept_out_until_it_is_let_in_or_its_time_is_over() {
     assert!(!kept_out(&log, 0));
     for n in 0..=limits::BANS_MAX {
         let network = format!("10.0.{}.{}", n / 256, n % 256).parse().unwrap();
-        let wanted = if n < limits::BANS_MAX { Ok(()) } else { Err(Code::AccountsFull) };
+        let wanted = if n < limits::BANS_MAX { Ok(()) } else { Err(Code::BansFull) };
         assert_eq!(log.change(By::Operator, "", Change::Ban { network, expires_ms: 0 }).0, wanted);
     }
 }

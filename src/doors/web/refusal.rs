@@ -30,11 +30,11 @@ impl Refusal {
             | Code::NoSuchSession
             | Code::NameTaken
             | Code::NameOwned
+            | Code::TooFast
             | Code::NotYet => 503,
             Code::LoginNeeded => 401,
-            Code::NotPermitted | Code::Suspended => 403,
+            Code::NotPermitted | Code::Suspended | Code::Muted | Code::Archived => 403,
             Code::TextTooLong => 413,
-            Code::TooFast => 429,
             Code::NoSuchRoom => 404,
             _ => 400,
         };

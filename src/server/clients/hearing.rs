@@ -90,8 +90,8 @@ pub fn next(
             conn.input.consume(consumed);
             let writer = (id, from, node.account_on(id));
             if pacing.take(now.tick, writer, weight_of_text(posting.notice.text.len())).is_err() {
-                let code = Code::TooFast;
-                conn.answer(&Answer::Refused { id: 0, code, text: code.to_string() });
+                let text = "you or your network write more than messages_per_second allows; try again in a second";
+                conn.answer(&Answer::Refused { id: 0, code: Code::TooFast, text: text.to_string() });
                 return Next::Taken { cost: 1 };
             }
             return Next::Errand(Errand::Post(posting));
