@@ -9,6 +9,7 @@ pub mod past;
 pub mod render;
 pub mod search;
 pub mod send;
+pub mod shown;
 pub mod tail;
 pub mod time;
 

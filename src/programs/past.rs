@@ -14,12 +14,14 @@ pub struct Past {
     /// The room's last item when reading began: all after it is shown as it happens.
     until: Position,
     held: VecDeque<Item<'static>>,
+    /// For a timeline, which tells when an alert fired as well as when it was over.
+    pub keeps_replaced: bool,
 }
 
 impl Past {
     #[must_use]
     pub fn new(until: Position) -> Past {
-        Past { until, held: VecDeque::new() }
+        Past { until, held: VecDeque::new(), keeps_replaced: false }
     }
 
     /// Takes the next item. Gives those that are to be shown now.
@@ -29,7 +31,7 @@ impl Past {
         if is_past && self.amend(&item) {
             return if is_last { self.end() } else { Vec::new() };
         }
-        self.held.retain(|earlier| !replaces(&item, earlier));
+        self.held.retain(|earlier| self.keeps_replaced || !replaces(&item, earlier));
         self.held.push_back(item);
         if is_last {
             return self.end();
@@ -45,10 +47,7 @@ impl Past {
         match &**amendment {
             Amendment::Text(text) => {
                 if let Some(message) = self.held.get_mut(at) {
-                    // A moderator's words must not pass for the author's.
-                    let by =
-                        if later.user == message.user { String::new() } else { format!(" (edited by {})", later.user) };
-                    message.what = What::Message(format!("{text}{by}").into());
+                    edit(message, &later.user, text);
                 }
                 true
             }
@@ -63,9 +62,18 @@ impl Past {
     }
 }
 
+/// Gives a message another text. A moderator's words must not pass for the author's.
+pub fn edit(message: &mut Item, editor: &str, text: &str) {
+    let text = if editor == message.user { text.to_string() } else { format!("{text} (edited by {editor})") };
+    match &mut message.what {
+        What::Notice(notice) => notice.text = text.into(),
+        what => *what = What::Message(text.into()),
+    }
+}
+
 /// Whether a message takes the place of an earlier one in its room: its author has given both the same key, or the later one the earlier
 /// one's id.
-fn replaces(later: &Item, earlier: &Item) -> bool {
+pub fn replaces(later: &Item, earlier: &Item) -> bool {
     let What::Notice(notice) = &later.what else { return false };
     let has_key = match &earlier.what {
         What::Notice(earlier) => earlier.key == notice.key,

@@ -7,6 +7,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError};
 use super::json;
 use super::past::Past;
 use super::render::{self, Style};
+use super::shown::ShownMessages;
 use super::time::Clock;
 use crate::agent::calls::{Event, Options, Question, Ticket};
 use crate::agent::subscriptions;
@@ -14,7 +15,7 @@ use crate::chat::rights::RECORD;
 use crate::client::link::Client;
 use crate::limits;
 use crate::programs::{self, Condition, Out, Stop, complain};
-use crate::talk::{self, Item, RoomInfo, Until};
+use crate::talk::{self, Item, RoomInfo, Until, What};
 use crate::tls::trust::Trust;
 use crate::types::{Position, RoomId, Seq};
 
@@ -95,6 +96,8 @@ pub fn run(options: Options, trust: Trust, tail: Tail) -> u8 {
         awaited: false,
         room: None,
         past: Past::new(Position(0)),
+        shown: ShownMessages::default(),
+        has_heading: false,
     };
     let end = reader.all(&events);
     let flushed = reader.out.flush();
@@ -117,6 +120,8 @@ struct Reader {
     awaited: bool,
     room: Option<RoomId>,
     past: Past,
+    shown: ShownMessages,
+    has_heading: bool,
 }
 
 impl Reader {
@@ -259,7 +264,10 @@ impl Reader {
 
     fn subscribe(&mut self, info: &RoomInfo) {
         self.room = Some(info.room);
-        self.past = Past::new(info.position);
+        // With events it is the record of what happened, earlier texts included.
+        self.past = Past::new(if self.tail.events { Position(0) } else { info.position });
+        // What replaces a message may come after the end.
+        self.past.keeps_replaced = self.tail.markdown || self.tail.until.is_some();
         let from = match self.tail.begin {
             Begin::After(seq) => talk::Begin::AfterSeq(seq),
             Begin::Last(_) if self.awaited => talk::Begin::AfterSeq(Seq(0)),
@@ -279,18 +287,25 @@ impl Reader {
         next(&mut self.past).iter().try_for_each(|item| self.item(item))
     }
 
-    fn item(&mut self, item: &Item) -> Result<(), End> {
+    fn item(&mut self, item: &Item<'static>) -> Result<(), End> {
         let message = item.what.is_message();
         if self.tail.until.is_some_and(|until| item.time_ms > until) {
             return Err(End::Code(programs::OK));
         }
         // A server of the first release knows no times, and begins at the beginning.
         let is_early = matches!(self.tail.begin, Begin::Since(since) if item.time_ms < since);
-        if is_early || (!message && !self.tail.events) {
+        // People are told what became of messages; scripts count on a message a line.
+        let is_for_people = self.tail.markdown || (self.tail.clock.is_some() && !self.tail.json);
+        let is_wanted = message || self.tail.events || (is_for_people && matches!(item.what, What::Amended(..)));
+        if is_early || !is_wanted {
             return Ok(());
         }
+        let about = self.shown.about(item);
+        if is_for_people {
+            self.shown.take(item);
+        }
         if self.tail.markdown {
-            self.markdown(item)?;
+            self.markdown(item, &about)?;
         } else if self.tail.json {
             self.out.line(&json::item(&self.tail.room, item))?;
         } else {
@@ -301,7 +316,7 @@ impl Reader {
             if let Some(day) = day {
                 self.out.line(&self.tail.style.faint(&day))?;
             }
-            self.out.line(&self.tail.style.item(time, item))?;
+            self.out.line(&self.tail.style.item_about(time, item, &about))?;
         }
         self.printed += u64::from(message);
         if self.tail.count == Some(self.printed) {
@@ -311,16 +326,17 @@ impl Reader {
     }
 
     /// A line of a list, below its day.
-    fn markdown(&mut self, item: &Item) -> Result<(), End> {
-        if self.printed == 0 {
+    fn markdown(&mut self, item: &Item, about: &str) -> Result<(), End> {
+        if !std::mem::replace(&mut self.has_heading, true) {
             self.out.line(&format!("# {}", render::markdown(&render::clean(&self.tail.room))))?;
         }
         let (day, time) = self.tail.clock.get_or_insert_with(Clock::of_reports).read(item.time_ms);
         if let Some(day) = day {
             self.out.line(&format!("\n## {}\n", day.trim_matches(['-', ' '])))?;
         }
-        let line = Style { colour: false }.item(String::new(), item);
-        let lines: Vec<String> = line.trim_start().split("\n         | ").map(render::markdown).collect();
+        let line = Style { colour: false }.item_about(String::new(), item, about);
+        let lines: Vec<String> =
+            line.trim_start().trim_start_matches("* ").split("\n         | ").map(render::markdown).collect();
         self.out.line(&format!("- **{time}** {}", lines.join("\\\n  ")))?;
         Ok(())
     }

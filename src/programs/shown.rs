@@ -1,0 +1,128 @@
+//! The last messages that a reader was shown of a room, with what became of them. Later items and typed commands refer to them. Pure.
+
+use std::collections::VecDeque;
+
+use super::past::{edit, replaces};
+use super::render::{self, Style};
+use crate::talk::{Amendment, Item, Notice, What};
+use crate::types::Seq;
+
+/// Messages that are remembered.
+const MESSAGES_MAX: usize = 200;
+/// Marks behind one message; the oldest gives way.
+const MARKS_MAX: usize = 16;
+
+/// A message as it is now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ShownMessage {
+    pub item: Item<'static>,
+    /// The number under which it was first shown, before other messages took its place.
+    pub first: Seq,
+    is_deleted: bool,
+    /// `edited`, `ann sees to it`, `+1 bob`.
+    marks: Vec<String>,
+}
+
+impl ShownMessage {
+    #[must_use]
+    pub fn text(&self) -> String {
+        match &self.item.what {
+            What::Notice(notice) => notice.plain().to_string(),
+            what => what.text().unwrap_or_default().to_string(),
+        }
+    }
+
+    #[must_use]
+    pub fn has_reaction(&self, sign: &str, user: &str) -> bool {
+        self.marks.contains(&reaction(sign, user))
+    }
+
+    /// Its line, with its marks behind it.
+    #[must_use]
+    pub fn line(&self, time: String, style: Style) -> String {
+        let line = style.item(time, &self.item);
+        if self.marks.is_empty() {
+            return line;
+        }
+        format!("{line}  {}", style.faint(&render::clean(&format!("[{}]", self.marks.join(", ")))))
+    }
+
+    fn amend(&mut self, user: &str, amendment: &Amendment<'_>) {
+        let (mark, is_on) = match amendment {
+            Amendment::Text(text) => {
+                edit(&mut self.item, user, text);
+                ("edited".to_string(), user == self.item.user)
+            }
+            Amendment::Deleted => {
+                (self.item, self.is_deleted) = (self.item.clone().withdrawn(), true);
+                return self.marks.clear();
+            }
+            Amendment::Reaction(sign, is_on) => (reaction(sign, user), *is_on),
+            Amendment::Taken => (format!("{user} sees to it"), true),
+            Amendment::Settled => (format!("{user} has settled it"), true),
+            Amendment::Reminder { .. } => (format!("{user} set a reminder"), true),
+        };
+        self.marks.retain(|other| *other != mark);
+        self.marks.extend(is_on.then_some(mark));
+        if self.marks.len() > MARKS_MAX {
+            self.marks.remove(0);
+        }
+    }
+}
+
+/// The oldest first.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ShownMessages(VecDeque<ShownMessage>);
+
+impl ShownMessages {
+    /// Takes the next item. Gives the earlier message that it changes, if that is remembered.
+    pub fn take(&mut self, item: &Item<'static>) -> Option<&ShownMessage> {
+        if let What::Amended(seq, amendment) = &item.what {
+            let message = self.0.iter_mut().rfind(|message| message.item.seq == *seq || message.first == *seq)?;
+            message.amend(&item.user, amendment);
+            return Some(message);
+        }
+        if !item.what.is_message() {
+            return None;
+        }
+        // History is shown once more from here on.
+        while self.0.pop_back_if(|message| message.item.seq >= item.seq).is_some() {}
+        // An alert that fires again is news, and nobody has taken it yet.
+        let replaced = self.0.iter().rposition(|message| replaces(item, &message.item));
+        let replaced = replaced.and_then(|at| self.0.remove(at)).filter(|old| priority(item) <= priority(&old.item));
+        let (first, marks) = replaced.map_or((item.seq, Vec::new()), |old| (old.first, old.marks));
+        if self.0.len() == MESSAGES_MAX {
+            self.0.pop_front();
+        }
+        self.0.push_back(ShownMessage { item: item.clone(), first, is_deleted: false, marks });
+        self.0.back().filter(|_| first != item.seq)
+    }
+
+    /// What to call the message that an item amends. To be asked before the item is taken.
+    #[must_use]
+    pub fn about(&self, item: &Item<'_>) -> String {
+        let What::Amended(seq, amendment) = &item.what else { return String::new() };
+        match self.0.iter().rfind(|message| message.item.seq == *seq || message.first == *seq) {
+            // Its words are to vanish, not to be printed once more.
+            Some(message) if **amendment == Amendment::Deleted => {
+                format!("a message of {}", render::clean(&message.item.user))
+            }
+            Some(message) => format!("\"{}\"", render::beginning(&message.text())),
+            None => format!("message {seq}"),
+        }
+    }
+
+    /// The messages in which these words stand, the newest first.
+    pub fn with(&self, words: &str) -> impl Iterator<Item = &ShownMessage> {
+        let words = words.to_lowercase();
+        self.0.iter().rev().filter(move |message| !message.is_deleted && message.text().to_lowercase().contains(&words))
+    }
+}
+
+fn reaction(sign: &str, user: &str) -> String {
+    format!("{sign} {user}")
+}
+
+fn priority(item: &Item<'_>) -> u8 {
+    if let What::Notice(notice) = &item.what { notice.priority } else { Notice::ORDINARY }
+}
