@@ -68,13 +68,10 @@ fn every_command_of_the_chat_has_its_manual() {
         page.lines().filter_map(|line| line.strip_prefix(".It Ic ")).map(|item| item.replace(" Ns Ar ", "")).collect();
     let help = syncnet::programs::chat::commands::HELP.lines().map(|line| {
         let (usage, _) = line.split_once("  ").expect("a column of explanations");
-        match usage.split_once(' ') {
-            None => usage.to_string(),
-            Some((word, value)) => match value.trim_matches(['[', ']']) {
-                bare if bare == value => format!("{word} Ar {value}"),
-                bare => format!("{word} Op Ar {bare}"),
-            },
-        }
+        let (needed, optional) = usage.split_once(" [").map_or((usage, String::new()), |(needed, optional)| {
+            (needed, format!(" Op Ar {}", optional.trim_end_matches(']')))
+        });
+        needed.replacen(' ', " Ar ", 1) + &optional
     });
     assert_eq!(described, help.collect());
 }

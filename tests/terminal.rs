@@ -65,6 +65,77 @@ fn what_is_half_typed_survives_the_messages_of_others() {
     assert_eq!(said, ["hello from bob", "half a line", "ann's last", "bob's last"]);
 }
 
+/// Makes accounts, for which the keys of these people speak.
+fn register(cluster: &Cluster, names: &[&str]) {
+    for name in names {
+        let mut login = cluster.command("syncnet", &["login", "--new", name]);
+        login.env("SYNCNET_KEY_FILE", cluster.path(&format!("{name}.key"))).env("SYNCNET_PASSWORD", "correct horse");
+        support::run::run(login, "").code(0);
+    }
+}
+
+#[test]
+fn a_message_changes_where_it_stands_and_the_timeline_has_every_step() {
+    let cluster = with_room();
+    register(&cluster, &["bob"]);
+    let [mut ann, mut bob] = ["ann", "bob"].map(|name| person(&cluster, name, &["ops"]));
+    ann.sees("you are in ops");
+    bob.sees("you are in ops");
+    ann.types("half a");
+    let deploy = |text| cluster.syncnet(&["send", "-u", "ci", "ops", "--replace", "deploy", text], "").code(0);
+    deploy("3 of 5 hosts");
+    bob.enters("hullo");
+    ann.sees("bob: hullo");
+    cluster.syncnet(&["send", "-u", "ci", "ops", "chatter"], "").code(0);
+    bob.sees("chatter");
+    bob.enters("/ack HOSTS");
+    ann.sees("ci: 3 of 5 hosts  [bob sees to it]");
+    bob.sees("* bob sees to \"3 of 5 hosts\"");
+    deploy("5 of 5 hosts");
+    bob.enters("/edit hello");
+    ann.sees("bob: hello  [edited]");
+    ann.sees("ci: 5 of 5 hosts  [bob sees to it]");
+    ann.prompts("half a");
+    assert_eq!(["hosts", "hullo", "chatter", "you are in"].map(|text| ann.count(text)), [1, 0, 1, 1], "{ann:?}");
+
+    let tail = |form| cluster.syncnet(&["tail", "--no-follow", form, "ops"], "").code(0).stdout;
+    let timeline = tail("--markdown");
+    let steps: Vec<&str> = timeline.lines().filter_map(|line| line.split("** ").nth(1)).collect();
+    assert_eq!(
+        steps,
+        ["ci: 3 of 5 hosts", "bob: hello", "ci: chatter", "bob sees to \"3 of 5 hosts\"", "ci: 5 of 5 hosts"]
+    );
+    assert!(tail("--events").contains("bob: hullo"), "the record has the first text");
+
+    bob.enters("/undo h");
+    bob.sees("3 messages have these words");
+    bob.enters("/undo hello");
+    ann.sees("bob: (deleted)");
+}
+
+#[test]
+fn a_direct_message_waits_for_its_reader() {
+    let cluster = with_room();
+    register(&cluster, &["ann", "bob"]);
+    let mut ann = person(&cluster, "ann", &["ops"]);
+    ann.sees("you are in ops");
+    ann.enters("/msg bob");
+    ann.enters("lunch?");
+    ann.enters("/private plans");
+    ann.enters("/invite bob");
+    ann.sees("made bob member");
+    let mut bob = person(&cluster, "bob", &["plans"]);
+    assert!(bob.sees("ann: lunch?").starts_with("[ann & bob]"));
+    bob.enters("/msg ann");
+    bob.enters("/reply yes");
+    ann.sees("bob: @ann \"lunch?\": yes");
+    ann.enters("/rename schemes");
+    bob.sees("named the room schemes");
+    ann.enters("/remove bob");
+    bob.sees("schemes is gone");
+    assert_eq!(cluster.messages("server1", "ops").stdout, "");
+}
+
 fn survives_the_end_of(server: &str) {
     let mut cluster = with_room();
     let address = cluster.address(server);
@@ -430,7 +501,7 @@ fn people_on_different_servers_have_a_room_of_their_own() {
     bob.enters_last("/quit");
     assert_eq!(bob.ends(), Some(0));
     ann.enters("/who");
-    ann.sees("in plans: ann; not here: bob");
+    ann.sees("in plans: ann; away: bob");
     ann.enters("@bob the disk is empty again");
     let said = ["tail", "--json", "--after", "1", "--count", "1", "plans"];
     assert_eq!(read("ann", &said).code(0).texts("text"), ["@bob the disk is empty again"]);
@@ -444,12 +515,12 @@ fn people_on_different_servers_have_a_room_of_their_own() {
     cy.enters("/search disk");
     cy.sees("nothing is found");
     let search = |name| read(name, &["search", "--json", "disk", "in:plans"]);
-    assert_eq!(search("bob").code(0).texts("text").len(), 3, "two messages, and what one was changed to");
+    assert_eq!(search("bob").code(0).texts("text").len(), 2, "an edited message is found once");
     assert!(search("cy").code(1).stderr.contains("there is no such room"));
     ann.enters("/undo");
-    ann.sees("ann deleted \"@bob the disk");
+    ann.sees("ann deleted a message of ann");
     assert_eq!(read("bob", &tail).code(0).texts("text"), ["the disk of db1 is full"]);
-    assert_eq!(search("bob").code(0).texts("text").len(), 2, "a deleted message isn't found");
+    assert_eq!(search("bob").code(0).texts("text").len(), 1, "a deleted message isn't found");
     ann.enters("/remove bob");
     ann.sees("ann took bob out of the room");
     assert!(read("bob", &tail).code(1).stderr.contains("there is no room plans"));

@@ -32,7 +32,7 @@ pub enum Typed {
     Name(String),
     /// `/private ROOM`
     Private(String),
-    /// `/msg NAMES TEXT`
+    /// `/msg NAMES [TEXT]`
     Tell(Vec<String>, String),
     /// `/set NAME STANDING`; `None`: take out of the room.
     Place(String, Option<Standing>),
@@ -42,12 +42,12 @@ pub enum Typed {
     Archive(bool),
     /// `/delete ROOM`
     Delete(String),
-    /// `/edit TEXT`, `/undo`, `/react SIGN`, `/take` or `/settle`
-    Amend(Amendment<'static>),
+    /// `/edit TEXT`, `/undo`, `/react SIGN`, `/take`, `/settle` or `/remind TIME`; with words of the message that is meant, or none.
+    Amend(Amendment<'static>, String),
+    /// `/reply TEXT`
+    Reply(String),
     /// `/since [TIME]`
     Since(Option<Span>),
-    /// `/remind TIME`
-    Remind(Span),
     /// `/search WORDS`
     Search(String),
     /// `/ping`
@@ -75,19 +75,19 @@ impl Typed {
             | Typed::Who(_)
             | Typed::History(_)
             | Typed::Since(_)
-            | Typed::Remind(_)
+            | Typed::Reply(_)
             | Typed::Search(_)
             | Typed::Topic(_)
             | Typed::Place(..)
             | Typed::Title(_)
             | Typed::Archive(_)
             | Typed::Delete(_)
-            | Typed::Amend(_) => true,
+            | Typed::Amend(..) => true,
+            Typed::Tell(_, text) => text.is_empty(),
             Typed::Nothing
             | Typed::Rooms
             | Typed::WhereAmI
             | Typed::Name(_)
-            | Typed::Tell(..)
             | Typed::Ping
             | Typed::Status
             | Typed::Help
@@ -102,36 +102,38 @@ const HISTORY_DEFAULT: u32 = 20;
 
 /// What `/help` prints.
 pub const HELP: &str = "\
-/create ROOM      make a room and join it
-/join ROOM        join a room, or go to one that you are in
-/private ROOM     make a room that only its people know of
-/leave [ROOM]     leave a room
-/rooms            all rooms
-/who [ROOM]       who is in the room
-/whereami         your name, room and server
-/history [N]      the last messages again (20)
-/since [TIME]     what was said while you were away, or in the last 10m
-/search WORDS     what was said with them; also from:ann in:ops after:10m before:2026-12-24
-/msg NAME TEXT    say something to somebody alone; or to ann,bob
-/edit TEXT        say your last message otherwise
-/undo             delete it
-/react SIGN       mark the last message of somebody else
-/remind TIME      repeat it every 10m until somebody sees to it
-/take             say that you see to it
-/settle           say that it is done
-/topic [TEXT]     the room's topic, or a new one
-/invite NAME      let somebody into the room
-/set NAME WHAT    make somebody owner, moderator, member, muted or banned
-/remove NAME      take somebody out of the room
-/rename ROOM      give the room another name
-/archive          let nobody write there any more; /reopen ends that
-/delete ROOM      delete the room, with all that was said there
-/name NAME        take another name
-/ping             how far the server is away
-/status           how the server is
-/help             this
-/quit             leave (so do Ctrl-D and Ctrl-C twice)
-//TEXT            a message that begins with a slash";
+/create ROOM          make a room and join it
+/join ROOM            join a room, or go to one that you are in
+/private ROOM         make a room that only its people know of
+/leave [ROOM]         leave a room
+/rooms                all rooms
+/who [ROOM]           who is in the room
+/whereami             your name, room and server
+/history [N]          the last messages again (20)
+/since [TIME]         what was said while you were away, or in the last 10m
+/search WORDS         find them; also from:ann in:ops after:10m before:02:10
+/msg NAME [TEXT]      talk to ann or ann,bob alone; without a text, go there
+/edit TEXT            say your last message otherwise
+/undo [WORDS]         delete it, or the message with these words
+/reply TEXT           answer the last message of somebody else
+/take [WORDS]         see to it, or to the last message with these words
+/ack [WORDS]          the same
+/settle [WORDS]       say that it is done
+/react SIGN [WORDS]   mark it, or take your mark back
+/remind TIME [WORDS]  repeat the last message every 10m until it is taken
+/topic [TEXT]         the room's topic, or a new one
+/invite NAME          let somebody into the room
+/set NAME WHAT        make somebody owner, moderator, member, muted or banned
+/remove NAME          take somebody out of the room
+/rename ROOM          give the room another name
+/archive              let nobody write there any more; /reopen ends that
+/delete ROOM          delete the room, with all that was said there
+/name NAME            take another name
+/ping                 how far the server is away
+/status               how the server is
+/help                 this
+/quit                 leave (so do Ctrl-D and Ctrl-C twice)
+//TEXT                a message that begins with a slash";
 
 /// Reads a line.
 #[must_use]
@@ -148,6 +150,8 @@ pub fn parse(line: &str) -> Typed {
     }
     let (word, rest) = command.split_once(char::is_whitespace).unwrap_or((command, ""));
     let rest = rest.trim();
+    let (first, more) =
+        rest.split_once(char::is_whitespace).map_or((rest, ""), |(first, more)| (first, more.trim_start()));
     let given = || (!rest.is_empty()).then(|| rest.to_string());
     let needs = |what: &str| Typed::Wrong(format!("/{word} needs {what}: /{word} {what}"));
     match word.to_ascii_lowercase().as_str() {
@@ -163,28 +167,30 @@ pub fn parse(line: &str) -> Typed {
         }
         "topic" => Typed::Topic(given()),
         "private" => given().map_or_else(|| needs("ROOM"), Typed::Private),
-        "msg" | "tell" => match rest.split_once(char::is_whitespace) {
-            Some((people, text)) if !is_blank(text) => {
-                let people = people.split(',').filter(|name| !name.is_empty()).map(str::to_string);
-                Typed::Tell(people.collect(), text.trim_start().to_string())
-            }
-            _ => needs("NAME TEXT"),
-        },
+        "msg" | "tell" if rest.is_empty() => needs("NAME"),
+        "msg" | "tell" => {
+            let people = first.split(',').filter(|name| !name.is_empty()).map(str::to_string);
+            Typed::Tell(people.collect(), more.to_string())
+        }
         "invite" => given().map_or_else(|| needs("NAME"), |name| Typed::Place(name, Some(Standing::Member))),
         "remove" => given().map_or_else(|| needs("NAME"), |name| Typed::Place(name, None)),
-        "set" => match rest.split_once(char::is_whitespace).map(|(name, what)| (name, Standing::named(what.trim()))) {
-            Some((name, Some(standing))) => Typed::Place(name.to_string(), Some(standing)),
-            _ => needs("NAME owner|moderator|member|muted|banned"),
+        "set" => match Standing::named(more) {
+            Some(standing) => Typed::Place(first.to_string(), Some(standing)),
+            None => needs("NAME owner|moderator|member|muted|banned"),
         },
         "rename" => given().map_or_else(|| needs("ROOM"), Typed::Title),
         "archive" => Typed::Archive(true),
         "reopen" => Typed::Archive(false),
         "delete" => given().map_or_else(|| needs("ROOM"), Typed::Delete),
-        "edit" => given().map_or_else(|| needs("TEXT"), |text| Typed::Amend(Amendment::Text(text.into()))),
-        "undo" => Typed::Amend(Amendment::Deleted),
-        "react" => given().map_or_else(|| needs("SIGN"), |sign| Typed::Amend(Amendment::Reaction(sign.into(), true))),
-        "take" => Typed::Amend(Amendment::Taken),
-        "settle" => Typed::Amend(Amendment::Settled),
+        "edit" => {
+            given().map_or_else(|| needs("TEXT"), |text| Typed::Amend(Amendment::Text(text.into()), String::new()))
+        }
+        "undo" => Typed::Amend(Amendment::Deleted, rest.to_string()),
+        "reply" => given().map_or_else(|| needs("TEXT"), Typed::Reply),
+        "react" if rest.is_empty() => needs("SIGN"),
+        "react" => Typed::Amend(Amendment::Reaction(first.to_string().into(), true), more.to_string()),
+        "take" | "ack" => Typed::Amend(Amendment::Taken, rest.to_string()),
+        "settle" => Typed::Amend(Amendment::Settled, rest.to_string()),
         "since" => match Span::read(rest) {
             Some(ago) => Typed::Since(Some(ago)),
             None if rest.is_empty() => Typed::Since(None),
@@ -192,8 +198,12 @@ pub fn parse(line: &str) -> Typed {
         },
         "remind" => {
             let (least, most) = limits::REMINDER_EVERY;
-            let every = Span::read(rest).filter(|every| (least..=most).contains(every));
-            every.map_or_else(|| needs("TIME from 1m to 24h"), Typed::Remind)
+            match Span::read(first).filter(|every| (least..=most).contains(every)) {
+                Some(every) => {
+                    Typed::Amend(Amendment::Reminder { text: "".into(), every_ms: every.as_ms() }, more.to_string())
+                }
+                None => needs("TIME from 1m to 24h"),
+            }
         }
         "search" if rest.is_empty() => needs("WORDS"),
         "search" => Typed::Search(rest.to_string()),
@@ -243,6 +253,9 @@ mod tests {
             "undo",
             "react +1",
             "take",
+            "ack disk",
+            "reply yes",
+            "remind 10m disk",
             "settle",
             "topic",
             "set ann muted",
@@ -261,9 +274,7 @@ mod tests {
             assert!(HELP.contains(&format!("/{word} ")), "{command}");
             assert!(!matches!(parse(&format!("/{command}")), Typed::Wrong(_)), "{command}");
         }
-        for wrong in
-            ["/msg ann", "/set ann king", "/remind", "/remind 59s", "/search", "/since soon", "/edit", "/delete"]
-        {
+        for wrong in ["/msg", "/set ann king", "/remind", "/remind 59s", "/search", "/since soon", "/edit", "/delete"] {
             assert!(matches!(parse(wrong), Typed::Wrong(_)), "{wrong}");
         }
         assert_eq!(parse("/msg ann,bob  hello you"), Typed::Tell(vec!["ann".into(), "bob".into()], "hello you".into()));

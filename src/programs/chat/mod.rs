@@ -3,4 +3,5 @@
 pub mod commands;
 pub mod model;
 mod names;
+mod screen;
 pub mod terminal;

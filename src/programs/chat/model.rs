@@ -12,10 +12,10 @@ use crate::plain::{Plain, SEQUENCES_REMOVED};
 use crate::programs;
 use crate::programs::past::Past;
 use crate::programs::render::{self, Style};
+use crate::programs::shown::ShownMessages;
 use crate::programs::time::Clock;
-use crate::talk::{Act, Begin, RoomChange, Until};
+use crate::talk::{Act, Begin, Code, RoomChange, Until};
 use crate::types::{Position, RoomId, Seq, ServerId, SessionId};
-use deeds::Shown;
 
 /// Messages that are shown when a room is joined.
 const SHOWN_AT_JOIN: u32 = 10;
@@ -27,6 +27,10 @@ const TOO_MUCH: &str = "too much is pending; try again later";
 pub enum Do {
     /// Print this line.
     Print(String),
+    /// Print the line of this message, which may change.
+    Message((RoomId, Seq), String),
+    /// Put `line` in the place of that message's, or else do the other.
+    Rewrite { of: (RoomId, Seq), line: String, or: Box<Do> },
     /// Make this call; `Submit` only if there is room.
     Call(Call),
     /// Close the session if it is open, and end with this code.
@@ -50,6 +54,8 @@ enum Purpose {
     Change,
     /// Something for some people alone.
     Tell(String),
+    /// Going to where they talk.
+    Visit,
     OwnRooms,
     Name(String),
     Rooms {
@@ -72,9 +78,17 @@ struct Joined {
     history: Position,
     past: Past,
     /// The last messages, which may be meant by what the user does.
-    shown: VecDeque<Shown>,
-    /// Only followed: nobody goes there.
+    shown: ShownMessages,
+    /// A talk between people: it is followed without being joined.
     is_direct: bool,
+}
+
+impl Joined {
+    /// `position` is its last item now.
+    fn new(name: String, position: Position, is_direct: bool) -> Joined {
+        let (past, shown) = (Past::new(position), ShownMessages::default());
+        Joined { name, seen: position, history: position, past, shown, is_direct }
+    }
 }
 
 /// Where the client is connected.
@@ -96,8 +110,8 @@ pub struct Model {
     session: Option<SessionId>,
     rooms: BTreeMap<RoomId, Joined>,
     current: Option<RoomId>,
-    /// How far the user had read when the chat began, where there was more.
-    seen: BTreeMap<RoomId, Seq>,
+    /// How far the user had read when the chat began, where there was more; `None` until a server has said it.
+    seen: Option<BTreeMap<RoomId, Seq>>,
     purposes: BTreeMap<Ticket, Purpose>,
     last_ticket: u64,
     /// Lines that depend on the room, typed while one is being joined.
@@ -123,7 +137,7 @@ impl Model {
             session: None,
             rooms: BTreeMap::new(),
             current: None,
-            seen: BTreeMap::new(),
+            seen: None,
             purposes: BTreeMap::new(),
             last_ticket: 0,
             held: VecDeque::new(),
@@ -221,9 +235,9 @@ impl Model {
             Typed::Title(name) => self.change_room(RoomChange::Name(room_name(&name))),
             Typed::Archive(is_archived) => self.change_room(RoomChange::Archived(is_archived)),
             Typed::Delete(name) => self.delete_room(&name),
-            Typed::Amend(amendment) => self.amend(amendment),
+            Typed::Amend(amendment, words) => self.amend(amendment, &words),
             Typed::Since(ago) => self.since(ago),
-            Typed::Remind(every) => self.remind(every),
+            Typed::Reply(text) => self.reply(&text, held),
             Typed::Search(text) => self.search(&text),
             Typed::Topic(Some(text)) => match self.current {
                 Some(room) => self.submit(Purpose::Topic, Act::Topic { room, text: text.into() }),
@@ -322,6 +336,7 @@ impl Model {
                 }
                 // Whether it was done or not, this does no harm, and what was typed for the room waits for it.
                 Some(Purpose::Create(room) | Purpose::Join(room)) => self.join(room),
+                Some(Purpose::Visit) => self.drop_held(),
                 Some(Purpose::Leave(room)) => self.submit(Purpose::Leave(room), Act::Leave { room }),
                 _ => {}
             },
@@ -330,6 +345,7 @@ impl Model {
                 let prefix = self.prefix(room);
                 self.note(&format!("{prefix}messages {from} to {to} are kept no more"));
             }
+            Event::SubscribeRefused { room, code: Code::NoSuchRoom | Code::NotPermitted, .. } => self.lost_room(room),
             Event::SubscribeRefused { text, .. } => self.note(&render::clean(&text)),
             Event::Invited(info) => self.invited(info),
             // The chat asks nothing about accounts.
@@ -354,7 +370,7 @@ impl Model {
                     let names = |users: &[String]| {
                         users.iter().map(|user| self.style.name(user)).collect::<Vec<_>>().join(", ")
                     };
-                    let away = if away.is_empty() { String::new() } else { format!("; not here: {}", names(&away)) };
+                    let away = if away.is_empty() { String::new() } else { format!("; away: {}", names(&away)) };
                     self.print(format!("in {}: {}{away}", render::clean(&room), names(&users)));
                 }
             }
@@ -390,7 +406,7 @@ impl Model {
     /// Whether the user is on the way to another room.
     fn moving(&self) -> bool {
         self.purposes.values().any(|purpose| match purpose {
-            Purpose::Create(_) | Purpose::Join(_) => true,
+            Purpose::Create(_) | Purpose::Join(_) | Purpose::Visit => true,
             Purpose::Leave(room) => self.current == Some(*room),
             _ => false,
         })

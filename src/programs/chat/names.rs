@@ -23,6 +23,7 @@ const OF_ROOMS: [&str; 5] = ["/join", "/who", "/leave", "/delete", "/create"];
 struct Seen {
     people: BTreeSet<String>,
     rooms: BTreeSet<String>,
+    was_asked: bool,
 }
 
 /// Shared by the chat, which sees them, and the editor, which completes them.
@@ -33,7 +34,7 @@ impl Names {
     /// Remembers the names in an event.
     pub fn note(&self, event: &Event) {
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let Seen { people, rooms } = &mut *seen;
+        let Seen { people, rooms, .. } = &mut *seen;
         let add = |names: &mut BTreeSet<String>, name: &str| {
             if names.len() < NAMES_MAX && !names.contains(name) {
                 names.insert(clean(name));
@@ -43,10 +44,16 @@ impl Names {
             Event::Item(item) => add(people, &item.user),
             Event::Who { users, away, .. } => users.iter().chain(away).for_each(|user| add(people, user)),
             Event::Rooms { rooms: all, .. } => all.iter().for_each(|info| add(rooms, &info.name)),
-            Event::Room { room: Some(info), .. } => add(rooms, &info.name),
+            Event::Room { room: Some(info), .. } | Event::Invited(info) => add(rooms, &info.name),
             Event::Done { outcome: Outcome::Room { name, .. }, .. } => add(rooms, name),
             _ => {}
         }
+    }
+
+    /// Whether Tab was pressed since the last call. The editor may have printed a list of names then.
+    #[must_use]
+    pub fn was_asked(&self) -> bool {
+        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner).was_asked)
     }
 
     /// Where the word before the cursor begins, and how it may go on.
@@ -63,7 +70,10 @@ impl Names {
         let fits = |name: &String| name.to_lowercase().starts_with(&begun);
         if start == 0 && line.starts_with('/') {
             let commands = HELP.lines().filter_map(|line| line.split_whitespace().next()).map(str::to_string);
-            return (0, commands.filter(|command| command != "//" && fits(command)).map(|name| name + " ").collect());
+            return (
+                0,
+                commands.filter(|command| !command.starts_with("//") && fits(command)).map(|name| name + " ").collect(),
+            );
         }
         let seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_room = (is_first && OF_ROOMS.contains(&command)) || line[..start].ends_with("in:");
@@ -77,6 +87,7 @@ impl Completer for Names {
     type Candidate = String;
 
     fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<String>)> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).was_asked = true;
         Ok(self.completions(line.get(..pos).unwrap_or(line)))
     }
 }
@@ -104,7 +115,7 @@ mod tests {
         names.note(&Event::Rooms { ticket: Ticket(1), rooms: vec![room("ops"), room("annex")], more: false });
         for (line, start, found) in [
             ("/hi", 0, &["/history "][..]),
-            ("/re", 0, &["/react ", "/remind ", "/remove ", "/rename "]),
+            ("/re", 0, &["/react ", "/remind ", "/remove ", "/rename ", "/reply "]),
             ("an", 0, &["Ann", "anton"]),
             ("ask @zo", 5, &["Zoë"]),
             ("/msg bob,an", 9, &["Ann", "anton"]),

@@ -3,12 +3,13 @@
 
 use std::io::{ErrorKind, IsTerminal, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, select};
 use nix::sys::signal::{SigSet, Signal};
-use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
+use rustix::termios::{OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetattr};
 use rustyline::config::{CompletionType, Config};
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
@@ -16,6 +17,7 @@ use rustyline::{Editor, ExternalPrinter};
 
 use super::model::{Do, Model};
 use super::names::Names;
+use super::screen::AbovePrompt;
 use crate::agent::calls::{Call, Event, Options};
 use crate::client::link::Client;
 use crate::limits;
@@ -23,6 +25,7 @@ use crate::programs::render::Style;
 use crate::programs::time::Clock;
 use crate::programs::{self, complain};
 use crate::tls::trust::Trust;
+use crate::types::{RoomId, Seq};
 
 /// An acknowledgement that takes longer is mentioned.
 const SLOW: Duration = Duration::from_secs(1);
@@ -104,7 +107,9 @@ pub fn run(options: Options, trust: Trust, room: String, style: Style, history: 
         // The threads that are started from here on inherit it.
         let _ = stop_signal().thread_block();
     }
+    let is_disturbed = Arc::new(AtomicBool::new(false));
     let started = (|| {
+        signal_hook::flag::register(signal_hook::consts::SIGCONT, Arc::clone(&is_disturbed))?;
         let (editor, printer): (_, Box<dyn ExternalPrinter>) = if is_piped {
             (None, Box::new(Piped))
         } else {
@@ -125,8 +130,9 @@ pub fn run(options: Options, trust: Trust, room: String, style: Style, history: 
     let _restore = (!is_piped).then(|| Restore(termios));
     let (next, turns) = bounded(1);
     let (keys, typed) = bounded(KEYS_MAX);
+    let disturbs = Arc::clone(&is_disturbed);
     let reading = std::thread::Builder::new().name("syncnet-prompt".to_string()).spawn(move || match editor {
-        Some(editor) => read(editor, history.as_deref(), &turns, &keys),
+        Some(editor) => read(editor, history.as_deref(), &turns, &keys, &disturbs),
         None => read_lines(&keys),
     });
     if let Err(error) = reading {
@@ -135,7 +141,9 @@ pub fn run(options: Options, trust: Trust, room: String, style: Style, history: 
     }
     let mut model = Model::new(name, room, style, Clock::local());
     model.is_recorded = is_piped;
-    let mut chat = Chat { model, names, client, printer, next, interrupted: false, is_piped, ending: false };
+    let screen = AbovePrompt::default();
+    let mut chat =
+        Chat { model, names, client, printer, screen, is_disturbed, next, interrupted: false, is_piped, ending: false };
     chat.all(&events, &typed, &interrupts)
 }
 
@@ -172,7 +180,13 @@ fn read_lines(keys: &Sender<Key>) {
 }
 
 /// Reads lines, each after it was asked for the next, so that a line's effects are printed before the prompt.
-fn read(mut editor: Editor<Names, FileHistory>, history: Option<&Path>, turns: &Receiver<()>, keys: &Sender<Key>) {
+fn read(
+    mut editor: Editor<Names, FileHistory>,
+    history: Option<&Path>,
+    turns: &Receiver<()>,
+    keys: &Sender<Key>,
+    disturbs: &AtomicBool,
+) {
     let _ = stop_signal().thread_unblock();
     if let Some(file) = history {
         // Without it there is a history of this run, at least.
@@ -181,7 +195,9 @@ fn read(mut editor: Editor<Names, FileHistory>, history: Option<&Path>, turns: &
     }
     let (mut is_garbled, mut rest) = (false, String::new());
     while turns.recv_timeout(TURN) != Err(RecvTimeoutError::Disconnected) {
-        let key = match editor.readline_with_initial("> ", (&std::mem::take(&mut rest), "")) {
+        let line = editor.readline_with_initial("> ", (&std::mem::take(&mut rest), ""));
+        disturbs.store(true, Ordering::Relaxed);
+        let key = match line {
             Ok(line) => {
                 let why = match (std::mem::take(&mut is_garbled), HAS_REMAINS.swap(false, Ordering::Relaxed)) {
                     (true, _) => Some("nothing was sent: this is what is left of the line"),
@@ -245,6 +261,9 @@ struct Chat {
     names: Names,
     client: Client,
     printer: Box<dyn ExternalPrinter>,
+    screen: AbovePrompt,
+    /// A line was entered, or the shell had the terminal.
+    is_disturbed: Arc<AtomicBool>,
     next: Sender<()>,
     interrupted: bool,
     /// Standard output is no terminal.
@@ -303,9 +322,15 @@ impl Chat {
     /// Does what the model wants; gives the exit code once it wants to end.
     fn drain(&mut self) -> Option<u8> {
         self.ending |= self.model.ends();
-        while let Some(what) = self.model.poll() {
+        let mut instead = None;
+        while let Some(what) = instead.take().or_else(|| self.model.poll()) {
             match what {
                 Do::Print(line) => self.print(&line),
+                Do::Message(of, line) => self.print_as(Some(of), &line),
+                Do::Rewrite { of, line, or } => match self.screen().rewrite(of, line) {
+                    Some(lines) => self.write(&lines),
+                    None => instead = Some(*or),
+                },
                 Do::Call(call) => {
                     let ticket = match &call {
                         Call::Submit { ticket, .. } => Some(*ticket),
@@ -363,7 +388,26 @@ impl Chat {
         }
     }
 
+    /// What is known to stand above the prompt now. A pipe has no size.
+    fn screen(&mut self) -> &mut AbovePrompt {
+        let size = tcgetwinsize(std::io::stdout()).map(|size| (size.ws_row.into(), size.ws_col.into()));
+        self.screen.resize(size.unwrap_or_default());
+        if self.names.was_asked() | self.is_disturbed.swap(false, Ordering::Relaxed) {
+            self.screen.forget();
+        }
+        &mut self.screen
+    }
+
     fn print(&mut self, line: &str) {
+        self.print_as(None, line);
+    }
+
+    fn print_as(&mut self, message: Option<(RoomId, Seq)>, line: &str) {
+        self.screen().printed(message, line);
+        self.write(line);
+    }
+
+    fn write(&mut self, line: &str) {
         if self.ending && !self.is_piped {
             // Over the prompt, whatever state the terminal is in.
             let _ = write!(std::io::stdout(), "\r\x1b[K{}\r\n", line.replace('\n', "\r\n"));

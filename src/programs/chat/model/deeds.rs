@@ -1,49 +1,18 @@
 //! What the user does to rooms, to their people, and to what was said.
 
-use super::{Do, Joined, Model, Purpose};
-use crate::agent::calls::{Call, Question, Ticket, room_name, user_name};
-use crate::programs::past::Past;
+use std::collections::btree_map::Entry;
+
+use super::{Joined, Model, Purpose};
+use crate::agent::calls::{Question, Ticket, room_name, user_name};
+use crate::programs::shown::ShownMessage;
 use crate::programs::{render, search};
-use crate::talk::{Act, Amendment, Begin, Hits, Item, Privacy, RoomChange, RoomInfo, Standing};
+use crate::talk::{Act, Amendment, Begin, Hits, Privacy, RoomChange, RoomInfo, Standing};
 use crate::types::{Position, RoomId, Seq, Span};
 
-/// Messages of a room that the user may mean.
-const MEANT_MAX: usize = 200;
 /// Messages that are shown of those that were found.
 const FOUND_SHOWN: usize = 20;
-
-/// A message that was shown.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Shown {
-    seq: Seq,
-    is_own: bool,
-    /// How it begins.
-    text: String,
-}
-
-impl Joined {
-    /// A message stands on the screen.
-    pub(super) fn remember(&mut self, item: &Item, own: &str) {
-        if !item.what.is_message() {
-            return;
-        }
-        if self.shown.len() == MEANT_MAX {
-            self.shown.pop_front();
-        }
-        let text = match &item.what {
-            crate::talk::What::Message(text) => render::beginning(text),
-            crate::talk::What::Notice(notice) => render::beginning(&notice.plain()),
-            _ => String::new(),
-        };
-        self.shown.push_back(Shown { seq: item.seq, is_own: *item.user == *own, text });
-    }
-
-    /// How a message begins, if it was shown.
-    pub(super) fn about(&self, seq: Seq) -> String {
-        let found = self.shown.iter().rev().find(|shown| shown.seq == seq);
-        found.map_or_else(|| format!("message {seq}"), |shown| format!("\"{}\"", shown.text))
-    }
-}
+/// Unread messages of a direct talk that are shown without being asked for.
+const UNREAD_SHOWN: u64 = 50;
 
 impl Model {
     /// A private room, and its people to come.
@@ -52,15 +21,18 @@ impl Model {
         self.submit(Purpose::Create(room), act);
     }
 
-    /// Something for these people alone.
+    /// Something for these people alone. Without a text the user goes to where they talk.
     pub(super) fn tell(&mut self, people: &[String], text: String) {
         let people = people.iter().map(|name| user_name(name)).collect();
-        self.submit(Purpose::Tell(text), Act::Gather { name: None, people });
+        self.submit(
+            if text.is_empty() { Purpose::Visit } else { Purpose::Tell(text) },
+            Act::Gather { name: None, people },
+        );
     }
 
     /// The room in which they talk is there.
     pub(super) fn told(&mut self, room: RoomId, name: String, position: Position, text: String) {
-        self.overhear(room, name, position);
+        self.overhear(room, name, position, Begin::Position(position.next()));
         let purpose = Purpose::Say { text: text.clone(), announced: false };
         self.submit(purpose, Act::Post { room, text: text.into(), dedup: None });
     }
@@ -87,23 +59,56 @@ impl Model {
         }
     }
 
-    /// Changes the last message of the user's own, or marks the last one of somebody else.
-    pub(super) fn amend(&mut self, amendment: Amendment<'static>) {
-        let is_own = matches!(amendment, Amendment::Text(_) | Amendment::Deleted);
-        let Some((id, room)) = self.current.and_then(|id| Some((id, self.rooms.get(&id)?))) else {
-            return self.no_room(None);
+    /// Amends the last message with these words, or without words the one that is most likely meant.
+    pub(super) fn amend(&mut self, mut amendment: Amendment<'static>, words: &str) {
+        let is_own = match amendment {
+            _ if !words.is_empty() => None,
+            Amendment::Text(_) | Amendment::Deleted => Some(true),
+            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => Some(false),
+            Amendment::Reminder { .. } => None,
         };
-        match room.shown.iter().rev().find(|shown| shown.is_own == is_own).map(|shown| shown.seq) {
-            Some(seq) => self.submit(Purpose::Change, Act::Amend { room: id, seq, amendment }),
-            None if is_own => self.note("you have said nothing here that could be changed"),
-            None => self.note("nobody else has said anything here"),
+        let Some((message, others)) = self.meant(words, is_own) else { return };
+        match &mut amendment {
+            // There is no way back.
+            Amendment::Deleted if others > 0 && !words.is_empty() => {
+                return self.note(&format!("{} messages have these words; say more of the one to delete", others + 1));
+            }
+            Amendment::Reaction(sign, is_on) => *is_on = !message.has_reaction(sign, &self.name),
+            Amendment::Reminder { text, .. } => *text = render::beginning(&message.text()).into(),
+            Amendment::Text(_) | Amendment::Deleted | Amendment::Taken | Amendment::Settled => {}
         }
+        self.submit(Purpose::Change, Act::Amend { room: message.item.room, seq: message.item.seq, amendment });
+    }
+
+    /// A reply is an ordinary message that mentions the author and quotes the beginning, so every door can show it.
+    pub(super) fn reply(&mut self, text: &str, held: bool) {
+        let Some((message, _)) = self.meant("", Some(false)) else { return };
+        self.say(format!("@{} \"{}\": {text}", message.item.user, render::beginning(&message.text())), held);
+    }
+
+    /// The last message that fits, and how many others do. The user is told if there is none.
+    fn meant(&mut self, words: &str, is_own: Option<bool>) -> Option<(ShownMessage, usize)> {
+        let Some(room) = self.current.and_then(|id| self.rooms.get(&id)) else {
+            self.no_room(None);
+            return None;
+        };
+        let fits = |message: &&ShownMessage| is_own.is_none_or(|is_own| is_own == (message.item.user == self.name));
+        let all: Vec<_> = room.shown.with(words).filter(fits).collect();
+        if let Some((last, others)) = all.split_first() {
+            return Some(((*last).clone(), others.len()));
+        }
+        self.note(match is_own {
+            Some(true) => "you have said nothing here that could be changed",
+            Some(false) => "nobody else has said anything here",
+            None => "no such message was shown here; /history 200 shows more",
+        });
+        None
     }
 
     /// What was said in that time, or while the user was away.
     pub(super) fn since(&mut self, ago: Option<Span>) {
         let Some(room) = self.current else { return self.no_room(None) };
-        match (ago, self.seen.get(&room)) {
+        match (ago, self.seen.as_ref().and_then(|seen| seen.get(&room))) {
             (Some(ago), _) => self.again(room, Begin::Ago(ago.as_ms())),
             (None, Some(seq)) => self.again(room, Begin::AfterSeq(*seq)),
             (None, None) => self.note("nothing was said here while you were away"),
@@ -133,13 +138,6 @@ impl Model {
         }
     }
 
-    /// Reminds the room of the last message of somebody else.
-    pub(super) fn remind(&mut self, every: Span) {
-        let last = self.current.and_then(|room| self.rooms.get(&room)?.shown.iter().rev().find(|shown| !shown.is_own));
-        let text = last.map_or_else(String::new, |shown| shown.text.clone());
-        self.amend(Amendment::Reminder { text: text.into(), every_ms: every.as_ms() });
-    }
-
     /// Asks for the rooms that only the user and some others know of: what is said there is for them.
     pub(super) fn ask_for_own(&mut self) {
         self.ask(Purpose::OwnRooms, Question::OwnRooms);
@@ -156,26 +154,28 @@ impl Model {
             _ => self.note(&format!("you may come into {name}; /join {name} goes there")),
         }
         if info.privacy == Privacy::Direct {
-            self.overhear(info.room, info.name, Position(0));
+            self.overhear_unread(&info);
         }
     }
 
-    /// Follows a room without going there.
-    pub(super) fn overhear(&mut self, room: RoomId, name: String, seen: Position) {
-        if self.rooms.contains_key(&room) {
-            return;
+    /// Follows a direct talk from its first unread message on.
+    pub(super) fn overhear_unread(&mut self, info: &RoomInfo) {
+        let from = Begin::AfterSeq(Seq(info.seq.0.saturating_sub(info.unread.0.min(UNREAD_SHOWN))));
+        self.overhear(info.room, info.name.clone(), info.position, from);
+    }
+
+    /// Follows a direct talk without going there.
+    pub(super) fn overhear(&mut self, room: RoomId, name: String, position: Position, from: Begin) {
+        if let Entry::Vacant(entry) = self.rooms.entry(room) {
+            entry.insert(Joined::new(name, position, true));
+            self.follow(room, from);
         }
-        let joined = Joined {
-            name,
-            seen,
-            history: Position(0),
-            past: Past::new(seen),
-            shown: Default::default(),
-            is_direct: true,
-        };
-        self.rooms.insert(room, joined);
-        let from = Begin::Position(seen.next());
-        let until = crate::talk::Until::Forever;
-        self.todo.push_back(Do::Call(Call::Subscribe { room, from, until, stale: false }));
+    }
+
+    /// The user is in no room afterwards: the next line may have been meant for the people of this one.
+    pub(super) fn lost_room(&mut self, room: RoomId) {
+        let Some(lost) = self.rooms.remove(&room) else { return };
+        self.current = self.current.filter(|current| *current != room);
+        self.note(&format!("{} is gone, or not for you any more; /rooms lists the others", render::clean(&lost.name)));
     }
 }

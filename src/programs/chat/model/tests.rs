@@ -41,7 +41,7 @@ impl World {
     fn drain(&mut self) {
         while let Some(what) = self.model.poll() {
             match what {
-                Do::Print(line) => self.lines.push(line),
+                Do::Print(line) | Do::Message(_, line) | Do::Rewrite { line, .. } => self.lines.push(line),
                 Do::Call(call) => self.calls.push(call),
                 Do::Quit(code) => self.quit = Some(code),
             }

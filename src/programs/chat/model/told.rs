@@ -1,11 +1,8 @@
 //! What the chat makes of what the client tells.
 
-use std::collections::VecDeque;
-
 use super::{At, Do, Joined, Model, Purpose, SHOWN_AT_JOIN};
 use crate::agent::calls::{Call, Ticket, room_name};
 use crate::programs;
-use crate::programs::past::Past;
 use crate::programs::render;
 use crate::talk::{Act, Begin, Code, Item, Outcome, Privacy, RoomInfo, What};
 use crate::types::{Position, RoomId, Seq, ServerId, SessionId};
@@ -36,8 +33,9 @@ impl Model {
     pub(super) fn opened(&mut self, session: SessionId, name: String) {
         let first = self.session.is_none();
         self.session = Some(session);
+        // Somebody may have begun a talk while there was no connection.
+        self.ask_for_own();
         if first {
-            self.ask_for_own();
             self.note(&format!("you are {}; /help shows what you can do", render::clean(&name)));
         }
         self.name = name;
@@ -86,6 +84,12 @@ impl Model {
             (Purpose::Tell(text), Outcome::Room { room, name, position, .. }) => {
                 self.told(room, name.to_string(), position, text);
             }
+            (Purpose::Visit, Outcome::Room { room, name, topic, position, .. }) => {
+                self.overhear(room, name.to_string(), position, Begin::Last(SHOWN_AT_JOIN));
+                self.joined(room, name.to_string(), &topic, position);
+            }
+            // Its subscription is refused, too, and says so.
+            (Purpose::Rejoin, Outcome::Refused(Code::NoSuchRoom | Code::NotPermitted)) => {}
             (Purpose::Tell(text), Outcome::Refused(code)) => self.refused(&text, code),
             (Purpose::Join(_), Outcome::Room { room, name, topic, position, .. }) => {
                 self.joined(room, name.to_string(), &topic, position);
@@ -96,12 +100,15 @@ impl Model {
                 self.drop_held();
             }
             (Purpose::Leave(room), Outcome::Done | Outcome::Refused(Code::NotMember)) => {
-                self.todo.push_back(Do::Call(Call::Unsubscribe(room)));
-                if let Some(left) = self.rooms.remove(&room) {
+                // What people say to the user directly is shown in every room.
+                if self.rooms.get(&room).is_some_and(|room| !room.is_direct)
+                    && let Some(left) = self.rooms.remove(&room)
+                {
+                    self.todo.push_back(Do::Call(Call::Unsubscribe(room)));
                     self.note(&format!("you have left {}", render::clean(&left.name)));
                 }
                 if self.current == Some(room) {
-                    self.current = self.rooms.keys().next().copied();
+                    self.current = self.rooms.iter().find(|(_, room)| !room.is_direct).map(|(id, _)| *id);
                     let now = self.current_name();
                     self.note(&now.map_or_else(
                         || "you are in no room; /rooms lists them".to_string(),
@@ -115,7 +122,7 @@ impl Model {
             }
             (purpose, Outcome::Refused(code)) => {
                 self.note(&code.to_string());
-                if matches!(purpose, Purpose::Create(_) | Purpose::Join(_)) {
+                if matches!(purpose, Purpose::Create(_) | Purpose::Join(_) | Purpose::Visit) {
                     self.drop_held();
                 }
             }
@@ -135,9 +142,7 @@ impl Model {
         if let Some(known) = self.rooms.get_mut(&room) {
             known.name = name;
         } else {
-            let (seen, shown) = (Position(0), VecDeque::new());
-            let joined = Joined { name, seen, history: position, past: Past::new(position), shown, is_direct: false };
-            self.rooms.insert(room, joined);
+            self.rooms.insert(room, Joined::new(name, position, false));
             self.follow(room, Begin::Last(SHOWN_AT_JOIN));
         }
     }
@@ -146,9 +151,13 @@ impl Model {
         let Some(room) = self.rooms.get_mut(&item.room) else {
             return;
         };
-        if item.position > room.seen {
-            room.remember(&item, &self.name);
-        }
+        let is_titled = match &item.what {
+            What::Titled(name) if item.position > room.seen => {
+                room.name = name.to_string();
+                true
+            }
+            _ => false,
+        };
         room.seen = room.seen.max(item.position);
         if item.what.is_message() && (self.current == Some(item.room) || room.is_direct) {
             self.todo.push_back(Do::Call(Call::Seen(item.room, item.seq)));
@@ -156,44 +165,65 @@ impl Model {
         for item in room.past.push(item) {
             self.show(&item);
         }
+        if is_titled {
+            // The name may have a number behind it for this user.
+            self.ask_for_own();
+        }
     }
 
-    fn show(&mut self, item: &Item) {
-        let Some(room) = self.rooms.get(&item.room) else { return };
+    fn show(&mut self, item: &Item<'static>) {
+        let prefix = self.prefix(item.room);
+        let Some(room) = self.rooms.get_mut(&item.room) else { return };
         let history = item.position <= room.history;
         let message = item.what.is_message();
+        let about = room.shown.about(item);
+        let changed = room.shown.take(item).map(|changed| {
+            let (_, time) = self.clock.clone().read(changed.item.time_ms);
+            ((item.room, changed.first), format!("{prefix}{}", changed.line(time, self.style)))
+        });
         // What this session did stands on the screen already.
         let is_typed = !matches!(item.what, What::Amended(..) | What::Placed(..) | What::Titled(_) | What::Archived(_));
         let own = is_typed && Some(item.session) == self.session && !((history || self.is_recorded) && message);
-        if own || (history && !message) {
+        if own || (history && !message && changed.is_none()) {
             return;
         }
         let (day, time) = self.clock.read(item.time_ms);
         if let Some(day) = day {
             self.print(self.style.faint(&day));
         }
-        let about = match &item.what {
-            What::Amended(seq, _) => self.rooms.get(&item.room).map(|room| room.about(*seq)).unwrap_or_default(),
-            _ => String::new(),
-        };
-        let line = format!("{}{}", self.prefix(item.room), self.style.item_about(time, item, &about));
-        self.print(line);
+        let line = format!("{prefix}{}", self.style.item_about(time, item, &about));
+        let of = changed.as_ref().map_or((item.room, item.seq), |(of, _)| *of);
+        let below = if message { Do::Message(of, line) } else { Do::Print(line) };
+        self.todo.push_back(match changed {
+            Some((of, line)) => Do::Rewrite { of, line, or: below.into() },
+            None => below,
+        });
+    }
+
+    /// The user's private rooms, and those with a mark. What is unread is said once.
+    fn own_rooms(&mut self, rooms: &[RoomInfo]) {
+        for info in rooms {
+            match self.rooms.get_mut(&info.room) {
+                Some(known) => known.name.clone_from(&info.name),
+                None if info.privacy == Privacy::Direct => self.overhear_unread(info),
+                None => {}
+            }
+        }
+        if self.seen.is_some() {
+            return;
+        }
+        let news = || rooms.iter().filter(|info| info.unread.0 > 0);
+        self.seen = Some(news().map(|info| (info.room, Seq(info.seq.0.saturating_sub(info.unread.0)))).collect());
+        let news: Vec<String> = news().map(|info| format!("{} {}", render::clean(&info.name), unread(info))).collect();
+        if !news.is_empty() {
+            self.note(&format!("unread: {}; /since shows it in the room", news.join(", ")));
+        }
     }
 
     pub(super) fn show_rooms(&mut self, ticket: Ticket, rooms: &[RoomInfo], more: bool) {
         if self.purposes.get(&ticket) == Some(&Purpose::OwnRooms) {
             self.purposes.remove(&ticket);
-            let direct = rooms.iter().filter(|info| info.privacy == Privacy::Direct);
-            direct.for_each(|info| self.overhear(info.room, info.name.clone(), info.position));
-            let unread = rooms.iter().filter(|info| info.unread.0 > 0).map(|info| {
-                self.seen.insert(info.room, Seq(info.seq.0.saturating_sub(info.unread.0)));
-                format!("{} {}", render::clean(&info.name), unread(info))
-            });
-            let unread: Vec<String> = unread.collect();
-            if !unread.is_empty() {
-                self.note(&format!("unread: {}; /since shows it in the room", unread.join(", ")));
-            }
-            return;
+            return self.own_rooms(rooms);
         }
         let Some(Purpose::Rooms { first }) = self.purposes.get_mut(&ticket) else {
             return;
