@@ -8,10 +8,10 @@ use syncnet::chat::State;
 use syncnet::chat::command::{Command, KeyId};
 use syncnet::chat::rights::Person as Speaker;
 use syncnet::talk::{
-    AccountAsk, AccountChange, Act, AdminAsk, Amendment, Auth, Hidden, Hits, KeyOffer, KeySecret, Numbered, Privacy,
-    Rank, RoomChange, Search, Standing,
+    AccountAsk, AccountChange, Act, AdminAsk, Amendment, Auth, Begin, Hidden, Hits, KeyOffer, KeySecret, Numbered,
+    Privacy, Rank, RoomChange, Search, Standing,
 };
-use syncnet::types::{AccountId, RoomId, Seq, Span, Tick};
+use syncnet::types::{AccountId, Position, RoomId, Seq, Span, Tick};
 use syncnet::wire::auth::{key_id, operator_key};
 
 use super::people::Errand;
@@ -94,8 +94,22 @@ impl World {
         self.tell_person(at, Input::Timer);
     }
 
+    /// Somebody follows a private room, and acts there from now on, or tries to.
+    pub(super) fn come_into(&mut self, at: usize, room: RoomId) {
+        if !self.people[at].own_rooms.contains(&room) {
+            self.people[at].own_rooms.push(room);
+            self.follow_from(at, room, Begin::Position(Position(1)));
+        }
+    }
+
     /// People make rooms of their own, let each other in and out, and change what was said there.
     pub(super) fn private_life(&mut self, at: usize) {
+        if let Some(&guessed) = self.oracle.insiders.private.last()
+            && self.people[at].rng.chance(5)
+        {
+            self.counts.one("private ids guessed");
+            self.come_into(at, guessed);
+        }
         let count = self.plan.people.count as u64;
         let person = &mut self.people[at];
         person.messages += 1;
@@ -114,12 +128,23 @@ impl World {
             }
             (Some(room), 8..=10) => {
                 let reminder = Amendment::Reminder { text: "private".into(), every_ms: 60_000 };
-                let amendments = [Amendment::Text(text.into()), Amendment::Deleted, Amendment::Taken, reminder];
+                let amendments = [
+                    Amendment::Text(text.into()),
+                    Amendment::Deleted,
+                    Amendment::Taken,
+                    Amendment::Settled,
+                    Amendment::Reaction("+1".into(), true),
+                    reminder,
+                ];
                 let amendment = person.rng.pick(&amendments).cloned().unwrap_or(Amendment::Settled);
                 Act::Amend { room, seq: Seq(person.rng.between(1, 5)), amendment }
             }
             (Some(room), _) => {
-                let changes = [RoomChange::Name(room_name("other")), RoomChange::Archived(false), RoomChange::Deleted];
+                let changes = [
+                    RoomChange::Name(room_name("other")),
+                    RoomChange::Archived(person.rng.chance(30)),
+                    RoomChange::Deleted,
+                ];
                 let change = person.rng.pick(&changes).cloned().unwrap_or(RoomChange::Archived(true));
                 Act::Change { room, change }
             }
@@ -235,8 +260,16 @@ impl Insiders {
 
 /// Whether whoever says something may: asked of the state before it was said.
 pub fn check_speaker(state: &State, command: &Command<'_>) -> Result<(), String> {
-    let Command::Act(Numbered { head, user, .. }) = command else { return Ok(()) };
+    let Command::Act(Numbered { head, user, act }) = command else { return Ok(()) };
     let key = state.session(head.session).map_or(KeyId::default(), |session| session.key);
+    if let Act::Post { room, .. } = act
+        && let Some(group) = state.room(*room).and_then(|room| room.group.as_deref())
+    {
+        let standing = state.accounts().key(&key).and_then(|key| group.standing(key.account));
+        if group.is_archived || standing.map_or(group.privacy != Privacy::Everybody, |is| is < Standing::Member) {
+            return Err(format!("{user} is heard in room {room}, as {standing:?} of {group:?}"));
+        }
+    }
     if state.auth() != Auth::Closed || key == KeyId::AGENTS || is_member(state, &key) {
         return Ok(());
     }

@@ -416,6 +416,11 @@ impl World {
                     Err(format!("the session of {} is gone", person.name))
                 }
             }
+            Event::Invited(info) => {
+                self.counts.one("private invitations");
+                self.come_into(at, info.room);
+                self.oracle.insiders.check(info.room, &self.people[at].key, self.oracle.model())
+            }
             Event::NoQuorum => {
                 self.counts.one("clients told of no quorum");
                 Ok(())
@@ -503,10 +508,7 @@ impl World {
             }
             (Errand::Private, Outcome::Room { room, .. }) => {
                 self.counts.one("private rooms");
-                if !self.people[at].own_rooms.contains(room) {
-                    self.people[at].own_rooms.push(*room);
-                    self.follow_from(at, *room, Begin::Position(Position(1)));
-                }
+                self.come_into(at, *room);
                 Ok(())
             }
             (Errand::Private, Outcome::Posted { .. }) => {

@@ -1,0 +1,182 @@
+//! A private room at real servers. What its people do there survives a restart of all, and to everybody else it answers like a room that never was.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+
+use syncnet::doors::native::{Decoded, decode_answer};
+use syncnet::limits;
+use syncnet::talk::{
+    Act, Amendment, Answer, Ask, Begin, Head, KeySecret, Numbered, Outcome, RoomChange, Search, Standing, Until,
+};
+use syncnet::types::{Lamport, RoomId, Seq};
+use syncnet::wire::frame::{Split, split};
+
+use super::hostile::{frame_of, hello};
+use crate::support::PATIENCE;
+use crate::support::cluster::{Cluster, Options};
+use crate::support::run::run;
+
+/// A client of raw frames.
+struct Raw {
+    stream: TcpStream,
+    input: Vec<u8>,
+    head: Head,
+    name: &'static str,
+}
+
+impl Raw {
+    fn open(cluster: &Cluster, server: &str, name: &'static str, token: &str) -> Raw {
+        let mut stream = TcpStream::connect(cluster.address(server)).expect("the port is served");
+        stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
+        stream.write_all(&hello()).expect("the server reads");
+        let mut raw = Raw { stream, input: Vec::new(), head: Head::default(), name };
+        let key = KeySecret::of_token(token).expect("a token").0;
+        let secret = std::array::from_fn(|n| key[n]);
+        let opened = raw.ask(&Ask::Open { name: name.to_string(), key, secret, lamport: Lamport(0), is_guess: false });
+        let Answer::Opened { session, .. } = opened else { panic!("{opened:?}") };
+        raw.head.session = session;
+        raw
+    }
+
+    fn ask(&mut self, ask: &Ask) -> Answer {
+        self.stream.write_all(&frame_of(ask)).expect("the server reads");
+        loop {
+            while let Split::Complete { body, consumed } = split(&self.input, limits::CLIENT_FRAME_BYTES_MAX) {
+                let answer = decode_answer(2, body).ok().and_then(Decoded::answer).expect("servers are well-behaved");
+                self.input.drain(..consumed);
+                match answer {
+                    Answer::Welcome { .. } | Answer::Quorum { .. } | Answer::Room { id: 0, .. } => {}
+                    Answer::Resend { from } if from > self.head.seq => {}
+                    Answer::Resend { .. } => return self.ask(ask),
+                    Answer::Acks(acks) if !matches!(ask, Ask::Act(act) if act.head.seq == acks[0].seq) => {}
+                    answer => return answer,
+                }
+            }
+            let mut more = [0; 4096];
+            let n = self.stream.read(&mut more).expect("an answer");
+            assert!(n > 0, "disconnected at {ask:?}");
+            self.input.extend_from_slice(&more[..n]);
+        }
+    }
+
+    fn act(&mut self, act: Act<'static>) -> Outcome {
+        self.head.seq = self.head.seq.next();
+        match self.ask(&Ask::Act(Numbered { head: self.head, user: self.name.into(), act })) {
+            Answer::Acks(mut acks) => acks.remove(0).outcome,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// All that can be tried with an id and a name, and the answers, without the id.
+    fn probe(&mut self, room: RoomId, name: &str) -> String {
+        let acts = [
+            Act::Post { room, text: "x".into(), dedup: None },
+            Act::Join { room: name.into() },
+            Act::Leave { room },
+            Act::Topic { room, text: "x".into() },
+            Act::Place { room, person: self.name.into(), standing: Some(Standing::Owner) },
+            Act::Place { room, person: self.name.into(), standing: None },
+            Act::Change { room, change: RoomChange::Deleted },
+            Act::Amend { room, seq: Seq(1), amendment: Amendment::Taken },
+        ];
+        let search = Search { room: Some(name.to_string()), ..Search::default() };
+        let asks = [
+            Ask::Lookup { id: 1, name: name.to_string(), fresh: true },
+            Ask::Lookup { id: 1, name: format!("{name}~{room}"), fresh: true },
+            Ask::Who { id: 1, room },
+            Ask::Subscribe { id: 1, room, from: Begin::Last(9), until: Until::Forever },
+            Ask::Search { id: 1, search, before: None },
+        ];
+        format!("{:?} {:?}", acts.map(|act| self.act(act)), asks.map(|ask| self.ask(&ask)))
+            .replace(&format!("{room:?}"), "")
+    }
+
+    /// All that is told without an id or a name.
+    fn browse(&mut self) -> String {
+        let search = Search { words: vec!["merger".to_string()], ..Search::default() };
+        let asks = [
+            Ask::Rooms { id: 1, after: RoomId(0) },
+            Ask::OwnRooms { id: 1 },
+            Ask::Search { id: 1, search, before: None },
+            Ask::Status { id: 1 },
+        ];
+        format!("{:?}", asks.map(|ask| self.ask(&ask)))
+    }
+}
+
+/// What `syncnet` prints on that person's machine.
+fn syncnet(cluster: &Cluster, name: &str, args: &[&str]) -> String {
+    let mut command = cluster.command("syncnet", args);
+    command
+        .env("SYNCNET_KEY_FILE", cluster.path(name))
+        .env("SYNCNET_USER", name)
+        .env("SYNCNET_PASSWORD", "correct horse");
+    run(command, "").code(0).stdout.trim().to_string()
+}
+
+fn get(path: &str, token: &str) -> String {
+    format!("GET {path} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}\r\n")
+}
+
+#[test]
+fn a_private_room_outlasts_all_servers_and_is_there_for_its_people_alone() {
+    let mut cluster = Cluster::start(Options { calm: true, ..Options::default() });
+    let [anns, bobs, eves] = ["ann", "bob", "eve"].map(|name| {
+        syncnet(&cluster, name, &["login", "--new", name]);
+        syncnet(&cluster, name, &["token", "new", "--scope", "all", "test"])
+    });
+    let bound = |name| syncnet(&cluster, name, &["token", "new", "--room", "lobby", "bound"]);
+    let (bobs_bound, eves_bound) = (bound("bob"), bound("eve"));
+    // A screen on the wall shows the lobby with bob's token.
+    let mut wall = TcpStream::connect(cluster.http("server2")).expect("the web door is open");
+    wall.set_read_timeout(Some(PATIENCE)).expect("a socket option");
+    write!(wall, "{}\r\n", get("/lobby/raw?since=all", &bobs)).expect("the server reads");
+    let mut wall = BufReader::new(wall).lines().map(|line| line.expect("the room goes on"));
+    syncnet(&cluster, "ann", &["send", "lobby", "first"]);
+    assert!(wall.any(|line| line == "first"));
+
+    let mut ann = Raw::open(&cluster, "server1", "ann", &anns);
+    let mut bob = Raw::open(&cluster, "server2", "bob", &bobs);
+    let made = ann.act(Act::Gather { name: Some("plans".into()), people: vec!["bob".into()] });
+    let Outcome::Room { room, .. } = made else { panic!("{made:?}") };
+    for text in ["the merger is on monday", "the merger costs hunter1"] {
+        ann.act(Act::Post { room, text: text.into(), dedup: None });
+    }
+    let amend = |who: &mut Raw, seq, amendment| {
+        assert_eq!(who.act(Act::Amend { room, seq: Seq(seq), amendment }), Outcome::Done)
+    };
+    amend(&mut ann, 1, Amendment::Text("the merger is on friday".into()));
+    amend(&mut bob, 1, Amendment::Reaction("+1".into(), true));
+    amend(&mut bob, 1, Amendment::Taken);
+    amend(&mut ann, 2, Amendment::Text("the merger costs hunter2".into()));
+    amend(&mut bob, 2, Amendment::Reminder { text: "hunter2".into(), every_ms: 3_600_000 });
+    amend(&mut ann, 2, Amendment::Deleted);
+    syncnet(&cluster, "ann", &["send", "lobby", "last"]);
+    assert_eq!(wall.find(|line| line == "last" || line.contains("merger")).as_deref(), Some("last"));
+
+    for server in ["server1", "server2", "server3"] {
+        cluster.kill(server);
+    }
+    cluster.launch_all();
+    cluster.await_leader("server3");
+
+    let record = syncnet(&cluster, "bob", &["tail", "--no-follow", "--events", "plans"]);
+    assert!(["monday", "friday", "bob +1", "bob sees to"].iter().all(|text| record.contains(text)), "{record}");
+    let found = syncnet(&cluster, "bob", &["search", "merger"]);
+    assert!(found.ends_with("friday") && found.lines().count() == 1, "{found}");
+    let polled = cluster.ask("server3", &get("/plans/json?poll=1", &bobs));
+    assert!(polled.contains(r#"friday","user":"ann","edited":true"#), "{polled}");
+    assert!(!record.contains("hunter") && !polled.contains("hunter"), "{record} {polled}");
+
+    let is_silent = |told: String| assert!(!told.contains("plans") && !told.contains("merger"), "{told}");
+    for (name, token) in [("eve", &eves), ("eve", &eves_bound), ("guest", &KeySecret([7; 32]).token())] {
+        let mut outsider = Raw::open(&cluster, "server3", name, token);
+        assert_eq!(outsider.probe(room, "plans"), outsider.probe(RoomId(999_999), "nothing"), "{name}");
+        is_silent(outsider.browse());
+        let [there, never] =
+            ["/plans/json?poll=1", "/nothing/json?poll=1"].map(|path| cluster.ask("server3", &get(path, token)));
+        assert_eq!(there, never);
+    }
+    is_silent(Raw::open(&cluster, "server3", "bob", &bobs_bound).browse());
+    is_silent(cluster.get("server3", "/metrics"));
+}
