@@ -7,8 +7,9 @@ use std::sync::Arc;
 use super::identity::ACCOUNTS;
 use super::{Effect, Node};
 use crate::chat::Room;
+use crate::doors::Codec;
 use crate::limits;
-use crate::types::{ServerId, SessionId, Tick};
+use crate::types::{ConnId, ServerId, SessionId, Tick};
 use crate::wire::peer::PeerMessage;
 
 /// Names as they are compared.
@@ -62,8 +63,7 @@ impl Node {
         self.presence.rests_until = now.after(limits::PRESENCE_REST);
         let mut changed = Names::new();
         for session in std::mem::take(&mut self.connections.moved) {
-            let known = self.connections.of_session(session).and_then(|_| self.state.session(session));
-            let name = known.map(|session| Arc::clone(&session.name.folded));
+            let name = self.name_here(session);
             changed.extend(self.presence.count(session, name).into_iter().flatten());
         }
         let (here, gone): (Vec<_>, Vec<_>) =
@@ -71,6 +71,12 @@ impl Node {
         let message = PeerMessage::Presence { is_all: false, here, gone };
         let links: Vec<ServerId> = self.cluster.links().filter(|server| self.tells_presence(*server)).collect();
         self.effects.extend(links.into_iter().map(|server| Effect::Peer(server, message.clone())));
+    }
+
+    /// The name of a session, if it is connected to this server.
+    fn name_here(&self, session: SessionId) -> Option<Arc<str>> {
+        self.connections.of_session(session)?;
+        self.state.session(session).map(|session| Arc::clone(&session.name.folded))
     }
 
     /// Whether that server's program knows of it.
@@ -108,14 +114,20 @@ impl Node {
     }
 
     /// The people of a room: those who are connected, and those who aren't and may come back.
-    pub(super) fn people_in(&self, room: &Room) -> (Vec<String>, Vec<String>) {
+    pub(super) fn people_in(&self, asker: ConnId, room: &Room) -> (Vec<String>, Vec<String>) {
+        // Version 1 has one list, of all who have joined.
+        if self.connections.get(asker).is_some_and(|connection| connection.codec == Some(Codec::Native(1))) {
+            return (self.state.users_in(room.id), Vec::new());
+        }
+        let uncounted = self.connections.moved.iter().filter_map(|session| self.name_here(*session)).collect();
         let alive: Vec<ServerId> =
             self.cluster.sights().filter(|sight| sight.is_here).map(|sight| sight.server).collect();
         // A server of an earlier release doesn't tell who is there.
         let is_told = alive.iter().all(|server| self.tells_presence(*server));
-        let elsewhere: Vec<&Names> = alive.iter().filter_map(|server| self.presence.elsewhere.get(server)).collect();
+        let others: Vec<&Names> =
+            alive.iter().filter_map(|server| self.presence.elsewhere.get(server)).chain([&uncounted]).collect();
         let is_here = |folded: &str| {
-            !is_told || self.presence.here.contains_key(folded) || elsewhere.iter().any(|names| names.contains(folded))
+            !is_told || self.presence.here.contains_key(folded) || others.iter().any(|names| names.contains(folded))
         };
         let (mut here, mut away) = (Vec::new(), Vec::new());
         for (folded, shown) in room.people().take(limits::WHO_USERS_MAX) {

@@ -166,7 +166,7 @@ impl Node {
             Ask::Search { id, search, before } => self.search(conn, id, &search, before),
             Ask::Who { id, room } => {
                 let (users, away) = match self.room_for(conn, room) {
-                    Ok(found) => found.map(|room| self.people_in(room)).unwrap_or_default(),
+                    Ok(found) => found.map(|room| self.people_in(conn, room)).unwrap_or_default(),
                     Err(code) => return self.refuse(conn, id, code),
                 };
                 self.reply(conn, Answer::Who { id, users, away });

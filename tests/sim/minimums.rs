@@ -112,6 +112,8 @@ const STANDARD: &[(&str, u64)] = &[
     ("power cuts behind a kill", 250),
     ("power cuts behind a restart", 190),
     ("private changes", 1_100),
+    ("private ids guessed", 200),
+    ("private invitations", 300),
     ("private messages", 2_100),
     ("private rooms", 900),
     ("reads from the log", 40_000),
