@@ -58,8 +58,10 @@ export default async function outage() {
     // Without a majority messages wait, also through a reload, and are sent when it is back.
     running[2].kill("SIGKILL");
     await until("the majority is lost", () => mara.page.evaluate(() => document.querySelector("#quiet").classList.contains("burns")));
+    await mara.sees("server1 and server3 went silent");
     await mara.says("waits for a majority");
-    await mara.page.reload();
+    const warned = mara.page.waitForEvent("dialog").then((warning) => warning.accept());
+    await Promise.all([warned, mara.page.reload()]);
     await until("it waits", () => mara.page.evaluate(() => document.querySelector("#pending")?.textContent.includes("waits for a majority")));
     await mara.pictured("no-majority");
     again(2);

@@ -3,6 +3,9 @@
 import assert from "node:assert/strict";
 import { cluster, person, until } from "./stage.mjs";
 
+/** For scrolling through ten thousand messages on a slow machine. */
+const LONG_WAY = 90_000;
+
 export default async function rooms() {
   const { http, post, program, end } = await cluster();
   try {
@@ -61,6 +64,15 @@ export default async function rooms() {
     await own.getByText("Remove for good").click();
     await jonas.sees("This message was removed.");
 
+    // A sentence stays one beside pasted text, and a moderator's edit bears her name.
+    await jonas.says("the kernel says:\n```\nlink down\n```");
+    const his = mara.page.locator("#log > li", { hasText: "the kernel says" });
+    assert.deepEqual([await his.locator(".text").textContent(), await his.locator("pre").textContent()], ["the kernel says:", "link down"]);
+    await his.hover();
+    await his.getByRole("button", { name: "Change" }).click();
+    await mara.says("see the log");
+    await jonas.sees("see the log edited by mara");
+
     // What is too long stays with its author, and holds up nothing.
     await mara.says("x".repeat(300_000));
     await mara.says("and this is short");
@@ -108,11 +120,11 @@ export default async function rooms() {
     await until("the end is reached", async () => {
       await scroll(6000);
       return lines.slice(21).every((line) => seen.has(line));
-    });
+    }, LONG_WAY);
     await until("the beginning is reached", async () => {
       await scroll(-6000);
       return (await mara.texts()).some((text) => text.endsWith("made the room"));
-    });
+    }, LONG_WAY);
     assert.ok((await mara.page.locator("#log > li").count()) <= 400, "few of them have rows");
   } finally {
     await end();

@@ -7,6 +7,8 @@ try {
   for (const scene of scenes) {
     const began = Date.now();
     await (await import(`./${scene}.mjs`)).default();
+    // Pages that look for their dead servers would slow the next scene.
+    await Promise.all(browser.contexts().map((context) => context.close()));
     console.log(`${scene}: ok, ${Math.round((Date.now() - began) / 1000)} s`);
   }
 } finally {

@@ -23,6 +23,10 @@ export default async function servers() {
     await shows("leads, server3 is away");
     await shows("It only followed, so nothing changed. No other server may fail.");
     await mara.pictured("cluster");
+    const newcomer = await mara.context.browser().newPage();
+    await newcomer.goto(`http://127.0.0.1:${http[0]}/`);
+    await until("the first visit says so, too", async () => (await newcomer.textContent(".live")).includes("server3 is away"));
+    await newcomer.close();
     again(2);
     await shows("Came back after");
     await shows("All is well");

@@ -23,8 +23,8 @@ async function free_ports(count) {
 }
 
 /** Tries until it is so. */
-export async function until(what, holds) {
-  for (const end = Date.now() + PATIENCE; Date.now() < end; ) {
+export async function until(what, holds, patience = PATIENCE) {
+  for (const end = Date.now() + patience; Date.now() < end; ) {
     if (await Promise.resolve(holds()).catch(() => false)) return;
     await new Promise((done) => setTimeout(done, 50));
   }

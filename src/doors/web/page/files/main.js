@@ -104,11 +104,11 @@ const chat = new Chat({
     go_home(`${name} is gone, or not for you any more.${lost}`);
     is_asked = true;
   },
-  quorum(available) {
+  async quorum(available) {
+    pending();
+    await servers.look();
     note(available ? "A majority is back. What waited here is sent."
       : `${list(servers.with("silent")) || "Most servers"} went silent. One side without a majority can’t store messages: what you write waits here until it is back.`);
-    servers.look();
-    pending();
   },
   lost() {
     servers.draw();
@@ -233,7 +233,7 @@ function show_cluster() {
 async function welcome(fault) {
   const live = document.createElement("div");
   greet(chat, decoded(location.hash.slice(1)), fault, live);
-  const past = await chat.ask({ type: "past" });
+  const [past] = await Promise.all([chat.ask({ type: "past" }), servers.look()]);
   if (!past.changes) return;
   live.className = "live";
   const [sentence] = servers.sentence();
@@ -278,6 +278,7 @@ function later() {
     if (is_busy()) return later();
     const mine = draw_rooms(chat.rooms.values(), at("chat").hidden ? null : current, chat.me, (room) => chat.open(room));
     head();
+    if (current) messages.permit(`${chat.account} ${chat.moderates(current)}`);
     if (at("chat").hidden || !current) return;
     document.title = `${mine ? `(${mine}) ` : ""}${current.title(chat.me)} · SyncNet`;
   }, 100);
@@ -353,5 +354,9 @@ document.addEventListener("visibilitychange", () => is_looking() && see());
 shade();
 at("me").textContent = at("author").textContent = chat.me;
 if (chat.me && !place().position && location.pathname === "/") chat.restore(place().room);
+// The outbox belongs to the tab: it survives a reload, and ends when the tab is closed.
+addEventListener("beforeunload", (event) => {
+  if (!chat.is_left && chat.session.waiting.some(({ act }) => act.post)) event.preventDefault();
+});
 addEventListener("pagehide", () => current && chat.keep(current));
 navigator.serviceWorker?.register("/worker.js").catch(() => {});

@@ -2,6 +2,7 @@
 
 import { dialog } from "../base/dialog.js";
 import { at, button, make } from "../base/dom.js";
+import { span } from "../base/time.js";
 
 /** @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/chat.js").Chat} Chat */
 
@@ -36,19 +37,24 @@ export class People {
     if (this.room !== room) return;
     const programs = new Set(room.items.slice(-RECENT).filter((item) => item.event === "notice").map((item) => item.user));
     const people = here.filter((/** @type {string} */ name) => !programs.has(name));
-    this.names = [...people, ...away];
+    // Of a private room the servers name all people.
+    const left = room.privacy === "everybody" ? [...room.left.keys()].reverse() : [];
+    const absent = [...new Set([...away, ...left])].filter((name) => !here.includes(name));
+    this.names = [...people, ...absent];
     const part = (/** @type {string} */ title, /** @type {string[]} */ names, /** @type {string} */ dot) => (names.length ? [
       make("h2", {}, `${title}, ${names.length}`),
       make("ul", {}, ...names.map((name) => make("li", {}, this.person(room, name, dot)))),
     ] : []);
-    at("people").replaceChildren(...part("Here", people, "dot"), ...part("Away", away, "dot away"), ...part("Programs", [...programs].sort(), "dot"));
+    at("people").replaceChildren(...part("Here", people, "dot"), ...part("Away", absent, "dot away"), ...part("Programs", [...programs].sort(), "dot"));
   }
 
   /** @param {Room} room @param {string} name @param {string} dot */
   person(room, name, dot) {
     const is_me = name === this.chat.me;
+    const left = room.left.get(name);
+    const remark = is_me ? "you" : left !== undefined && span(Math.max(60_000, Date.now() - left));
     return make("button", { type: "button", disabled: is_me, onclick: () => this.about(room, name) },
-      make("span", { class: dot, "aria-hidden": "true" }), make("span", { class: "label", dir: "auto" }, name), is_me && make("span", { class: "small" }, "you"));
+      make("span", { class: dot, "aria-hidden": "true" }), make("span", { class: "label", dir: "auto" }, name), remark && make("span", { class: "small" }, remark));
   }
 
   /** @param {Room} room @param {string} name */

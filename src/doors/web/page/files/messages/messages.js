@@ -30,6 +30,7 @@ export class Messages {
     /** @type {Room | null} */
     this.room = null;
     this.me = "";
+    this.rights = "";
     /** The items of the room that have rows: from the first up to the second, which has none. */
     this.from = 0;
     this.to = 0;
@@ -72,6 +73,13 @@ export class Messages {
     this.end();
     this.missed = missed;
     this.go_to();
+  }
+
+  /** Rows offer what the reader may do, which may become known after they were drawn. @param {string} rights */
+  permit(rights) {
+    if (rights === this.rights) return;
+    this.rights = rights;
+    this.hold(() => this.draw(this.from, this.to));
   }
 
   /** Shows the end, and stays there. */

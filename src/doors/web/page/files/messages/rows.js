@@ -52,12 +52,15 @@ function stored(item) {
 /** @param {Item} item @param {string} me @param {Acts} by */
 function said(item, me, by) {
   const text = [item.title, item.text].filter(Boolean).join(": ");
-  const fenced = /^```\w*\n?([^]*?)\n?```$/.exec(text);
   const body = make("div", { class: "said" });
   const editor = item.editor === item.user ? "" : ` by ${item.editor}`;
   const edited = item.edited === undefined ? "" : make("span", { class: "small", title: `at ${clock(item.edited)}` }, ` edited${editor}`);
-  if (fenced || text.split("\n").length >= PASTED) body.append(pasted(fenced ? fenced[1] : text, me), edited);
-  else body.append(make("div", { class: "text", dir: "auto" }, ...rich(text, me), edited));
+  // Every second part stood between fences.
+  text.split(/\n?```(?:\w*\n)?([^]+?)\n?```\n?/).forEach((part, n) => {
+    if (n % 2 || part.split("\n").length >= PASTED) body.append(pasted(part, me));
+    else if (part) body.append(make("div", { class: "text", dir: "auto" }, ...prose(part, me)));
+  });
+  (body.querySelector(":scope > .text:last-child") ?? body).append(edited);
   if (item.link && /^https?:/.test(item.link)) body.append(link(item.link, item.link, { class: "small" }));
   const signs = Object.entries(item.signs ?? {}).filter(([, who]) => who.length).map(([sign, who]) => `${sign} ${who.join(", ")}`);
   const care = item.settled ? `${item.taken} has settled it` : item.taken ? `${item.taken} is on it` : "";
@@ -65,6 +68,9 @@ function said(item, me, by) {
   if (below) body.append(make("div", { class: "small", dir: "auto" }, below));
   return [body, acts(item, text, me, by)];
 }
+
+/** A text in which code may stand between backticks. @param {string} text @param {string} me */
+const prose = (text, me) => text.split(/`([^`\n]+)`/).flatMap((part, n) => (n % 2 ? [make("code", {}, part)] : rich(part, me)));
 
 /** @param {Item} item @param {string} text @param {string} me @param {Acts} by */
 function acts(item, text, me, by) {
@@ -74,7 +80,7 @@ function acts(item, text, me, by) {
   if (!item.taken) all.push(button("Take", () => by.act({ take: { room, seq } }), { title: "Say that you see to it" }));
   if (item.user !== me) {
     const has = item.signs?.["👍"]?.includes(me) ?? false;
-    all.push(button("👍", () => by.act({ react: { room, seq, sign: "👍", on: !has } }), { "aria-label": "Agree", "aria-pressed": has }));
+    all.push(button("Agree", () => by.act({ react: { room, seq, sign: "👍", on: !has } }), { "aria-pressed": has }));
   }
   return make("div", { class: "acts" }, ...all);
 }

@@ -434,7 +434,8 @@ export class Chat {
   async come_to(outcome) {
     const known = this.rooms.get(outcome.room) ?? this.know({ ...outcome, seq: 0 });
     const own = await this.ask({ type: "own_rooms" });
-    own.rooms?.forEach((/** @type {any} */ info) => this.know(info));
+    const found = await this.ask({ type: "lookup", name: outcome.name });
+    [...(own.rooms ?? []), found.room].forEach((info) => info && this.know(info));
     if (this.moves === this.asked_at) this.open(known);
     else this.by.note(`The room ${known.title(this.me)} is there now.`);
   }

@@ -6,6 +6,8 @@ import { goes_on, state } from "./alerts.js";
 /** Items of a room that are kept, and how many go at once when there are more. */
 export const KEPT = 20_000;
 const DROPPED = 1000;
+/** People who are remembered after they have left. */
+const LEFT_MAX = 20;
 
 /**
  * `earlier` are the numbers of messages whose place it took, `changed` is when it last did, `times` how often an alert has fired on that day.
@@ -27,6 +29,8 @@ export class Room {
     this.orphans = [];
     /** @type {Set<Item>} */
     this.burning = new Set();
+    /** When people left who haven't come back, the last at the end. @type {Map<string, number>} */
+    this.left = new Map();
     this.next = 0;
     /** Where it was read from. */
     this.first = 0;
@@ -104,7 +108,12 @@ export class Room {
     this.seq = Math.max(this.seq, item.seq);
     if (item.event === "topic") this.topic = item.text ?? "";
     if (item.event === "archived") this.archived = item.on ?? false;
-    if (item.event === "joined" || item.event === "left") return { what: "people" };
+    if (item.event === "joined" || item.event === "left") {
+      this.left.delete(item.user);
+      if (item.event === "left") this.left.set(item.user, item.time);
+      if (this.left.size > LEFT_MAX) this.left.delete([...this.left.keys()][0]);
+      return { what: "people" };
+    }
     if (item.of !== undefined) return this.amend(item);
     if (this.seen && !this.fresh && item.seq > this.seen) this.fresh = item.position;
     const before = item.key ? this.items.findLast((other) => other.key === item.key && other.user === item.user) : undefined;
