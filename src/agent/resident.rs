@@ -72,7 +72,7 @@ pub struct Resident {
     last_ticket: u64,
     waiting: BTreeMap<Ticket, Waiting>,
     /// Rooms that were found, under the names that clients gave.
-    rooms: BTreeMap<String, RoomId>,
+    pub(super) rooms: BTreeMap<String, RoomId>,
     /// Somebody else has the name: another is to be taken.
     needs_name: bool,
     /// When it was last given a message.
@@ -165,6 +165,8 @@ impl Resident {
         let ticket = self.ticket(waiting);
         match room {
             Some(room) => self.say(now, ticket, room, false),
+            // Only in its session does a name mean the account's private room rather than a public one.
+            None if !KeySecret(self.options.key).is_none() => self.create(now, ticket),
             None => {
                 let question = Question::Lookup { name, fresh: false };
                 self.step(now, Input::Call(Call::Ask { ticket, question }));

@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use super::resident::{AgentWish, Posting, Resident};
 use crate::limits;
 use crate::talk::Answer;
-use crate::types::{ConnId, Tick};
+use crate::types::{ConnId, LogIndex, Tick};
 
 /// All of them. There is none before its first message.
 #[derive(Clone, Debug)]
@@ -16,13 +16,22 @@ pub struct Residents {
     secret: [u8; 16],
     seed: u64,
     all: Vec<Resident>,
+    /// The rooms that they remember by name were found after this entry.
+    rooms_since: LogIndex,
     wishes: VecDeque<(usize, AgentWish)>,
 }
 
 impl Residents {
     #[must_use]
     pub fn new(secret: [u8; 16], seed: u64) -> Residents {
-        Residents { secret, seed, all: Vec::new(), wishes: VecDeque::new() }
+        Residents { secret, seed, all: Vec::new(), rooms_since: LogIndex(0), wishes: VecDeque::new() }
+    }
+
+    /// That entry has renamed or deleted a room: names that were looked up before it may mean other rooms.
+    pub fn forget_rooms_before(&mut self, index: LogIndex) {
+        if std::mem::replace(&mut self.rooms_since, index) != index {
+            self.all.iter_mut().for_each(|resident| resident.rooms.clear());
+        }
     }
 
     /// Takes a message. `asker` is answered, whatever comes of it.

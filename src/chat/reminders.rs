@@ -45,11 +45,18 @@ impl Reminders {
         due.map(|(&(_, room, seq), reminder)| (room, seq, reminder))
     }
 
-    /// Begins one at that age, in the place of an earlier one of the same message.
+    /// Begins one at that age, or gives an earlier one of the same message its interval.
     ///
     /// # Errors
     /// [`Code::RemindersFull`].
     pub(super) fn add(&mut self, age_ms: u64, (room, seq): (RoomId, Seq), reminder: Reminder) -> Result<(), Code> {
+        // A repetition stands for its message, and the repetitions until now go on doing so.
+        let earlier =
+            self.all().find(|(_, there, of, earlier)| *there == room && (*of == seq || earlier.repeats.contains(&seq)));
+        let (seq, reminder) = match earlier {
+            Some((_, _, of, earlier)) => (of, Reminder { every_ms: reminder.every_ms, ..earlier.clone() }),
+            None => (seq, reminder),
+        };
         self.end(room, seq);
         if self.due.len() >= limits::REMINDERS_MAX {
             return Err(Code::RemindersFull);

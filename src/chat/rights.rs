@@ -143,8 +143,12 @@ fn is_private(group: Option<&Group>) -> bool {
     group.is_some_and(|group| group.privacy != Privacy::Everybody)
 }
 
-fn standing(person: Person<'_>, group: Option<&Group>) -> Option<Standing> {
+/// What somebody is in a room. Administrators own every public room, whatever its owner has made them.
+pub(super) fn standing(person: Person<'_>, group: Option<&Group>) -> Option<Standing> {
     match person {
+        Person::Account(account, _) if account.rank == Rank::Administrator && !is_private(group) => {
+            Some(Standing::Owner)
+        }
         Person::Account(account, _) => group?.standing(account.id),
         Person::Operator | Person::Agent | Person::Guest => None,
     }
@@ -153,7 +157,6 @@ fn standing(person: Person<'_>, group: Option<&Group>) -> Option<Standing> {
 /// Whether the people of a room let somebody do it who may do such things elsewhere.
 fn stands(person: Person<'_>, group: Option<&Group>, wish: Wish<'_>) -> Result<(), Code> {
     let standing = standing(person, group);
-    let administers = matches!(person, Person::Account(account, _) if account.rank == Rank::Administrator);
     let needed = match wish {
         Wish::Moderate(_) => Standing::Moderator,
         Wish::Govern(_) => Standing::Owner,
@@ -176,8 +179,7 @@ fn stands(person: Person<'_>, group: Option<&Group>, wish: Wish<'_>) -> Result<(
             return Ok(());
         }
     };
-    // Rooms that everybody may find are the administrators' business, too.
-    if standing >= Some(needed) || (administers && !is_private(group)) { Ok(()) } else { Err(Code::NotPermitted) }
+    if standing >= Some(needed) { Ok(()) } else { Err(Code::NotPermitted) }
 }
 
 #[cfg(test)]
@@ -278,6 +280,7 @@ mod tests {
             (ann, Privacy::Everybody, Some(Standing::Moderator), "rwm-"),
             (ann, Privacy::Everybody, Some(Standing::Owner), "rwmg"),
             (root, Privacy::Everybody, None, "rwmg"),
+            (root, Privacy::Everybody, Some(Standing::Banned), "rwmg"),
             (Person::Guest, Privacy::Everybody, None, "rw--"),
             (ann, Privacy::Members, None, "0000"),
             (ann, Privacy::Members, Some(Standing::Banned), "0000"),

@@ -12,7 +12,7 @@ use crate::cluster::message::{ClusterMessage, Entry, EntryKind};
 use crate::doors::Codec;
 use crate::limits;
 use crate::log::{FoundItem, ItemRef, ReadRequest};
-use crate::talk::{Ack, Act, Amendment, Answer, Item, Name, Standing};
+use crate::talk::{Ack, Act, Amendment, Answer, Item, Name, Outcome, Standing};
 use crate::types::{AccountId, GroupId, LogIndex, Part, Position, RoomId, Seq, Span, Tick};
 use crate::wire::{Error, entry};
 
@@ -36,6 +36,8 @@ pub(super) struct Applying {
     caught_up: bool,
     /// Since when there is something committed and nothing was applied.
     stuck: Option<Tick>,
+    /// See [`Node::rooms_changed`].
+    rooms_changed: LogIndex,
 }
 
 impl Applying {
@@ -75,6 +77,12 @@ impl Applying {
 }
 
 impl Node {
+    /// The last entry by which a room may have lost its name.
+    #[must_use]
+    pub fn rooms_changed(&self) -> LogIndex {
+        self.applying.rooms_changed
+    }
+
     /// Applies what is committed and durable, a bounded number of commands a turn, and an entry's all together. Whether it applied any.
     pub(super) fn apply(&mut self, turn: &mut Turn) -> bool {
         let end = self.cluster.commit().min(self.cluster.applicable());
@@ -129,7 +137,12 @@ impl Node {
     /// What was read for a state that is no more isn't taken any more.
     pub(super) fn forget_applying(&mut self) {
         self.readings.retain(|_, reading| *reading != Reading::Apply);
-        self.applying = Applying { aim: self.applying.aim, caught_up: self.applying.caught_up, ..Applying::default() };
+        self.applying = Applying {
+            aim: self.applying.aim,
+            caught_up: self.applying.caught_up,
+            rooms_changed: self.state.applied(),
+            ..Applying::default()
+        };
     }
 
     fn apply_entry(&mut self, entry: &Entry, turn: &mut Turn) {
@@ -184,7 +197,9 @@ impl Node {
                 self.fanout.publish(&item);
             }
         }
-        if let Command::Act(act) = command {
+        if let Command::Act(act) = command
+            && let Reply::Act { fate: ActFate::Outcome(Outcome::Done | Outcome::Room { .. }), .. } = applied.result
+        {
             if let Act::Rename { .. } = act.act
                 && self.connections.of_session(act.head.session).is_some()
             {
@@ -237,7 +252,10 @@ impl Node {
                     self.invite(*room, std::slice::from_ref(person));
                 }
             }
-            Act::Change { .. } => self.review_readers(),
+            Act::Change { .. } => {
+                self.applying.rooms_changed = index;
+                self.review_readers();
+            }
             // What was encoded of the room still says it.
             Act::Amend { room, amendment: Amendment::Deleted, .. } => self.fanout.reset(self.state.end_of(*room)),
             _ => {}

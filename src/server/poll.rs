@@ -454,7 +454,10 @@ impl Server {
         let now = self.now.tick;
         for (asker, errand) in std::mem::take(&mut self.clients.errands) {
             match errand {
-                Errand::Post(posting) => self.agents.post(now, asker, *posting),
+                Errand::Post(posting) => {
+                    self.agents.forget_rooms_before(self.node.rooms_changed());
+                    self.agents.post(now, asker, *posting);
+                }
                 Errand::Figures => {
                     let figures = self.figures();
                     self.clients.show(asker, &figures);

@@ -180,3 +180,19 @@ fn a_private_room_outlasts_all_servers_and_is_there_for_its_people_alone() {
     is_silent(Raw::open(&cluster, "server3", "bob", &bobs_bound).browse());
     is_silent(cluster.get("server3", "/metrics"));
 }
+
+#[test]
+fn a_post_over_http_goes_to_the_room_that_has_the_name_for_its_account_now() {
+    let cluster = Cluster::start(Options { alone: true, ..Options::default() });
+    syncnet(&cluster, "ann", &["login", "--new", "ann"]);
+    let token = syncnet(&cluster, "ann", &["token", "new", "--scope", "all", "test"]);
+    let mut ann = Raw::open(&cluster, "server1", "ann", &token);
+    let made = ann.act(Act::Gather { name: Some("ops".into()), people: Vec::new() });
+    let Outcome::Room { room, .. } = made else { panic!("{made:?}") };
+    cluster.syncnet(&["send", "-u", "eve", "ops", "a public namesake"], "").code(0);
+    cluster.ask("server1", &get("/ops/publish?message=before", &token));
+    ann.act(Act::Change { room, change: RoomChange::Name("old".into()) });
+    cluster.ask("server1", &get("/ops/publish?message=after", &token));
+    assert!(syncnet(&cluster, "ann", &["tail", "--no-follow", "old"]).ends_with("ann: before"));
+    assert_eq!(cluster.messages("server1", "ops").texts("text"), ["a public namesake", "after"]);
+}

@@ -23,10 +23,8 @@ impl State {
         }
         let own = self.speaker(id);
         let is_author = || own.is_ok_and(|own| self.recent.author(room, seq, self.clock.time_ms) == Some(own));
-        let moderates = || {
-            let key = self.sessions.get(id).map(|session| session.key).unwrap_or_default();
-            may(self.auth, self.accounts.person(&key, self.clock.time_ms), Wish::Moderate(there.into())).is_ok()
-        };
+        let moderates =
+            || self.person_in(id).and_then(|person| may(self.auth, person, Wish::Moderate(there.into()))).is_ok();
         let is_permitted = match amendment {
             Amendment::Text(_) | Amendment::Deleted => is_author() || moderates(),
             Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. } => true,

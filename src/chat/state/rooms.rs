@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::super::command::KeyId;
 use super::super::groups::Group;
-use super::super::rights::Person;
+use super::super::rights::{self, Person};
 use super::super::rooms::Room;
 use super::acts::found;
 use super::{Items, State};
@@ -13,10 +13,15 @@ use crate::talk::{Code, Name, Outcome, Privacy, RoomChange, Standing};
 use crate::types::{AccountId, Origin, Position, RoomId, SessionId};
 
 impl State {
+    /// Who speaks in a session.
+    pub(super) fn person_in(&self, id: SessionId) -> Result<Person<'_>, Code> {
+        let key = self.sessions.get(id).ok_or(Code::NoSuchSession)?.key;
+        Ok(self.accounts.person(&key, self.clock.time_ms))
+    }
+
     /// The account that speaks in a session.
     pub(super) fn speaker(&self, id: SessionId) -> Result<AccountId, Code> {
-        let key = self.sessions.get(id).ok_or(Code::NoSuchSession)?.key;
-        match self.accounts.person(&key, self.clock.time_ms) {
+        match self.person_in(id)? {
             Person::Account(account, _) => Ok(account.id),
             Person::Operator | Person::Agent | Person::Guest => Err(Code::LoginNeeded),
         }
@@ -106,9 +111,8 @@ impl State {
         let person = self.accounts.named(&person.folded).ok_or(Code::NoSuchAccount)?.id;
         let group = self.rooms.get(room).ok_or(Code::NoSuchRoom)?.group.as_deref();
         let privacy = group.map_or(Privacy::Everybody, |group| group.privacy);
-        let of = |person| group.and_then(|group| group.standing(person));
-        // Administrators see to rooms that everybody may find as their owners do.
-        let (mine, theirs) = (of(own).unwrap_or(Standing::Owner), of(person));
+        let mine = rights::standing(self.person_in(id)?, group).unwrap_or(Standing::Member);
+        let theirs = group.and_then(|group| group.standing(person));
         let is_above = mine == Standing::Owner || theirs.max(standing) < Some(Standing::Moderator);
         let is_permitted = if person == own { standing < Some(mine) } else { is_above };
         if !is_permitted || privacy == Privacy::Direct {

@@ -221,6 +221,8 @@ fn a_room_is_reminded_until_somebody_sees_to_it() {
         log.apply(&remind());
         assert_eq!(messages(&log), n);
     }
+    log.amend(bob, LOBBY, 3, Amendment::Reminder { text: "nobody sees".into(), every_ms: minute });
+    assert!(log.state.due(log.age_ms + minute, 9).contains(&remind()), "a repetition stands for its message");
     assert_eq!(log.amend(ann, LOBBY, 1, Amendment::Taken), Outcome::Done);
     log.age_ms += 2 * minute;
     assert!(!log.state.due(log.age_ms, 9).contains(&remind()));
