@@ -126,6 +126,11 @@ fn a_direct_message_waits_for_its_reader() {
     ann.sees("made bob member");
     let mut bob = person(&cluster, "bob", &["plans"]);
     assert!(bob.sees("ann: lunch?").starts_with("[ann & bob]"));
+    bob.sees("you are in plans");
+    ann.enters("/msg bob lunch?");
+    bob.until("she asks again", |bob| bob.count("lunch?") == 2);
+    bob.enters("/reply not for plans");
+    bob.sees("the last message is in ann & bob");
     bob.enters("/msg ann");
     bob.enters("/reply yes");
     ann.sees("bob: @ann \"lunch?\": yes");

@@ -18,6 +18,8 @@ pub struct ShownMessage {
     pub item: Item<'static>,
     /// The number under which it was first shown, before other messages took its place.
     pub first: Seq,
+    /// The number that it had when a reminder was set: the reminder ends by that one.
+    pub reminded: Option<Seq>,
     is_deleted: bool,
     /// `edited`, `ann sees to it`, `+1 bob`.
     marks: Vec<String>,
@@ -47,7 +49,11 @@ impl ShownMessage {
         format!("{line}  {}", style.faint(&render::clean(&format!("[{}]", self.marks.join(", ")))))
     }
 
-    fn amend(&mut self, user: &str, amendment: &Amendment<'_>) {
+    fn has_number(&self, seq: Seq) -> bool {
+        self.item.seq == seq || self.first == seq || self.reminded == Some(seq)
+    }
+
+    fn amend(&mut self, seq: Seq, user: &str, amendment: &Amendment<'_>) {
         let (mark, is_on) = match amendment {
             Amendment::Text(text) => {
                 edit(&mut self.item, user, text);
@@ -60,7 +66,10 @@ impl ShownMessage {
             Amendment::Reaction(sign, is_on) => (reaction(sign, user), *is_on),
             Amendment::Taken => (format!("{user} sees to it"), true),
             Amendment::Settled => (format!("{user} has settled it"), true),
-            Amendment::Reminder { .. } => (format!("{user} set a reminder"), true),
+            Amendment::Reminder { .. } => {
+                self.reminded = Some(seq);
+                (format!("{user} set a reminder"), true)
+            }
         };
         self.marks.retain(|other| *other != mark);
         self.marks.extend(is_on.then_some(mark));
@@ -78,8 +87,8 @@ impl ShownMessages {
     /// Takes the next item. Gives the earlier message that it changes, if that is remembered.
     pub fn take(&mut self, item: &Item<'static>) -> Option<&ShownMessage> {
         if let What::Amended(seq, amendment) = &item.what {
-            let message = self.0.iter_mut().rfind(|message| message.item.seq == *seq || message.first == *seq)?;
-            message.amend(&item.user, amendment);
+            let message = self.0.iter_mut().rfind(|message| message.has_number(*seq))?;
+            message.amend(*seq, &item.user, amendment);
             return Some(message);
         }
         if !item.what.is_message() {
@@ -90,11 +99,12 @@ impl ShownMessages {
         // An alert that fires again is news, and nobody has taken it yet.
         let replaced = self.0.iter().rposition(|message| replaces(item, &message.item));
         let replaced = replaced.and_then(|at| self.0.remove(at)).filter(|old| priority(item) <= priority(&old.item));
-        let (first, marks) = replaced.map_or((item.seq, Vec::new()), |old| (old.first, old.marks));
+        let (first, reminded, marks) =
+            replaced.map_or((item.seq, None, Vec::new()), |old| (old.first, old.reminded, old.marks));
         if self.0.len() == MESSAGES_MAX {
             self.0.pop_front();
         }
-        self.0.push_back(ShownMessage { item: item.clone(), first, is_deleted: false, marks });
+        self.0.push_back(ShownMessage { item: item.clone(), first, reminded, is_deleted: false, marks });
         self.0.back().filter(|_| first != item.seq)
     }
 
@@ -102,7 +112,7 @@ impl ShownMessages {
     #[must_use]
     pub fn about(&self, item: &Item<'_>) -> String {
         let What::Amended(seq, amendment) = &item.what else { return String::new() };
-        match self.0.iter().rfind(|message| message.item.seq == *seq || message.first == *seq) {
+        match self.0.iter().rfind(|message| message.has_number(*seq)) {
             // Its words are to vanish, not to be printed once more.
             Some(message) if **amendment == Amendment::Deleted => {
                 format!("a message of {}", render::clean(&message.item.user))

@@ -56,6 +56,8 @@ enum Purpose {
     Tell(String),
     /// Going to where they talk.
     Visit,
+    /// Making a private room, to go there.
+    Gather(String),
     OwnRooms,
     Name(String),
     Rooms {
@@ -110,6 +112,9 @@ pub struct Model {
     session: Option<SessionId>,
     rooms: BTreeMap<RoomId, Joined>,
     current: Option<RoomId>,
+    /// Where the user's last message stands, and the last one of others, since the user went to `current`.
+    said_in: Option<RoomId>,
+    heard_in: Option<RoomId>,
     /// How far the user had read when the chat began, where there was more; `None` until a server has said it.
     seen: Option<BTreeMap<RoomId, Seq>>,
     purposes: BTreeMap<Ticket, Purpose>,
@@ -137,6 +142,8 @@ impl Model {
             session: None,
             rooms: BTreeMap::new(),
             current: None,
+            said_in: None,
+            heard_in: None,
             seen: None,
             purposes: BTreeMap::new(),
             last_ticket: 0,
@@ -336,7 +343,8 @@ impl Model {
                 }
                 // Whether it was done or not, this does no harm, and what was typed for the room waits for it.
                 Some(Purpose::Create(room) | Purpose::Join(room)) => self.join(room),
-                Some(Purpose::Visit) => self.drop_held(),
+                // The name may be that of a public room.
+                Some(Purpose::Visit | Purpose::Gather(_)) => self.drop_held(),
                 Some(Purpose::Leave(room)) => self.submit(Purpose::Leave(room), Act::Leave { room }),
                 _ => {}
             },
@@ -406,7 +414,7 @@ impl Model {
     /// Whether the user is on the way to another room.
     fn moving(&self) -> bool {
         self.purposes.values().any(|purpose| match purpose {
-            Purpose::Create(_) | Purpose::Join(_) | Purpose::Visit => true,
+            Purpose::Create(_) | Purpose::Join(_) | Purpose::Visit | Purpose::Gather(_) => true,
             Purpose::Leave(room) => self.current == Some(*room),
             _ => false,
         })

@@ -1,5 +1,6 @@
 //! What Tab completes: commands, and the names of people and rooms that were seen.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -50,7 +51,7 @@ impl Names {
         }
     }
 
-    /// Whether Tab was pressed since the last call. The editor may have printed a list of names then.
+    /// Whether Tab or Ctrl-R was pressed since the last call. The editor may print lines of its own then.
     #[must_use]
     pub fn was_asked(&self) -> bool {
         std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner).was_asked)
@@ -96,7 +97,14 @@ impl Hinter for Names {
     type Hint = String;
 }
 
-impl Highlighter for Names {}
+impl Highlighter for Names {
+    /// Another prompt is that of Ctrl-R, which puts off what is printed, perhaps until behind the entered line.
+    fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, default: bool) -> Cow<'b, str> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).was_asked |= !default;
+        prompt.into()
+    }
+}
+
 impl Validator for Names {}
 impl Helper for Names {}
 

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, select};
 use nix::sys::signal::{SigSet, Signal};
 use rustix::termios::{OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetattr};
-use rustyline::config::{CompletionType, Config};
+use rustyline::config::{ColorMode, CompletionType, Config};
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{Editor, ExternalPrinter};
@@ -150,7 +150,9 @@ pub fn run(options: Options, trust: Trust, room: String, style: Style, history: 
 /// The line editor, and what prints above its prompt.
 fn prompt(names: Names) -> rustyline::Result<(Editor<Names, FileHistory>, impl ExternalPrinter + 'static)> {
     let config = Config::builder().max_history_size(limits::CLIENT_HISTORY_LINES_MAX)?;
-    let config = config.auto_add_history(true).completion_type(CompletionType::List).build();
+    // `Names` colours nothing, but learns of Ctrl-R only as a highlighter.
+    let config =
+        config.color_mode(ColorMode::Forced).auto_add_history(true).completion_type(CompletionType::List).build();
     let mut editor: Editor<Names, FileHistory> = Editor::with_config(config)?;
     editor.set_helper(Some(names));
     if log::set_logger(&EditorLog).is_ok() {

@@ -18,7 +18,7 @@ impl Model {
     /// A private room, and its people to come.
     pub(super) fn gather(&mut self, room: String) {
         let act = Act::Gather { name: Some(room_name(&room)), people: Vec::new() };
-        self.submit(Purpose::Create(room), act);
+        self.submit(Purpose::Gather(room), act);
     }
 
     /// Something for these people alone. Without a text the user goes to where they talk.
@@ -67,6 +67,14 @@ impl Model {
             Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => Some(false),
             Amendment::Reminder { .. } => None,
         };
+        if is_own == Some(true) {
+            if self.purposes.values().any(|purpose| matches!(purpose, Purpose::Say { .. } | Purpose::Tell(_))) {
+                return self.note("your last message isn't stored yet; try again when it is");
+            }
+            if self.is_elsewhere(self.said_in) {
+                return;
+            }
+        }
         let Some((message, others)) = self.meant(words, is_own) else { return };
         match &mut amendment {
             // There is no way back.
@@ -77,13 +85,28 @@ impl Model {
             Amendment::Reminder { text, .. } => *text = render::beginning(&message.text()).into(),
             Amendment::Text(_) | Amendment::Deleted | Amendment::Taken | Amendment::Settled => {}
         }
-        self.submit(Purpose::Change, Act::Amend { room: message.item.room, seq: message.item.seq, amendment });
+        let is_care = matches!(amendment, Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. });
+        let seq = message.reminded.filter(|_| is_care).unwrap_or(message.item.seq);
+        self.submit(Purpose::Change, Act::Amend { room: message.item.room, seq, amendment });
     }
 
     /// A reply is an ordinary message that mentions the author and quotes the beginning, so every door can show it.
     pub(super) fn reply(&mut self, text: &str, held: bool) {
+        if self.is_elsewhere(self.heard_in) {
+            return;
+        }
         let Some((message, _)) = self.meant("", Some(false)) else { return };
         self.say(format!("@{} \"{}\": {text}", message.item.user, render::beginning(&message.text())), held);
+    }
+
+    /// Whether the last message is in another room, which the user is told: words that are meant for a direct talk must not appear here.
+    fn is_elsewhere(&mut self, last: Option<RoomId>) -> bool {
+        let other = last.filter(|_| last != self.current).and_then(|room| self.rooms.get(&room));
+        let Some(name) = other.map(|room| render::clean(&room.name)) else { return false };
+        self.note(&format!(
+            "✗ the last message is in {name}; go to the room that you mean with /msg NAME or /join ROOM"
+        ));
+        true
     }
 
     /// The last message that fits, and how many others do. The user is told if there is none.

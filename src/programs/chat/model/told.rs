@@ -80,7 +80,7 @@ impl Model {
                 let more = if left > 0 { format!(", {left} pending") } else { String::new() };
                 self.note(&format!("✓ sent{more}"));
             }
-            (Purpose::Create(room), Outcome::Room { .. }) => self.join(room),
+            (Purpose::Create(room) | Purpose::Gather(room), Outcome::Room { .. }) => self.join(room),
             (Purpose::Tell(text), Outcome::Room { room, name, position, .. }) => {
                 self.told(room, name.to_string(), position, text);
             }
@@ -122,7 +122,7 @@ impl Model {
             }
             (purpose, Outcome::Refused(code)) => {
                 self.note(&code.to_string());
-                if matches!(purpose, Purpose::Create(_) | Purpose::Join(_) | Purpose::Visit) {
+                if matches!(purpose, Purpose::Create(_) | Purpose::Join(_) | Purpose::Visit | Purpose::Gather(_)) {
                     self.drop_held();
                 }
             }
@@ -138,7 +138,7 @@ impl Model {
             topic => format!(": {}", render::clean(topic)),
         };
         self.note(&format!("you are in {shown}{topic}"));
-        self.current = Some(room);
+        (self.current, self.said_in, self.heard_in) = (Some(room), None, None);
         if let Some(known) = self.rooms.get_mut(&room) {
             known.name = name;
         } else {
@@ -176,6 +176,11 @@ impl Model {
         let Some(room) = self.rooms.get_mut(&item.room) else { return };
         let history = item.position <= room.history;
         let message = item.what.is_message();
+        if message && Some(item.session) == self.session {
+            self.said_in = Some(item.room);
+        } else if message {
+            self.heard_in = Some(item.room);
+        }
         let about = room.shown.about(item);
         let changed = room.shown.take(item).map(|changed| {
             let (_, time) = self.clock.clone().read(changed.item.time_ms);
