@@ -98,6 +98,8 @@ fn a_message_changes_where_it_stands_and_the_timeline_has_every_step() {
     ann.prompts("half a");
     assert_eq!(["hosts", "hullo", "chatter", "you are in"].map(|text| ann.count(text)), [1, 0, 1, 1], "{ann:?}");
 
+    person(&cluster, "cy", &["ops"]).sees("ci: 5 of 5 hosts  [bob sees to it]");
+
     let tail = |form| cluster.syncnet(&["tail", "--no-follow", form, "ops"], "").code(0).stdout;
     let timeline = tail("--markdown");
     let steps: Vec<&str> = timeline.lines().filter_map(|line| line.split("** ").nth(1)).collect();

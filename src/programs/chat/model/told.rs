@@ -162,6 +162,8 @@ impl Model {
         if item.what.is_message() && (self.current == Some(item.room) || room.is_direct) {
             self.todo.push_back(Do::Call(Call::Seen(item.room, item.seq)));
         }
+        // A screen folds them itself, and so keeps who has taken an earlier state of an alert.
+        room.past.keeps_replaced = !self.is_recorded;
         for item in room.past.push(item) {
             self.show(&item);
         }
