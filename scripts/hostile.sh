@@ -7,7 +7,7 @@
 #     scripts/hostile.sh [--minutes M] [--tries N] [--decoders RUNS]
 #
 # --minutes   how long, all attacks together (5)
-# --tries     then try to get into a closed cluster, so often in each of eight ways (100000; 0: not at all)
+# --tries     then try to get into a closed cluster, and to pose as a server, so often in each way (100000; 0: not at all)
 # --decoders  also give each decoder so many bad inputs, with another seed each time
 
 set -euo pipefail
@@ -55,4 +55,5 @@ SYNCNET_HOSTILE_MINUTES=$minutes cargo test --release --locked --test processes 
 if ((tries > 0)); then
     SYNCNET_TRIES=$tries cargo test --release --locked --test processes -- \
         --ignored --exact guessers::a_hundred_thousand_tries_of_each_kind_slow_nobody --nocapture
+    SYNCNET_TRIES=$tries cargo test --release --locked --test processes -- that_are_forged_replayed
 fi

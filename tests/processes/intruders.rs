@@ -112,7 +112,8 @@ fn token(sender: SenderIdentity, sequence: u64, secret: Option<&Secret>) -> Vec<
 fn without_effect(cluster: &Cluster, complaints: &[&str], bad: impl Fn(u64)) {
     let before = reign(cluster);
     let mut normal = Normal::connect(cluster.servers[0].client_port, "normal");
-    for round in 0..20 {
+    // `scripts/hostile.sh` asks for more.
+    for round in 0..std::env::var("SYNCNET_TRIES").map_or(20, |text| text.parse().expect("a number")) {
         bad(round);
         normal.say("normal");
     }
