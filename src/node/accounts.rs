@@ -122,6 +122,10 @@ impl Node {
 
     /// A try of a password or invitation. The servers share what the cluster allows.
     fn try_password(&mut self, conn: ConnId, name: &Name) -> Result<(), Code> {
+        // A server that is behind would call a new account's password wrong, and count that against its owner.
+        if !self.serves() {
+            return Err(Code::Busy);
+        }
         let origin = self.origin_of(conn);
         let cost = limits::LOGIN_TRY_TIME.times(self.config.servers.len() as u64);
         // Others who try a name, or others from the same network, hold somebody up only if they are many.
