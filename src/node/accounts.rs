@@ -11,7 +11,7 @@ use super::identity::ACCOUNTS;
 use super::pace::Pace;
 use super::{Effect, Node};
 use crate::chat::admission;
-use crate::chat::command::{AccountCommand, By, Change, Command, KeyId, PasswordHash};
+use crate::chat::command::{AccountCommand, By, Change, Command, KeyId, NewKey, PasswordHash};
 use crate::limits;
 use crate::rng::Rng;
 use crate::talk::{AccountAsk, AccountTold, Answer, Code, Hidden, Name};
@@ -43,6 +43,15 @@ struct Asker {
     id: u64,
     /// By which the change is known again.
     once: u64,
+}
+
+/// A log-in that waits until this server knows all that was committed. A server that is behind would call a new password wrong.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Login {
+    asker: Asker,
+    name: Name,
+    password: Hidden,
+    key: NewKey,
 }
 
 /// A change on its way into the log.
@@ -120,12 +129,26 @@ impl Node {
         }
     }
 
+    /// The wait is over; `fresh` unless there was no quorum.
+    pub(super) fn log_in(&mut self, Login { asker, name, password, key }: Login, fresh: bool) {
+        let tried = if fresh { self.try_password(asker.conn, &name) } else { Err(Code::Busy) };
+        let begun = tried.and_then(|()| {
+            let account = self.state.accounts().named(&name.folded);
+            let check = Some((password, account.and_then(|account| account.password.clone())));
+            // One who isn't there takes as long to be refused.
+            let (account, generation) =
+                account.map_or_else(Default::default, |account| (account.id, account.generation));
+            let change = Change::AddKey { account, generation, key };
+            let command = self.account_command(asker, By::Nobody, &name.shown, &name.shown, change);
+            self.hash(asker, command, HashJob { check, make: None })
+        });
+        if let Err(code) = begun {
+            self.refuse(asker.conn, asker.id, code);
+        }
+    }
+
     /// A try of a password or invitation. The servers share what the cluster allows.
     fn try_password(&mut self, conn: ConnId, name: &Name) -> Result<(), Code> {
-        // A server that is behind would call a new account's password wrong, and count that against its owner.
-        if !self.serves() {
-            return Err(Code::Busy);
-        }
         let origin = self.origin_of(conn);
         let cost = limits::LOGIN_TRY_TIME.times(self.config.servers.len() as u64);
         // Others who try a name, or others from the same network, hold somebody up only if they are many.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::accounts::Login;
 use super::connections::Caller;
 use super::identity::ACCOUNTS;
 use super::{Effect, Node};
@@ -28,7 +29,7 @@ const ROOMS_PER_PAGE: usize =
 
 /// A question whose answer must know everything that was committed when it was asked.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-enum Question {
+pub(super) enum Question {
     Lookup {
         id: u64,
         /// As it is compared.
@@ -47,6 +48,7 @@ enum Question {
     /// By somebody who may not, as far as this server knows.
     Open(Box<Open>),
     Identify(KeyId),
+    Login(Box<Login>),
 }
 
 /// The questions that wait.
@@ -403,7 +405,7 @@ impl Node {
 
     // --- Questions ------------------------------------------------------------------------------
 
-    fn ask_fresh(&mut self, conn: ConnId, question: Question) {
+    pub(super) fn ask_fresh(&mut self, conn: ConnId, question: Question) {
         // Who waits for what has been missing for long only waits longer.
         if self.is_quorum_lost() || self.questions.confirmed.len() >= limits::READS_WAITING_MAX {
             return self.answer(conn, question, false);
@@ -471,6 +473,7 @@ impl Node {
                 Err(_) if !fresh => self.refuse_session(conn, Code::Busy),
                 Err(code) => self.refuse_session(conn, code),
             },
+            Question::Login(login) => self.log_in(*login, fresh),
             Question::Identify(key) => {
                 let is_of_web = |codec: Option<Codec>| matches!(codec, Some(Codec::Web(_)));
                 let codec = self.connections.get(conn).map(|connection| connection.codec);

@@ -1,7 +1,8 @@
 //! What is asked about accounts: answered at once, or made a change that goes into the log.
 
 use super::super::Node;
-use super::{Asker, HashJob};
+use super::super::requests::Question;
+use super::{Asker, HashJob, Login};
 use crate::chat::accounts::{Account, Key};
 use crate::chat::admission;
 use crate::chat::bans::Ban;
@@ -32,16 +33,8 @@ impl Node {
             }
             AccountAsk::Login { name, password, key } => {
                 let name = admission::fold_user(&name).map_err(|_| Code::WrongPassword)?;
-                self.try_password(conn, &name)?;
-                let account = self.state.accounts().named(&name.folded);
-                let hash = account.and_then(|account| account.password.clone());
-                // One who isn't there takes as long to be refused.
-                let (id, generation) =
-                    account.map_or_else(Default::default, |account| (account.id, account.generation));
-                let change = Change::AddKey { account: id, generation, key: new_key(key)? };
-                let command = self.account_command(asker, By::Nobody, &name.shown, &name.shown, change);
-                let check = Some((password, hash));
-                self.hash(asker, command, HashJob { check, make: None })?;
+                check_password(&password).map_err(|_| Code::WrongPassword)?;
+                self.ask_fresh(conn, Question::Login(Login { asker, name, password, key: new_key(key)? }.into()));
             }
             AccountAsk::Register { name, password, key, invitation } => {
                 let name = admission::fold_user(&name)?;
