@@ -238,7 +238,8 @@ pub fn compare_logs(world: &mut World, at: usize, spoilt: bool) -> Result<(), St
         Err(OpenError::Untrusted { .. }) if spoilt => return Ok(()),
         opened => opened.map_err(|error| format!("{} at the end: {error}", server_id(at)))?,
     };
-    let commit = world.servers[at].node().map_or(LogIndex(0), |node| node.cluster().commit());
+    // A follower may know of a commit while its own write is still on the way. It applies only what is durable.
+    let commit = world.servers[at].node().map_or(LogIndex(0), |node| node.state().applied());
     // What retention has given up may be damaged, and nobody mends it, though the segment that has it is still there.
     let given_up = world.servers[at].node().map_or(LogIndex(0), |node| node.cluster().base().index);
     let base = opened.recovered.base.index.max(given_up);
