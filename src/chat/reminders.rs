@@ -51,13 +51,10 @@ impl Reminders {
     /// [`Code::RemindersFull`].
     pub(super) fn add(&mut self, age_ms: u64, (room, seq): (RoomId, Seq), reminder: Reminder) -> Result<(), Code> {
         // A repetition stands for its message, and the repetitions until now go on doing so.
-        let earlier =
-            self.all().find(|(_, there, of, earlier)| *there == room && (*of == seq || earlier.repeats.contains(&seq)));
-        let (seq, reminder) = match earlier {
-            Some((_, _, of, earlier)) => (of, Reminder { every_ms: reminder.every_ms, ..earlier.clone() }),
+        let (seq, reminder) = match self.end(room, seq) {
+            Some((of, earlier)) => (of, Reminder { every_ms: reminder.every_ms, ..earlier }),
             None => (seq, reminder),
         };
-        self.end(room, seq);
         if self.due.len() >= limits::REMINDERS_MAX {
             return Err(Code::RemindersFull);
         }
@@ -72,9 +69,11 @@ impl Reminders {
         self.due.remove(&key)
     }
 
-    /// Ends the reminder of a message, or the reminder that the message repeats.
-    pub(super) fn end(&mut self, room: RoomId, seq: Seq) {
-        self.due.retain(|(_, there, of), reminder| *there != room || (*of != seq && !reminder.repeats.contains(&seq)));
+    /// Ends the reminder of a message, or the reminder that the message repeats. Gives it with the number of its message.
+    pub(super) fn end(&mut self, room: RoomId, seq: Seq) -> Option<(Seq, Reminder)> {
+        let (at_ms, _, of, _) =
+            self.all().find(|(_, there, of, it)| *there == room && (*of == seq || it.repeats.contains(&seq)))?;
+        Some((of, self.due.remove(&(at_ms, room, of))?))
     }
 
     pub(super) fn end_all(&mut self, room: RoomId) {
