@@ -11,7 +11,7 @@
 //!
 //! One thread runs the poll loop. It owns every socket and the [`node`], and never blocks. Beside it: the log's writer (appends and
 //! syncs), one that makes segments ahead of it, the log's reader (history), its housekeeper, one that writes log lines, one that
-//! looks up names of hosts when there are any, and one that reads the certificate when it is renewed. They talk over bounded channels; a
+//! looks up names of hosts when there are any, one that hashes passwords, and one that reads the certificate when it is renewed. They talk over bounded channels; a
 //! waker takes answers back into the loop. There is no async runtime.
 //!
 //! One turn of the loop: wait → read what is ready, a bounded amount from each connection → hand the inputs to the node →
