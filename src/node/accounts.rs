@@ -67,7 +67,9 @@ struct Coming {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Desk {
     rng: Rng,
-    /// Changes that wait for a hash.
+    /// The number of the last hash job. The server assigns it, so that no request can receive another's result.
+    last_job: u64,
+    /// Changes that wait for a hash, by job number.
     hashing: BTreeMap<u64, (Asker, AccountCommand<'static>)>,
     /// By their tickets.
     coming: BTreeMap<u64, Coming>,
@@ -90,6 +92,7 @@ impl Desk {
         let ahead = limits::LOGIN_TRIES_AHEAD;
         Desk {
             rng: Rng::new(seed ^ 0xACC0),
+            last_job: 0,
             hashing: BTreeMap::new(),
             coming: BTreeMap::new(),
             tries: Pace::new(ahead),
@@ -184,14 +187,14 @@ impl Node {
         if self.desk.hashing.len() >= limits::HASHES_MAX {
             return Err(Code::Busy);
         }
-        let ticket = command.ticket;
-        self.desk.hashing.insert(ticket, (asker, command));
-        self.effects.push_back(Effect::Hash(ticket, job));
+        self.desk.last_job += 1;
+        self.desk.hashing.insert(self.desk.last_job, (asker, command));
+        self.effects.push_back(Effect::Hash(self.desk.last_job, job));
         Ok(())
     }
 
-    pub(super) fn hashed(&mut self, ticket: u64, hashed: Hashed) {
-        let Some((asker, mut command)) = self.desk.hashing.remove(&ticket) else { return };
+    pub(super) fn hashed(&mut self, job: u64, hashed: Hashed) {
+        let Some((asker, mut command)) = self.desk.hashing.remove(&job) else { return };
         if !hashed.is_right {
             return self.refuse(asker.conn, asker.id, Code::WrongPassword);
         }

@@ -1,5 +1,7 @@
 //! A server alone: what the leader decides about its log, from the holdings to the readers.
 
+mod logins;
+
 use super::*;
 use crate::chat::State;
 use crate::chat::command::Command;
