@@ -126,6 +126,8 @@ number!(
 impl FeatureLevel {
     /// That of the first release, and of a log that says nothing of levels.
     pub const RELEASED: FeatureLevel = FeatureLevel(3);
+    /// The level from which authorization goes by id instead of by name, and bounded tables are shared between users.
+    pub const HARDENED: FeatureLevel = FeatureLevel(6);
 }
 
 impl GroupId {

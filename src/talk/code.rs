@@ -99,6 +99,12 @@ pub enum Code {
     DeletionsFull,
     /// Too many passwords were tried for the name, or from the network.
     TooManyTries,
+    /// The name last referred to a private room for this account, and no longer does.
+    RoomMoved,
+    /// The account can see several rooms of that name and has chosen none of them.
+    AmbiguousRoom,
+    /// The name is reserved, or looks like an existing name.
+    ConfusableName,
     /// A later program's: only its number is known.
     Other(u32),
 }
@@ -117,7 +123,7 @@ impl From<u32> for Code {
 
 impl Code {
     /// By their numbers.
-    const ALL: [Code; 45] = [
+    const ALL: [Code; 48] = [
         Code::NoSuchRoom,
         Code::RoomExists,
         Code::NameTaken,
@@ -163,6 +169,9 @@ impl Code {
         Code::RemindersFull,
         Code::DeletionsFull,
         Code::TooManyTries,
+        Code::RoomMoved,
+        Code::AmbiguousRoom,
+        Code::ConfusableName,
     ];
 
     /// The number under which it is written.
@@ -180,6 +189,8 @@ impl Code {
         match self {
             Code::LoginNeeded | Code::NotPermitted | Code::Suspended | Code::NameOwned => Code::NameTaken,
             Code::TooFast | Code::TooManyTries => Code::Busy,
+            Code::ConfusableName => Code::NameTaken,
+            Code::RoomMoved | Code::AmbiguousRoom => Code::NoSuchRoom,
             Code::TooManySessions => Code::SessionsFull,
             Code::TooManyOwnRooms => Code::RoomsFull,
             code if code.number() <= Code::Busy.number() => code,
@@ -242,6 +253,9 @@ impl Code {
             Code::RemindersFull => "reminders_full",
             Code::DeletionsFull => "deletions_full",
             Code::TooManyTries => "too_many_tries",
+            Code::RoomMoved => "room_moved",
+            Code::AmbiguousRoom => "ambiguous_room",
+            Code::ConfusableName => "confusable_name",
             Code::Other(_) => "unknown",
         }
     }
@@ -319,6 +333,12 @@ impl Code {
             Code::TooManyTries => {
                 "too many passwords were tried for that name, or from your network; try again in a minute"
             }
+            Code::RoomMoved => {
+                "your private room of that name was renamed or deleted, or you are no longer a member; use a name \
+                 that /rooms lists, or /create the name to use it again"
+            }
+            Code::AmbiguousRoom => "several of your rooms have that name; use the NAME~ID form that /rooms lists",
+            Code::ConfusableName => "the name is reserved or looks like an existing name; choose another",
             Code::Other(_) => "refused for a reason that this program doesn't know; upgrade it",
         }
     }

@@ -12,7 +12,7 @@ use crate::types::{Blob, GroupId, Pieces, Term};
 
 /// The peer protocol's versions that this program speaks: (lowest, highest). The lowest is the first release's; the highest is also the feature
 /// level that this program supports, so a new kind of command raises it.
-pub const VERSIONS: (u16, u16) = (3, 5);
+pub const VERSIONS: (u16, u16) = (3, 6);
 /// From this version on, links between servers with a secret are sealed.
 pub const SEALED: u16 = 5;
 /// The first word of a handshake.

@@ -36,6 +36,7 @@ impl Refusal {
             Code::NotPermitted | Code::Suspended | Code::Muted | Code::Archived => 403,
             Code::TextTooLong => 413,
             Code::NoSuchRoom => 404,
+            Code::RoomMoved | Code::AmbiguousRoom | Code::ConfusableName => 409,
             _ => 400,
         };
         Refusal::new(status, code.name(), text)
