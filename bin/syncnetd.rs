@@ -93,7 +93,7 @@ fn print(text: &str) -> Result<(), Failure> {
     }
 }
 
-fn serve(config: Config, me: ServerId, path: &Path, data: &Path, logging: Logging) -> Result<(), Failure> {
+fn serve(mut config: Config, me: ServerId, path: &Path, data: &Path, logging: Logging) -> Result<(), Failure> {
     let version = env!("CARGO_PKG_VERSION");
     config.warnings().iter().for_each(|warning| log::warn!("{warning}"));
     log::info!("syncnetd {version} starts as {me}: configuration {}, data {}", path.display(), data.display());
@@ -106,6 +106,14 @@ fn serve(config: Config, me: ServerId, path: &Path, data: &Path, logging: Loggin
         match server.run()? {
             Ending::Stopped => break,
             Ending::Renounced(why) => renounced = Some(why),
+        }
+        // Secrets and tokens that were revoked by a reload must not come back with this restart.
+        match config::load(path) {
+            Ok(current) => (config.secrets, config.http.tokens) = (current.secrets, current.http.tokens),
+            Err(error) => {
+                log::error!("{error}; cluster tokens are disabled until the next reload");
+                config.http.tokens.clear();
+            }
         }
     }
     log::info!("{me} has stopped");

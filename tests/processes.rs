@@ -27,5 +27,7 @@ mod space;
 mod strangers;
 #[path = "processes/tls.rs"]
 mod tls;
+#[path = "processes/trust.rs"]
+mod trust;
 #[path = "processes/web.rs"]
 mod web;

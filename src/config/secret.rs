@@ -87,7 +87,8 @@ fn decode(text: &str) -> Result<Secret, String> {
     Ok(Secret(bytes))
 }
 
-/// Reads tokens, one a line. Empty lines and those that begin with `#` don't count.
+/// Reads tokens, one a line. Empty lines and those that begin with `#` don't count. A file without tokens is valid:
+/// that is how the last one is revoked.
 pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
     let least = limits::TOKEN_BYTES_MIN;
     let mut tokens = Vec::new();
@@ -104,9 +105,6 @@ pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
             ));
         }
         tokens.push(Secret(token.into()));
-    }
-    if tokens.is_empty() {
-        return Err(format!("there is no token in it; {HOW_TO_MAKE_TOKENS}"));
     }
     Ok(tokens)
 }
@@ -197,7 +195,8 @@ mod tests {
         let read = |text: &str| tokens(text).map(|all| all.into_iter().map(|token| token.0).collect::<Vec<_>>());
         let all = read("\u{FEFF}# new\r\n0123456789abcdef\r\n\r\n  fedcba9876543210 \n");
         assert_eq!(all, Ok(vec![b"0123456789abcdef".to_vec(), b"fedcba9876543210".to_vec()]));
-        for bad in ["", "# none\n", "short", "with a blank in between", "0123456789abcdéf"] {
+        assert_eq!((read(""), read("# none\n")), (Ok(Vec::new()), Ok(Vec::new())));
+        for bad in ["short", "with a blank in between", "0123456789abcdéf"] {
             assert!(read(bad).unwrap_err().contains("/dev/urandom"), "{bad:?}");
         }
         assert!(read("0123456789abcdef\n\n9abcdef").unwrap_err().starts_with("the token in line 3 has 7 bytes"));

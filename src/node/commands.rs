@@ -72,6 +72,7 @@ impl Node {
             return Err(Code::WrongName);
         }
         let changed = admission::check(act, self.config.chat.message_size_max)?;
+        self.check_local_auth(conn, head.session, act)?;
         if let Act::Rename { .. } = act {
             let rooms = self.state.session(head.session).map_or(0, |session| session.rooms().len());
             if !self.connections.take_rename(self.now.tick, conn, rooms) {

@@ -1,30 +1,75 @@
 //! Who speaks on a connection, and what they may. Every request asks here before it is answered.
 
 use super::Node;
+use super::auth_mode::AuthMode;
 use super::connections::Caller;
+use super::revocation::StreamKeys;
 use crate::chat::Room;
 use crate::chat::command::KeyId;
 use crate::chat::rights::{Person, Place, Wish, may};
 use crate::doors::Codec;
-use crate::talk::{Auth, Code};
-use crate::types::{AccountId, ConnId, FeatureLevel, Origin, RoomId};
+use crate::talk::{Act, Auth, Code};
+use crate::types::{AccountId, ConnId, FeatureLevel, Origin, RoomId, SessionId};
 
 /// From this level on there are accounts.
 pub(super) const ACCOUNTS: FeatureLevel = FeatureLevel(5);
 /// What somebody hears who comes from where nobody may.
 pub const KEPT_OUT: &str = "nobody may connect from your network; ask an administrator of the cluster";
 
+/// The part of access control that is local to this server.
+#[derive(Clone, Debug, Default)]
+pub(super) struct AccessControl {
+    pub mode: AuthMode,
+    pub streams: StreamKeys,
+}
+
 impl Node {
-    /// Who may talk without an account: what the cluster has agreed on, or what this server's configuration asks for, if that is stricter.
-    /// Nothing can be asked for before every server knows accounts.
-    #[must_use]
-    pub fn auth(&self) -> Auth {
-        if self.state.level() < ACCOUNTS { Auth::Open } else { self.state.auth().max(self.config.chat.auth) }
+    /// Applies to open connections what has changed without a request. Runs before anything is delivered.
+    pub(super) fn enforce_access(&mut self) {
+        self.enforce_auth();
+        if self.access.streams.is_due(self.now) {
+            self.end_revoked_streams();
+        }
     }
 
-    /// Whether somebody who speaks with that key may do it.
-    pub(super) fn key_may(&self, key: &KeyId, wish: Wish<'_>) -> Result<(), Code> {
-        may(self.auth(), self.state.accounts().person(key, self.now.wall_ms), wish)
+    /// Returns whether the connection carries HTTP requests, directly or as a proxy session.
+    pub(super) fn is_http(&self, conn: ConnId) -> bool {
+        self.connections.get(conn).is_some_and(|connection| matches!(connection.codec, None | Some(Codec::Web(_))))
+    }
+
+    /// Returns the mode for a connection. HTTP has no guest keys: an invalid token grants nothing, in any mode.
+    fn auth_on(&self, conn: ConnId, person: Person<'_>) -> Auth {
+        if person == Person::Guest && self.is_http(conn) { Auth::Closed } else { self.auth() }
+    }
+
+    /// Checks an operation against the rules that apply cannot enforce, because it knows only the replicated mode.
+    pub(super) fn check_local_auth(&self, conn: ConnId, session: SessionId, act: &Act<'_>) -> Result<(), Code> {
+        if self.auth() <= self.state.auth() && (self.state.accounts().is_unused() || !self.is_http(conn)) {
+            return Ok(());
+        }
+        let Some(session) = self.state.session(session) else { return Ok(()) };
+        let person = self.state.accounts().person(&session.key, self.now.wall_ms);
+        let auth = self.auth_on(conn, person);
+        match (person, act) {
+            _ if auth == Auth::Open => Ok(()),
+            (_, Act::Leave { .. } | Act::Close) => Ok(()),
+            (Person::Guest, _) => Err(Code::LoginNeeded),
+            (Person::Account(account, _), Act::Rename { name }) => {
+                if name.folded == account.name.folded {
+                    Ok(())
+                } else {
+                    Err(Code::NotPermitted)
+                }
+            }
+            (Person::Account(account, _), _) if account.name.folded != session.name.folded => Err(Code::WrongName),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that the key may have a session on this connection.
+    pub(super) fn may_enter(&self, conn: ConnId, key: &KeyId) -> Result<(), Code> {
+        let person = self.state.accounts().person(key, self.now.wall_ms);
+        may(self.auth_on(conn, person), person, Wish::Enter)
     }
 
     /// From where a connection comes.
@@ -77,7 +122,8 @@ impl Node {
     }
 
     pub(super) fn may(&self, conn: ConnId, wish: Wish<'_>) -> Result<(), Code> {
-        may(self.auth(), self.person(conn), wish)
+        let person = self.person(conn);
+        may(self.auth_on(conn, person), person, wish)
     }
 
     /// A room, for somebody who may read it. One that they may not know of isn't there for them; and one that isn't there may be asked for by whoever
@@ -135,6 +181,11 @@ impl Node {
 
     /// Also ends connections from banned networks, and tells clients whose session was ended.
     pub(super) fn review(&mut self) {
+        self.end_revoked_streams();
+        // A guest may have logged in since it subscribed.
+        for (conn, _) in self.fanout.subscriptions() {
+            self.watch_key(conn);
+        }
         self.review_readers();
         for conn in self.connections.ids() {
             if self.keeps_out(self.origin_of(conn)) {

@@ -9,6 +9,8 @@
 
 mod accounts;
 mod applying;
+mod auth_mode;
+mod availability;
 mod commands;
 mod connections;
 pub mod fanout;
@@ -21,6 +23,7 @@ mod past;
 mod presence;
 mod proposer;
 mod requests;
+mod revocation;
 mod rooms;
 mod seam;
 mod search;
@@ -35,7 +38,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::chat::State;
-use crate::chat::rights::Wish;
 use crate::cluster::message::{Datagram, Record, SenderIdentity};
 use crate::cluster::{Cluster, ClusterOutput, ReadPurpose, ReplicaIdentity, ReplicaRole};
 use crate::config::Config;
@@ -120,6 +122,7 @@ pub struct Node {
     counted: figures::Counted,
     memory: past::Memory,
     presence: presence::Presence,
+    access: identity::AccessControl,
 }
 
 impl Node {
@@ -174,6 +177,7 @@ impl Node {
             counted: figures::Counted::default(),
             memory: past::Memory::default(),
             presence: presence::Presence::default(),
+            access: identity::AccessControl::default(),
         })
     }
 
@@ -190,6 +194,7 @@ impl Node {
                 self.levels.insert(server, FeatureLevel(version));
                 self.cluster.link_up(now, server, directory, boot);
                 self.tell_all_presence(server);
+                self.announce_auth(server, version);
                 if self.told.0 == Some(server) {
                     // What was forwarded over the old link may not have arrived.
                     self.connections.doubt_all(now.tick.after(connections::RESEND_SOON));
@@ -210,7 +215,7 @@ impl Node {
             Input::Read(answer) => self.read(answer),
             Input::Kept(kept) => self.kept(kept),
             Input::Hashed(ticket, hashed) => self.hashed(ticket, hashed),
-            Input::Secrets(secrets) => Arc::make_mut(&mut self.config).secrets = secrets,
+            Input::Secrets(secrets) => self.replace_secrets(secrets),
             Input::Timer => self.timer(),
             Input::Stop => {
                 self.stopping = true;
@@ -259,6 +264,7 @@ impl Node {
             touch,
             self.marks_at,
             self.presence_due(),
+            self.access.streams.deadline(self.now),
         ];
         all.into_iter().flatten().min()
     }
@@ -336,6 +342,7 @@ impl Node {
             }
             PeerMessage::Heartbeat(heartbeat) => self.cluster.link_heartbeat(now, from, heartbeat),
             PeerMessage::Presence { is_all, here, gone } => self.hear_presence(from, is_all, here, &gone),
+            PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
         }
     }
 
@@ -350,10 +357,6 @@ impl Node {
         if now.tick >= self.touch_at {
             self.touch_at = now.tick.after(self.config.chat.touch_interval);
             self.touch();
-            // Keys run out.
-            if !self.state.accounts().is_unused() {
-                self.review();
-            }
         }
     }
 
@@ -374,6 +377,7 @@ impl Node {
                 break;
             }
         }
+        self.enforce_access();
         self.measure();
         self.remember();
         self.tell_presence();
@@ -399,9 +403,9 @@ impl Node {
     }
 
     fn work(&mut self) -> bool {
-        let supported = self.supported();
+        let agreed = (self.supported(), self.auth_to_replicate());
         let (config, cluster) = (&self.config, &mut self.cluster);
-        self.proposer.work(self.now, config, cluster, &self.state, &self.holdings, supported)
+        self.proposer.work(self.now, config, cluster, &self.state, &self.holdings, agreed)
     }
 
     fn output(&mut self, output: ClusterOutput, records: &mut Vec<Record>, turn: &mut Turn) {
@@ -518,44 +522,6 @@ impl Node {
         let ready = self.fanout.drain_ready();
         if !ready.is_empty() {
             self.effects.push_back(Effect::Deliver(ready));
-        }
-    }
-
-    /// Whether clients are well served here: a leader is known, and what it commits is applied.
-    fn serves(&self) -> bool {
-        let stuck = self.applying.stuck_since().is_some_and(|since| self.now.tick.since(since) >= APPLIES_STUCK);
-        self.cluster.leader().is_some() && self.halted.is_none() && self.applying.is_caught_up() && !stuck
-    }
-
-    /// Whether this server has not served for so long that it is no mere change of leaders.
-    fn is_quorum_lost(&self) -> bool {
-        let lost = |since| self.now.tick.since(since) >= limits::NO_QUORUM_NOTICE;
-        !self.serves() && self.unserved.is_some_and(lost)
-    }
-
-    /// Clients are told when there is another leader, and when this server has not served them for so long that others may do better.
-    fn tell_leader(&mut self) {
-        if self.serves() {
-            self.unserved = None;
-        } else {
-            self.unserved.get_or_insert(self.now.tick);
-        }
-        let leader = self.cluster.leader();
-        let told = if self.unserved.is_none() {
-            (leader, true)
-        } else if self.is_quorum_lost() {
-            (leader, false)
-        } else {
-            return;
-        };
-        if told == self.told {
-            return;
-        }
-        self.told = told;
-        for conn in self.connections.ids() {
-            let (leader, available) = told;
-            let leader = leader.filter(|_| self.may(conn, Wish::Look).is_ok());
-            self.reply(conn, Answer::Quorum { available, leader });
         }
     }
 

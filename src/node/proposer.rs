@@ -13,7 +13,7 @@ use crate::cluster::message::EntryKind;
 use crate::config::{Config, Retention};
 use crate::keep::{Holdings, Mark};
 use crate::limits;
-use crate::talk::Act;
+use crate::talk::{Act, Auth};
 use crate::types::{Blob, ClientSeq, FeatureLevel, Lamport, LogIndex, Now, Pieces, SessionId, Span, Tick};
 use crate::wire::{command, entry};
 
@@ -103,8 +103,8 @@ impl Proposer {
         *self = Proposer::default();
     }
 
-    /// Proposes what it may, several commands in an entry. `supported` is the feature level that every server's program supports. Whether it
-    /// proposed anything.
+    /// Proposes what it may, several commands in an entry. `supported` is the feature level that every server's program supports. `auth` is
+    /// the mode to replicate. Whether it proposed anything.
     pub fn work(
         &mut self,
         now: Now,
@@ -112,7 +112,7 @@ impl Proposer {
         cluster: &mut Cluster,
         state: &State,
         holdings: &Holdings,
-        supported: FeatureLevel,
+        (supported, auth): (FeatureLevel, Auth),
     ) -> bool {
         let start = cluster.term_start();
         if start == LogIndex(0) || state.applied() < start {
@@ -165,8 +165,8 @@ impl Proposer {
             if let Some(index) = trim_due(config.log.retention, holdings, stamper.stamp.age_ms, state) {
                 due.push(Command::Leader(LeaderCommand::Trim { index }));
             }
-            if state.level() >= ACCOUNTS && state.auth() != config.chat.auth {
-                due.push(Command::Leader(LeaderCommand::Admit { auth: config.chat.auth }));
+            if state.level() >= ACCOUNTS && state.auth() != auth {
+                due.push(Command::Leader(LeaderCommand::Admit { auth }));
             }
             if supported > state.level() {
                 due.push(Command::Leader(LeaderCommand::Raise { level: supported }));

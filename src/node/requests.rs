@@ -112,9 +112,11 @@ impl Node {
                         let secret = auth::secret_hash(&secret);
                         let mut open = Open { name, key, secret, lamport, is_guess: false, origin: Origin(0) };
                         if knows_accounts {
-                            (open.is_guess, open.origin) = (is_guess, origin);
+                            // Under a stricter local mode, too, an account uses its own name.
+                            open.is_guess = is_guess || self.auth() > self.state.auth();
+                            open.origin = origin;
                         }
-                        if self.key_may(&open.key, Wish::Enter).is_ok() {
+                        if self.may_enter(conn, &open.key).is_ok() {
                             self.open_session(conn, open);
                         } else {
                             self.ask_fresh(conn, Question::Open(open.into()));
@@ -127,7 +129,7 @@ impl Node {
                 if self.redirect(conn) {
                     return;
                 }
-                if !self.attach(conn, session, secret) {
+                if !self.attach(conn, session, secret, false) {
                     self.ask_fresh(conn, Question::Attach { session, secret });
                 }
             }
@@ -138,6 +140,10 @@ impl Node {
                 let folded = if is_record { Ok(Name::from(RECORD)) } else { admission::fold_room(&name) };
                 if let Err(code) = self.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded)) {
                     return self.refuse(conn, id, code);
+                }
+                // An HTTP stream is open from here on, even if it has to wait for its room.
+                if fresh && self.is_http(conn) {
+                    self.watch_key(conn);
                 }
                 match folded {
                     Ok(Name { folded: name, .. }) if fresh => self.ask_fresh(conn, Question::Lookup { id, name }),
@@ -224,6 +230,7 @@ impl Node {
         self.connections.close(conn);
         self.fanout.forget(conn);
         self.acks.remove(&conn);
+        self.access.streams.forget(conn);
         self.desk.forget(conn);
         self.questions.confirmed.retain(|_, (asker, _)| *asker != conn);
     }
@@ -329,11 +336,18 @@ impl Node {
     }
 
     /// Goes on with a session that this server knows. Whether it could be told.
-    fn attach(&mut self, conn: ConnId, session: SessionId, secret: [u8; 16]) -> bool {
+    fn attach(&mut self, conn: ConnId, session: SessionId, secret: [u8; 16], fresh: bool) -> bool {
         let Some(known) = self.state.session(session) else {
             return false;
         };
         if known.secret == auth::secret_hash(&secret) {
+            if let Err(code) = self.may_enter(conn, &known.key) {
+                // A server that is behind may not know yet that the key has logged in.
+                if fresh {
+                    self.refuse_session(conn, code);
+                }
+                return fresh;
+            }
             self.bind(conn, session);
             // It has been silent: its name may be near release.
             self.push_command(&Command::Server(ServerCommand::Touch { server: self.me, sessions: vec![session] }));
@@ -468,7 +482,7 @@ impl Node {
                 Err(code) => self.refuse(conn, id, code),
             },
             Question::Subscribe { id, room, from, ends } => self.subscribe(conn, id, room, from, ends, fresh),
-            Question::Open(open) => match self.key_may(&open.key, Wish::Enter) {
+            Question::Open(open) => match self.may_enter(conn, &open.key) {
                 Ok(()) => self.open_session(conn, *open),
                 Err(_) if !fresh => self.refuse_session(conn, Code::Busy),
                 Err(code) => self.refuse_session(conn, code),
@@ -485,7 +499,7 @@ impl Node {
                 self.welcome(conn);
             }
             Question::Attach { session, secret } => {
-                if self.attach(conn, session, secret) {
+                if self.attach(conn, session, secret, fresh) {
                 } else if fresh {
                     self.refuse_session(conn, Code::NoSuchSession);
                 } else {
@@ -519,6 +533,7 @@ impl Node {
             Begin::Last(count) => ReadFrom::AfterSeq(Seq(seq.0.saturating_sub(u64::from(count)))),
         };
         let end = ends.then_some(position);
+        self.watch_key(conn);
         self.fanout.subscribe(conn, (room, codec), from, end, (name, position));
     }
 }

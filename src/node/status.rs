@@ -44,6 +44,7 @@ impl Node {
             level: self.state.level(),
             supports: levels::OURS,
             serves: self.serves(),
+            configured_auth: Some(self.config.chat.auth),
         }
     }
 }

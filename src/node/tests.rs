@@ -2,6 +2,8 @@
 
 mod logins;
 
+mod access;
+
 use super::*;
 use crate::chat::State;
 use crate::chat::command::Command;

@@ -6,6 +6,7 @@ mod hearing;
 mod pacing;
 
 use std::net::{IpAddr, Shutdown, SocketAddr};
+use std::sync::Arc;
 use std::time::Duration;
 
 use mio::net::TcpStream;
@@ -20,11 +21,11 @@ use super::ready::Ready;
 use super::stream::Stream;
 use super::{Alarm, Context};
 use crate::agent::resident::Posting;
-use crate::doors::{self, Conversation, Late};
+use crate::doors::{self, Conversation, Late, web};
 use crate::limits;
 use crate::node::{Input, KEPT_OUT, Node};
 use crate::ordered_table::OrderedTable;
-use crate::talk::Answer;
+use crate::talk::{Answer, Auth};
 use crate::types::{ConnId, Now, Origin, Tick};
 pub use allowance::SendBudget;
 use allowance::{Allowance, Budget};
@@ -399,6 +400,17 @@ impl Clients {
         let followers = self.table.iter().filter(|(_, conn)| matches!(conn.conversation, Conversation::Web(_)));
         for id in followers.map(|(id, _)| *id).collect::<Vec<_>>() {
             self.tell(id, |conn| conn.pulse(now));
+        }
+    }
+
+    /// Applies new settings to all HTTP connections, and closes the streams that lose their access.
+    pub(super) fn reconfigure_http(&mut self, access: &Arc<web::Access>, auth: Auth, context: &mut Context<'_>) {
+        for id in self.table.keys().copied().collect::<Vec<_>>() {
+            if let Some(Conversation::Web(http)) = self.table.get_mut(&id).map(|conn| &mut conn.conversation)
+                && let Err(reason) = http.reconfigure(Arc::clone(access), auth)
+            {
+                self.end(id, reason.to_string(), context);
+            }
         }
     }
 

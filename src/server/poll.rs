@@ -30,7 +30,7 @@ use crate::limits;
 use crate::log::data_directory::DataDir;
 use crate::machine;
 use crate::node::{Effect, Input, Node};
-use crate::talk::Answer;
+use crate::talk::{Answer, Auth};
 use crate::types::{AppendId, ConnId, Level, Now, ServerId, Tick, Usage};
 
 /// Under these the fixed sources are told of; connections come after them.
@@ -109,6 +109,8 @@ pub struct Server {
     pub(super) scratch: Vec<u8>,
     pub(super) turns: Turns,
     stage: Stage,
+    /// The mode that HTTP connections were last given.
+    http_auth: Auth,
     complaints: Complaints,
     /// The threads of the log may have answers that are left for the next turn.
     has_answers: bool,
@@ -168,6 +170,7 @@ impl Server {
     pub(super) fn new(parts: Parts) -> Server {
         Server {
             now: parts.clock.now(),
+            http_auth: parts.node.auth(),
             poll: parts.poll,
             clock: parts.clock,
             timers: Timers::default(),
@@ -232,6 +235,7 @@ impl Server {
         if self.node.deadline().is_some_and(|deadline| deadline <= self.now.tick) {
             self.node.step(self.now, Input::Timer);
         }
+        self.sync_http_auth();
         self.accept();
         if !self.disk.is_behind() {
             let sender = self.node.sender();
@@ -375,10 +379,11 @@ impl Server {
         Ok(())
     }
 
-    /// Other secrets count from now on. Connections that are there stay.
+    /// Other secrets count from now on. Peer links stay; streams that depend on a removed token end.
     fn renew(&mut self, Renewed { secrets, tokens }: Renewed) {
         log::info!("the secret and the tokens were read again: {} and {}", secrets.len(), tokens.len());
         self.access = Arc::new(web::Access { tokens: web::Tokens(tokens), ..(*self.access).clone() });
+        self.reconfigure_http();
         self.datagrams.renew(secrets.clone());
         self.peers.renew(secrets.clone());
         self.node.step(self.now, Input::Secrets(secrets));
@@ -437,6 +442,7 @@ impl Server {
                 quiet = false;
                 self.carry_out(effect)?;
             }
+            self.sync_http_auth();
             self.disk.push();
             self.peers.flush(context!(self));
             let sender = self.node.sender();

@@ -401,6 +401,7 @@ mod tests {
             level: FeatureLevel::RELEASED,
             supports: FeatureLevel::RELEASED,
             serves: true,
+            configured_auth: None,
         };
         let mut bytes = Vec::new();
         let quorum = Answer::Quorum { available: true, leader: None };

@@ -191,7 +191,18 @@ fn faults(rows: &[Row], online: &[&StatusRow], leader: ServerId) -> Vec<String> 
     }
     fault(names(&|row| row.repairing), "is repairing", "are repairing");
     fault(names(&|row| row.role == Role::Learner), "doesn't vote", "don't vote");
+    faults.extend(auth_disagreement(online));
     faults
+}
+
+/// Lists the servers' `auth` settings if they differ.
+fn auth_disagreement(online: &[&StatusRow]) -> Option<String> {
+    let settings = || online.iter().filter_map(|row| Some((row.id, row.configured_auth?)));
+    let strictest = settings().map(|(_, auth)| auth).max()?;
+    settings().any(|(_, auth)| auth != strictest).then(|| {
+        let listed: Vec<String> = settings().map(|(id, auth)| format!("{id}: {}", auth.name())).collect();
+        format!("auth differs between servers ({}), the strictest applies", listed.join(", "))
+    })
 }
 
 #[cfg(test)]
@@ -229,6 +240,7 @@ mod tests {
                 level: FeatureLevel::RELEASED,
                 supports: FeatureLevel::RELEASED,
                 serves: true,
+                configured_auth: None,
             };
             Row::of(&server, Some(answer))
         });

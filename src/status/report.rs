@@ -305,6 +305,7 @@ mod tests {
                 level: FeatureLevel::RELEASED,
                 supports: FeatureLevel::RELEASED,
                 serves: true,
+                configured_auth: None,
             };
             Row::of(&server, online[n].then_some(answer))
         };

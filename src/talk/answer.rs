@@ -225,6 +225,8 @@ pub struct StatusRow {
     pub supports: FeatureLevel,
     /// Whether clients are well served: it knows a leader, and has applied what was committed.
     pub serves: bool,
+    /// The `auth` setting in this server's configuration; `None` if its release does not report it.
+    pub configured_auth: Option<Auth>,
 }
 
 /// What a server is in its group.

@@ -8,6 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::{Error, append, decode, encode, frame};
 use crate::cluster::message::{ClusterMessage, Heartbeat, SenderIdentity};
 use crate::limits;
+use crate::talk::Auth;
 use crate::types::{Blob, GroupId, Pieces, Term};
 
 /// The peer protocol's versions that this program speaks: (lowest, highest). The lowest is the first release's; the highest is also the feature
@@ -15,6 +16,8 @@ use crate::types::{Blob, GroupId, Pieces, Term};
 pub const VERSIONS: (u16, u16) = (3, 6);
 /// From this version on, links between servers with a secret are sealed.
 pub const SEALED: u16 = 5;
+/// From this version on, servers send [`PeerMessage::ConfiguredAuth`].
+pub(crate) const ANNOUNCES_AUTH: u16 = 6;
 /// The first word of a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 
@@ -85,6 +88,8 @@ pub enum PeerMessage {
         here: Vec<Arc<str>>,
         gone: Vec<Arc<str>>,
     },
+    /// The `auth` setting of the sender. Sent once on every link of version 6 or later.
+    ConfiguredAuth(Auth),
 }
 
 /// Blobs that share one piece of memory.
@@ -117,6 +122,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             PeerMessage::Forward { .. }
             | PeerMessage::ForwardRefused { .. }
             | PeerMessage::Heartbeat(_)
+            | PeerMessage::ConfiguredAuth(_)
             | PeerMessage::Presence { .. } => false,
         };
         if !by_hand {
@@ -207,6 +213,14 @@ mod tests {
         let body = &out[frame::LENGTH_BYTES..];
         assert_eq!(body, b"\x04\x01\x01\x03ann\x01\x03bob");
         assert_eq!(decode_message(body), Ok(presence));
+    }
+
+    #[test]
+    fn golden_bytes_of_the_configured_auth() {
+        let (message, mut out) = (PeerMessage::ConfiguredAuth(Auth::Closed), Vec::new());
+        encode_message(&message, &mut out);
+        assert_eq!(out[frame::LENGTH_BYTES..], [5, 2]);
+        assert_eq!(decode_message(&[5, 2]), Ok(message));
     }
 
     #[test]

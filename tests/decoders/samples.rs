@@ -352,6 +352,7 @@ fn messages() -> Vec<Vec<u8>> {
     let mut messages: Vec<PeerMessage> = of_cluster.into_iter().map(PeerMessage::Cluster).collect();
     messages.push(PeerMessage::Forward { group, term, commands: commands().iter().map(command::encode).collect() });
     messages.push(PeerMessage::Heartbeat(heartbeat()));
+    messages.push(PeerMessage::ConfiguredAuth(syncnet::talk::Auth::Closed));
     messages.push(PeerMessage::Presence { is_all: false, here: vec!["ann".into(); 2], gone: vec!["bob".into()] });
     let encode = |message| body(|out| peer::encode_message(message, out));
     messages.iter().map(encode).collect()

@@ -359,7 +359,7 @@ fn status(row: &StatusRow, out: &mut Writer<'_>) {
     out.field((row.id, role, row.leader, row.term, row.ring_position, row.uptime_ms, row.clients, row.messages));
     out.field((row.commit, row.applied, row.last_log, row.repairing, &row.address));
     if out.version >= RECORDS {
-        out.field((row.level, row.supports, row.serves));
+        out.field((row.level, row.supports, row.serves)).field(row.configured_auth);
     }
 }
 
@@ -380,6 +380,7 @@ fn read_status(fields: &mut Reader<'_>) -> Result<StatusRow, Error> {
         // A server of the first release says no more.
         _ => (FeatureLevel::RELEASED, FeatureLevel::RELEASED, leader.is_some() && !repairing),
     };
+    let configured_auth = if fields.version >= RECORDS { fields.field()? } else { None };
     Ok(StatusRow {
         id,
         role,
@@ -397,5 +398,6 @@ fn read_status(fields: &mut Reader<'_>) -> Result<StatusRow, Error> {
         level,
         supports,
         serves,
+        configured_auth,
     })
 }

@@ -41,6 +41,7 @@ fn status() -> StatusRow {
         level: FeatureLevel::RELEASED,
         supports: FeatureLevel::RELEASED,
         serves: true,
+        configured_auth: None,
     }
 }
 
@@ -176,10 +177,10 @@ fn a_longer_record_in_a_list_is_read_as_far_as_it_is_known() {
 fn what_an_older_program_lacks_is_zero() {
     let status = Answer::Status { id: 5, row: status(), servers: Vec::new(), cluster: "x".into() };
     let mut body = body(2, &status);
-    // The last three fields of the row: the levels and whether it serves.
+    // The last four fields of the row: the levels, whether it serves, and its auth setting.
     let length = usize::from(body[2]);
-    body[2] -= 3;
-    body.drain(3 + length - 3..3 + length);
+    body[2] -= 4;
+    body.drain(3 + length - 4..3 + length);
     let Ok(Decoded::Answer(Answer::Status { row, .. })) = decode_answer(2, &body) else { panic!("{body:?}") };
     assert_eq!((row.level, row.supports, row.serves), (FeatureLevel(0), FeatureLevel(0), false));
 }

@@ -60,11 +60,7 @@ impl Follower {
         }
         let since = request.header("Last-Event-ID").filter(|id| !id.is_empty());
         let since = since.unwrap_or_else(|| get(&["x-since", "since", "si"]));
-        let count = names(rooms).count();
-        if count == 0 || count > limits::HTTP_ROOMS_MAX {
-            let text = format!("name 1 to {} rooms, with commas between", limits::HTTP_ROOMS_MAX);
-            return Err(Refusal::new(400, "bad_rooms", &text));
-        }
+        let count = count(rooms)?;
         let from = begin(&since, is_poll)?;
         Ok(Follower {
             form,
@@ -154,8 +150,18 @@ impl Follower {
     }
 }
 
+/// Counts the rooms in a path, and rejects none or too many.
+pub(super) fn count(rooms: &str) -> Result<usize, Refusal> {
+    let count = names(rooms).count();
+    if count == 0 || count > limits::HTTP_ROOMS_MAX {
+        let text = format!("name 1 to {} rooms, with commas between", limits::HTTP_ROOMS_MAX);
+        return Err(Refusal::new(400, "bad_rooms", &text));
+    }
+    Ok(count)
+}
+
 /// The rooms that a path names.
-fn names(rooms: &str) -> impl Iterator<Item = &str> {
+pub(super) fn names(rooms: &str) -> impl Iterator<Item = &str> {
     rooms.split(',').filter(|room| !room.is_empty())
 }
 

@@ -4,6 +4,7 @@
 //! [`request`] takes bytes apart, [`routes`] says where a path leads, [`publish`] and [`follow`] read what is asked there, [`reply`] and
 //! [`stream`] write the answers.
 
+mod authorizing;
 mod follow;
 pub mod hooks;
 mod monitoring;
@@ -13,6 +14,7 @@ mod publish;
 mod refusal;
 mod reply;
 mod request;
+mod results;
 mod routes;
 mod socket;
 mod stream;
@@ -29,18 +31,18 @@ use std::sync::Arc;
 use crate::agent::resident::Posting;
 use crate::doors::{Codec, Late, Next, Said};
 use crate::limits;
-use crate::talk::{
-    AccountAsk, AccountInfo, AccountTold, Ack, Answer, Ask, Auth, Code, Item, KeySecret, Notice, Outcome, StatusRow,
-    What,
-};
-use crate::types::{ClientSeq, Origin, ServerId, SessionId};
+use crate::talk::{AccountAsk, AccountInfo, AccountTold, Answer, Ask, Auth, Code, KeySecret};
+use crate::types::{Origin, ServerId};
+use authorizing::Authorizing;
 use follow::Follower;
 use page::Speaker;
 use refusal::Refusal;
 use reply::Manner;
 use request::{Parsed, Parser, Request};
+use results::{monitor, posted};
 use routes::{METHODS, Route, route};
 use socket::Heard;
+use tokens::TokenId;
 
 /// Who may use a server over HTTP, and how much may be said there at once.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,12 +80,25 @@ pub struct Conversation {
     is_near: bool,
     origin: Origin,
     auth: Auth,
+    /// What admitted the current request.
+    credential: Credential,
+    /// Whether the node holds the identity of an earlier request on this connection.
+    is_known_to_node: bool,
     parser: Parser,
     stage: Stage,
     /// What the connection asks of the server next.
     wishes: VecDeque<Said<'static>>,
     /// A request that has begun was given more time once.
     was_late: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Credential {
+    /// The route is public, or the client is local.
+    None,
+    ClusterToken(TokenId),
+    /// The node checks it.
+    Key,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -93,6 +108,7 @@ enum Stage {
     Idle,
     /// The server was asked whether the key speaks for an account; the request waits.
     Admitting(Box<Admitting>),
+    Authorizing(Box<Authorizing>),
     /// The server was asked.
     Asked(Manner, Page),
     Following(Follower),
@@ -133,7 +149,32 @@ impl Conversation {
     pub fn new(access: Arc<Access>, (from, origin): (IpAddr, Origin), auth: Auth) -> Conversation {
         let (parser, stage, wishes) = (Parser::default(), Stage::Idle, VecDeque::new());
         let is_near = from.to_canonical().is_loopback();
-        Conversation { access, is_near, origin, auth, parser, stage, wishes, was_late: false }
+        Conversation {
+            access,
+            is_near,
+            origin,
+            auth,
+            credential: Credential::None,
+            is_known_to_node: false,
+            parser,
+            stage,
+            wishes,
+            was_late: false,
+        }
+    }
+
+    /// Applies new settings. Call it whenever the cluster tokens or the node's effective `auth` change.
+    ///
+    /// # Errors
+    /// The reason why an open stream has lost its access. The caller must close the connection.
+    pub fn reconfigure(&mut self, access: Arc<Access>, auth: Auth) -> Result<(), &'static str> {
+        (self.access, self.auth) = (access, auth);
+        match self.credential {
+            _ if !matches!(self.stage, Stage::Authorizing(_) | Stage::Following(_)) => Ok(()),
+            Credential::None if auth == Auth::Closed => Err("this cluster now requires authentication"),
+            Credential::ClusterToken(id) if !self.access.tokens.contains(id) => Err("the cluster token was revoked"),
+            Credential::None | Credential::ClusterToken(_) | Credential::Key => Ok(()),
+        }
     }
 
     /// Whether [`Conversation::next`] has something without any bytes.
@@ -146,7 +187,7 @@ impl Conversation {
     #[must_use]
     pub fn is_asked(&self) -> bool {
         match &self.stage {
-            Stage::Admitting(_) | Stage::Asked(..) => true,
+            Stage::Admitting(_) | Stage::Authorizing(_) | Stage::Asked(..) => true,
             Stage::Following(follower) => follower.is_poll(),
             Stage::Idle | Stage::Talking(_) | Stage::Over => false,
         }
@@ -224,7 +265,7 @@ impl Conversation {
                 }
             },
             // The next request waits for the answer to this one.
-            Stage::Admitting(_) | Stage::Asked(..) => Next::Busy,
+            Stage::Admitting(_) | Stage::Authorizing(_) | Stage::Asked(..) => Next::Busy,
             Stage::Following(follower) if follower.form == Form::Socket => match socket::hear(bytes) {
                 Ok(Heard::Incomplete) => Next::Incomplete,
                 Ok(Heard::Nothing(used) | Heard::Text(_, used)) => Next::Complete(None, used),
@@ -293,18 +334,26 @@ impl Conversation {
         }
         // Whoever shows a key speaks with it, also where that isn't asked for.
         let is_open = route.is_for(is_near, self.auth);
-        match tokens::key(request).filter(|_| !is_open || route.is_for_members()) {
-            Some(key) => {
-                let form = if let Route::Follow(form, _) = route { form } else { Form::LAST };
-                self.wishes.push_back(Said::Hello(Codec::Web(form)));
-                self.wishes.push_back(Said::Ask(Ask::Identify { key }));
-                let admitting = Admitting { request: request.clone(), manner, key, now_ms, welcomes: 0 };
-                return Ok(Stage::Admitting(admitting.into()));
-            }
-            None if !is_open => self.access.tokens.check(request)?,
-            None => {}
+        let uses_credentials = !is_open || route.is_for_members();
+        let hello = Said::Hello(Codec::Web(if let Route::Follow(form, _) = route { form } else { Form::LAST }));
+        if let Some(key) = tokens::key(request).filter(|_| uses_credentials) {
+            (self.credential, self.is_known_to_node) = (Credential::Key, true);
+            self.wishes.extend([hello, Said::Ask(Ask::Identify { key })]);
+            let admitting = Admitting { request: request.clone(), manner, key, now_ms, welcomes: 0 };
+            return Ok(Stage::Admitting(admitting.into()));
         }
-        self.serve(request, route, (KeySecret::default(), ""), manner, now_ms, out)
+        self.credential = match uses_credentials.then(|| self.access.tokens.find(request)).flatten() {
+            Some(id) => Credential::ClusterToken(id),
+            None if is_open => Credential::None,
+            None => return Err(self.access.tokens.refusal()),
+        };
+        let stage = self.serve(request, route, (KeySecret::default(), ""), manner, now_ms, out)?;
+        // A hello also resets the identity: a proxy sends the requests of different users over one connection.
+        if matches!(stage, Stage::Authorizing(_)) || (self.is_known_to_node && matches!(stage, Stage::Asked(..))) {
+            self.is_known_to_node = true;
+            self.wishes.push_front(hello);
+        }
+        Ok(stage)
     }
 
     /// Does what a request wants that may be made with this key, which speaks for the account of this name.
@@ -337,7 +386,7 @@ impl Conversation {
                 self.wishes.push_back(Said::Figures);
                 return Ok(Stage::Asked(manner, Page::Figures));
             }
-            Route::Login => manner.json(200, r#"{"success":true}"#, out),
+            Route::Login(rooms) => return Ok(self.authorize(Authorizing::probe(manner, rooms)?)),
             Route::Publish(room, of) => {
                 let posting = Posting { key, origin: self.origin, ..publish::read(request, room, of)? };
                 return Ok(self.post(manner, posting, account));
@@ -366,36 +415,22 @@ impl Conversation {
                 self.wishes.push_back(Said::Post(posting.into()));
                 return Ok(Stage::Asked(manner, Page::Hooked));
             }
-            Route::Follow(form, rooms) => {
-                let mut follower = Follower::new(request, form, rooms)?;
-                if form == Form::Socket {
-                    out.extend_from_slice(socket::accept(request)?.as_bytes());
-                } else if request.is_modern {
-                    let kind = form.content_type();
-                    let head = format!(
-                        "HTTP/1.1 200 OK\r\nContent-Type: {kind}\r\nTransfer-Encoding: chunked\r\nCache-Control: no-store\r\n\
-                         X-Accel-Buffering: no\r\nConnection: close\r\n\r\n"
-                    );
-                    out.extend_from_slice(head.as_bytes());
-                    if request.method == "HEAD" {
-                        return Ok(Stage::Over);
-                    }
-                } else {
-                    let text = "following needs HTTP/1.1; for nginx that is: proxy_http_version 1.1";
-                    return Err(Refusal::new(505, "old_http", text));
-                }
-                if !follower.is_poll() {
-                    form.event("open", rooms, now_ms, out);
-                }
-                // With a key it was said before the key.
-                if key.is_none() {
-                    self.wishes.push_back(Said::Hello(Codec::Web(form)));
-                }
-                self.wishes.extend(follower.questions().into_iter().map(Said::Ask));
-                return Ok(Stage::Following(follower));
-            }
+            Route::Follow(form, rooms) => return Ok(self.authorize(Authorizing::stream(request, form, rooms, now_ms)?)),
         }
         Ok(after(manner))
+    }
+
+    fn authorize(&mut self, (authorizing, lookups): (Authorizing, Vec<Ask>)) -> Stage {
+        self.wishes.extend(lookups.into_iter().map(Said::Ask));
+        Stage::Authorizing(authorizing.into())
+    }
+
+    /// Refuses a request for which more answers may arrive, so that the connection cannot be reused.
+    fn abort(&mut self, mut manner: Manner, refusal: &Refusal, out: &mut Vec<u8>) -> Stage {
+        manner.stays = false;
+        manner.refuse(refusal, out);
+        self.wishes.clear();
+        Stage::Over
     }
 
     fn post(&mut self, manner: Manner, posting: Posting, account: &str) -> Stage {
@@ -434,15 +469,8 @@ impl Conversation {
                             after(manner)
                         })
                     }
-                    Answer::Refused { code, text, .. } => {
-                        manner.refuse(&Refusal::of(*code, text), out);
-                        // Another answer may be on its way.
-                        Stage::Over
-                    }
-                    Answer::Fatal { text } => {
-                        Manner::default().refuse(&Refusal::new(503, "busy", text), out);
-                        Stage::Over
-                    }
+                    Answer::Refused { code, text, .. } => self.abort(manner, &Refusal::of(*code, text), out),
+                    Answer::Fatal { text } => self.abort(Manner::default(), &Refusal::new(503, "busy", text), out),
                     Answer::Welcome { .. } => {
                         admitting.welcomes += 1;
                         if admitting.welcomes == 2 {
@@ -457,6 +485,15 @@ impl Conversation {
                     _ => Stage::Admitting(admitting),
                 };
             }
+            Stage::Authorizing(mut authorizing) => match authorizing.record(answer) {
+                Ok(false) => self.stage = Stage::Authorizing(authorizing),
+                Ok(true) => {
+                    let (stage, rooms) = authorizing.accept(out);
+                    self.stage = stage;
+                    rooms.iter().for_each(|room| self.answer(room, out));
+                }
+                Err(refusal) => self.stage = self.abort(authorizing.manner, &refusal, out),
+            },
             Stage::Asked(manner, page) => {
                 let is_answered = match answer {
                     Answer::Fatal { text } => {
@@ -517,51 +554,6 @@ const OK: &str = "ok";
 
 fn after(manner: Manner) -> Stage {
     if manner.stays { Stage::Idle } else { Stage::Over }
-}
-
-/// Writes what monitoring asked for. Whether this was its answer.
-fn monitor(manner: Manner, page: &Page, row: &StatusRow, out: &mut Vec<u8>) -> bool {
-    let trouble = monitoring::trouble(row);
-    let status = if trouble.is_none() { 200 } else { 503 };
-    match page {
-        Page::Ready => {
-            let text = trouble.map_or("ready".to_string(), |why| format!("not ready: {why}"));
-            manner.text(status, &text, out);
-        }
-        Page::Health => manner.json(status, &monitoring::health(row), out),
-        Page::Healthy => manner.json(status, &format!(r#"{{"healthy":{}}}"#, trouble.is_none()), out),
-        Page::Figures | Page::Message(..) | Page::Hooked => return false,
-    }
-    true
-}
-
-/// ntfy's command line reads so much of an answer, and takes a longer one for a failure.
-const ANSWER_BYTES_MAX: usize = 4096;
-
-/// Writes what became of a message. Whether this was its answer.
-fn posted(manner: Manner, page: &Page, acks: &[Ack], out: &mut Vec<u8>) -> bool {
-    let Some(Ack { outcome, .. }) = acks.first() else { return false };
-    match (outcome, page) {
-        (Outcome::Refused(code), _) => manner.refuse(&Refusal::of(*code, &code.to_string()), out),
-        (Outcome::Posted { .. }, Page::Hooked) => manner.bytes(PLAIN, OK, out),
-        (&Outcome::Posted { room, seq, position, lamport, time_ms }, Page::Message(posting, author)) => {
-            let Posting { room: name, notice, .. } = &**posting;
-            let told = |notice: &Notice<'_>| {
-                let (session, client_seq, user) = (SessionId(0), ClientSeq(0), (**author).into());
-                let what = What::Notice(notice.by_ref().into());
-                stream::json(name, &Item { room, position, seq, lamport, time_ms, session, client_seq, user, what })
-            };
-            let mut json = told(notice);
-            if json.len() >= ANSWER_BYTES_MAX {
-                // The client knows what it said.
-                let text: String = notice.text.chars().take(200).chain(['…']).collect();
-                json = told(&Notice { text: text.into(), ..notice.by_ref() });
-            }
-            manner.json(200, &json, out);
-        }
-        _ => return false,
-    }
-    true
 }
 
 #[cfg(test)]

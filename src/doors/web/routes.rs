@@ -39,8 +39,8 @@ pub enum Route<'a> {
     Options,
     Status(Page),
     Figures,
-    /// Whether the client may post and read.
-    Login,
+    /// Whether the client may read these rooms.
+    Login(&'a str),
     /// A message in the path's room, with the path's key.
     Publish(&'a str, Option<&'a str>),
     PublishJson,
@@ -54,7 +54,7 @@ impl Route<'_> {
         match self {
             Route::Text(_) | Route::Page | Route::File(_) | Route::Talk => false,
             Route::Json(_) | Route::Options | Route::Status(_) | Route::Figures => false,
-            Route::Login | Route::Publish(..) | Route::PublishJson | Route::Hook(..) | Route::Follow(..) => true,
+            Route::Login(_) | Route::Publish(..) | Route::PublishJson | Route::Hook(..) | Route::Follow(..) => true,
         }
     }
 
@@ -97,7 +97,7 @@ pub fn route(request: &Request) -> Result<Route<'_>, Refusal> {
             [rooms, "sse"] => Route::Follow(Form::Sse, rooms),
             [rooms, "raw"] => Route::Follow(Form::Raw, rooms),
             [rooms, "ws"] => Route::Follow(Form::Socket, rooms),
-            [_, "auth"] => Route::Login,
+            [rooms, "auth"] => Route::Login(rooms),
             [room, "publish" | "send" | "trigger"] if request.method == "GET" => {
                 // A picture in any page would post through whoever looks at it.
                 if request.header("User-Agent").is_some_and(|agent| agent.starts_with("Mozilla/")) {

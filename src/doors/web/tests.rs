@@ -5,8 +5,8 @@ use core::net::Ipv4Addr;
 use super::routes::{DESCRIPTION, HOME};
 use super::*;
 use crate::config::Secret;
-use crate::talk::{Code, Role, RoomInfo};
-use crate::types::{FeatureLevel, Lamport, Position, Seq};
+use crate::talk::{Ack, Code, Notice, Outcome, Role, RoomInfo, StatusRow};
+use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, Seq, SessionId};
 
 /// A connection, and what was sent on it.
 struct Talk {
@@ -84,6 +84,7 @@ fn status(serves: bool) -> Answer {
         level: FeatureLevel(4),
         supports: FeatureLevel(4),
         serves,
+        configured_auth: None,
     };
     Answer::Status { id: 0, row, servers: Vec::new(), cluster: "x".to_string() }
 }
@@ -160,11 +161,7 @@ fn who_follows_is_sent_a_stream_that_shows_it_lives() {
     let mut talk = Talk::new();
     let (said, _) = talk.say(&get("/ops/json?since=all"));
     assert!(matches!(&said[..], [Said::Hello(Codec::Web(Form::Json)), Said::Ask(Ask::Lookup { .. })]), "{said:?}");
-    let told = talk.told();
-    assert!(
-        told.contains("Transfer-Encoding: chunked\r\n") && told.contains(r#""event":"open","topic":"ops""#),
-        "{told}"
-    );
+    assert_eq!(talk.told(), "", "the read is not authorized yet");
     let (name, topic) = ("ops".to_string(), String::new());
     let room = RoomInfo {
         room: RoomId(7),
@@ -176,6 +173,11 @@ fn who_follows_is_sent_a_stream_that_shows_it_lives() {
         ..RoomInfo::default()
     };
     talk.hear(&Answer::Room { id: 0, room: Some(room), fresh: true });
+    let told = talk.told();
+    assert!(
+        told.contains("Transfer-Encoding: chunked\r\n") && told.contains(r#""event":"open","topic":"ops""#),
+        "{told}"
+    );
     let (said, _) = talk.say("");
     assert!(matches!(&said[..], [Said::Ask(Ask::Subscribe { room: RoomId(7), .. })]), "{said:?}");
     for _ in 0..9 {
@@ -291,6 +293,7 @@ fn guests_of_this_machine_may_do_what_guests_may() {
         let conversation = Conversation::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), auth);
         let mut talk = Talk { conversation, out: Vec::new() };
         talk.say(&request);
+        talk.hear(&Answer::Room { id: 0, room: None, fresh: true });
         talk.told().split(' ').nth(1).unwrap_or_default().to_string()
     };
     let (read, write) = (get("/ops/json"), post("/ops", "", "x"));

@@ -15,27 +15,44 @@ use crate::talk::KeySecret;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tokens(pub Vec<Secret>);
 
+/// Identifies a cluster token by its hash, which can be compared without leaking the token through timing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct TokenId([u8; 32]);
+
+impl TokenId {
+    fn of(token: &[u8]) -> TokenId {
+        TokenId(Sha256::new().chain_update(b"syncnet cluster token").chain_update(token).finalize().into())
+    }
+}
+
 impl Tokens {
     /// # Errors
     /// If no token is shown, or none of these.
     pub fn check(&self, request: &Request) -> Result<(), Refusal> {
+        self.find(request).map(|_| ()).ok_or_else(|| self.refusal())
+    }
+
+    /// Returns the token that the request carries or is signed with.
+    pub(super) fn find(&self, request: &Request) -> Option<TokenId> {
+        let shown: Vec<TokenId> = shown(request).iter().map(|token| TokenId::of(token.as_bytes())).collect();
+        let mut tokens = self.0.iter().map(|token| (TokenId::of(&token.0), token));
+        tokens.find(|(id, token)| shown.contains(id) || has_signed(token, request)).map(|(id, _)| id)
+    }
+
+    pub(super) fn contains(&self, id: TokenId) -> bool {
+        self.0.iter().any(|token| TokenId::of(&token.0) == id)
+    }
+
+    /// Returns the response to a request without a valid token.
+    pub(super) fn refusal(&self) -> Refusal {
         if self.0.is_empty() {
             let text = "this needs a token: one of your account (`syncnet token new`), or one of the cluster, for which the servers' \
                         configuration names a `token_file` below [http]";
-            return Err(Refusal::new(403, "no_tokens", text));
-        }
-        let shown = shown(request);
-        let is_shown = |token: &Secret| {
-            // Hashes, so that the time that it takes tells nothing.
-            let hash = Sha256::digest(&token.0);
-            shown.iter().any(|shown| Sha256::digest(shown) == hash) || has_signed(token, request)
-        };
-        if self.0.iter().any(is_shown) {
-            return Ok(());
+            return Refusal::new(403, "no_tokens", text);
         }
         let text = "this needs a token of an account or of the cluster: as password with any user name, as `Authorization: Bearer TOKEN`, \
                     or as the secret of a webhook";
-        Err(Refusal::new(401, "no_token", text))
+        Refusal::new(401, "no_token", text)
     }
 }
 

@@ -53,6 +53,18 @@ impl Server {
         }
     }
 
+    /// Passes a change of the effective `auth` on to the HTTP connections.
+    pub(super) fn sync_http_auth(&mut self) {
+        if self.http_auth != self.node.auth() {
+            self.reconfigure_http();
+        }
+    }
+
+    pub(super) fn reconfigure_http(&mut self) {
+        self.http_auth = self.node.auth();
+        self.clients.reconfigure_http(&self.access, self.http_auth, context!(self));
+    }
+
     pub(super) fn door(&mut self, door: Door) -> Option<&mut Listener> {
         match door {
             Door::Peer => Some(&mut self.peer_door),
