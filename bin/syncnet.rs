@@ -208,7 +208,10 @@ fn options(args: &Args, environment: &Environment) -> Result<(Options, Trust, bo
         is_guess: settings.is_guess,
         key,
         // Some rooms are there only for those who belong to them.
-        shows_key: matches!(args.command, Command::Own(_) | Command::Tail { .. } | Command::Search { .. }),
+        shows_key: matches!(
+            args.command,
+            Command::Own(_) | Command::Tail { .. } | Command::Search { .. } | Command::Send { create: false, .. }
+        ),
         secret: key::session_secret(),
         agent: concat!("syncnet ", env!("CARGO_PKG_VERSION")).to_string(),
     };

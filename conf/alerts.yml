@@ -62,9 +62,9 @@ groups:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} changes of the leader in a quarter of an hour"
           description: Something is cut off again and again, or the timing is too tight for the network.
       - alert: SyncNetNearlyFull
-        expr: syncnet_used_ratio{job="syncnet", of!~".*_bytes|questions"} > 0.8
+        expr: syncnet_used_ratio{job="syncnet", of!~".*_bytes|questions"} > 0.7
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its {{ $labels.of }}"
-          description: What is beyond the limit is refused.
+          description: From 75 % on, users who hold more than their share are rejected; at 100 %, all are.

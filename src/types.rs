@@ -130,6 +130,18 @@ impl FeatureLevel {
     pub const HARDENED: FeatureLevel = FeatureLevel(6);
 }
 
+impl Lamport {
+    /// Formats the timestamp as the id of its message.
+    pub(crate) fn message_id(self) -> String {
+        format!("{:012}", self.0)
+    }
+
+    /// Parses exactly what [`Lamport::message_id`] produces.
+    pub(crate) fn from_message_id(id: &str) -> Option<Lamport> {
+        id.parse().ok().map(Lamport).filter(|lamport| lamport.message_id() == id)
+    }
+}
+
 impl GroupId {
     /// The group that holds accounts and the map of rooms, and today everything else too.
     pub const ROOT: GroupId = GroupId(0);

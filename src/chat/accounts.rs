@@ -6,7 +6,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::command::{KeyId, NewKey, PasswordHash};
+use super::grants::Grants;
 use super::rights::Person;
+use super::shares::Ledger;
 use crate::limits;
 use crate::talk::{Code, Name, Rank, Reach};
 use crate::types::{AccountId, RoomId};
@@ -57,6 +59,9 @@ pub struct Accounts {
     by_name: BTreeMap<Arc<str>, AccountId>,
     keys: BTreeMap<KeyId, Key>,
     by_account: BTreeSet<(AccountId, KeyId)>,
+    pub(super) grants: Grants,
+    /// The networks from which accounts were registered without an invitation.
+    pub(super) owners: Ledger<AccountId>,
     /// By the hash of their code.
     invitations: BTreeMap<KeyId, Invitation>,
     /// The room in which stands what administrators did, once they did something.
@@ -120,9 +125,10 @@ impl Accounts {
         if *key == KeyId::AGENTS {
             return Person::Agent;
         }
+        let grant = self.grants.get(key);
         let key = self.keys.get(key).filter(|key| key.expires_ms == 0 || key.expires_ms > now_ms);
         match key.and_then(|key| Some((self.accounts.get(&key.account)?, &key.reach))) {
-            Some((account, reach)) => Person::Account(account, reach),
+            Some((account, reach)) => Person::Account(account, grant.map_or(reach, |grant| &grant.scope)),
             None => Person::Guest,
         }
     }
@@ -157,6 +163,7 @@ impl Accounts {
     pub fn remove(&mut self, id: AccountId) {
         if let Some(account) = self.accounts.remove(&id) {
             self.by_name.remove(&account.name.folded);
+            self.owners.release(id);
             let keys: Vec<KeyId> = self.keys_of(id).map(|(key, _)| *key).collect();
             keys.iter().for_each(|key| self.remove_key(key));
         }
@@ -198,7 +205,32 @@ impl Accounts {
     pub fn remove_key(&mut self, id: &KeyId) {
         if let Some(key) = self.keys.remove(id) {
             self.by_account.remove(&(key.account, *id));
+            self.grants.remove(*id);
         }
+    }
+
+    /// Returns whether a key is a token rather than an unrestricted login key.
+    pub(crate) fn is_token(&self, id: &KeyId) -> bool {
+        self.grants.get(id).is_some()
+    }
+
+    /// Extends keys of an account by the tokens that were derived from them, directly or not.
+    pub(super) fn with_derived(&self, account: AccountId, mut keys: Vec<KeyId>) -> Vec<KeyId> {
+        let mut next = 0;
+        while let Some(&issuer) = keys.get(next) {
+            for (id, _) in self.keys_of(account) {
+                if self.grants.get(id).is_some_and(|grant| grant.issuer == Some(issuer)) && !keys.contains(id) {
+                    keys.push(*id);
+                }
+            }
+            next += 1;
+        }
+        keys
+    }
+
+    /// Returns the accounts with an id above `id`, oldest first.
+    pub(crate) fn newer_than(&self, id: AccountId) -> impl Iterator<Item = &Account> {
+        self.accounts.range(id.next()..).map(|(_, account)| account)
     }
 
     /// A session was opened with the key.

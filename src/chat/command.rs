@@ -102,6 +102,15 @@ pub enum By {
     Key(KeyId),
     /// Somebody who knows the cluster's secret.
     Operator,
+    /// As `Nobody`, for a registration that counts against this network's share of accounts. Needs feature level 6.
+    Network(Origin),
+}
+
+impl By {
+    /// Returns whether the request came without a key.
+    pub(crate) fn is_anonymous(self) -> bool {
+        matches!(self, By::Nobody | By::Network(_))
+    }
 }
 
 /// What changes.
@@ -184,7 +193,7 @@ impl std::fmt::Debug for PasswordHash {
 }
 
 impl AccountCommand<'_> {
-    /// Whether administrators are to find it in the record: all but what everybody may do with the own keys and password.
+    /// Returns whether the change is audited below feature level 6. From that level on, all are.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         let is_own = match self.change {
@@ -193,7 +202,7 @@ impl AccountCommand<'_> {
             }
             _ => false,
         };
-        self.by != By::Nobody && !is_own
+        !self.by.is_anonymous() && !is_own
     }
 
     /// What was done, in words.
@@ -201,6 +210,20 @@ impl AccountCommand<'_> {
     pub fn words(&self) -> String {
         let name = &self.name;
         match &self.change {
+            Change::Register { key: Some(key), .. } if self.by.is_anonymous() => {
+                format!("registered with the key \"{}\" ({})", key.label, key.id.short())
+            }
+            Change::AddKey { key, .. } if self.by.is_anonymous() => {
+                format!("logged in with the key \"{}\" ({})", key.label, key.id.short())
+            }
+            Change::AddKey { key, .. } if !self.is_recorded() => {
+                format!("created the token \"{}\" ({}, scope {})", key.label, key.id.short(), key.reach.scope.name())
+            }
+            Change::RemoveKeys { keys, .. } if !self.is_recorded() => {
+                let ids: Vec<String> = keys.iter().map(KeyId::short).collect();
+                format!("revoked {} ({})", count(keys.len(), "key"), ids.join(", "))
+            }
+            Change::Password { .. } if !self.is_recorded() => "changed their password".to_string(),
             Change::Register { rank, .. } => format!("made the account {name} ({})", rank.name()),
             Change::AddKey { key, .. } => format!("gave {name} the key \"{}\"", key.label),
             Change::RemoveKeys { keys, .. } => format!("took {} from {name}", count(keys.len(), "key")),

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use serde::{Deserialize, Serialize};
 
 use super::command::KeyId;
+use super::shares::{Counts, Owner, has_share};
 use crate::limits;
 use crate::talk::{DedupKey, Outcome};
 use crate::types::{Lamport, Position, RoomId, Seq};
@@ -43,6 +44,10 @@ pub struct Keys {
     posted: BTreeMap<Key, Posted>,
     /// In the order of their ages, for the log's age never goes back.
     ages: VecDeque<(u64, Key)>,
+    /// The owners of the newest `charged` keys, run-length encoded in the same order. Older keys predate level 6.
+    owners: VecDeque<(Owner, u32)>,
+    charged: usize,
+    counts: Counts<Owner>,
 }
 
 impl Keys {
@@ -62,6 +67,38 @@ impl Keys {
     pub fn add(&mut self, key: Key, posted: Posted, age_ms: u64) {
         self.posted.insert(key, posted);
         self.ages.push_back((age_ms, key));
+    }
+
+    pub(super) fn has_share(&self, owner: Owner) -> bool {
+        has_share(self.counts.get(owner), self.len(), limits::DEDUP_KEYS_MAX)
+    }
+
+    /// Charges the next `count` keys to an owner. Returns false if there are not that many.
+    pub(super) fn charge(&mut self, owner: Owner, count: u32) -> bool {
+        if count == 0 || count as usize > self.len() - self.charged {
+            return false;
+        }
+        match self.owners.back_mut() {
+            Some((last, run)) if *last == owner => *run += count,
+            _ => self.owners.push_back((owner, count)),
+        }
+        self.charged += count as usize;
+        self.counts.add(owner, count as usize);
+        true
+    }
+
+    pub(super) fn owners(&self) -> impl Iterator<Item = (Owner, u32)> {
+        self.owners.iter().copied()
+    }
+
+    fn release_oldest(&mut self) {
+        let Some((owner, run)) = self.owners.front_mut().filter(|_| self.charged > self.ages.len()) else { return };
+        self.counts.decrement(*owner);
+        self.charged -= 1;
+        *run -= 1;
+        if *run == 0 {
+            self.owners.pop_front();
+        }
     }
 
     /// All keys, with the age at which each came, the oldest first.
@@ -88,6 +125,7 @@ impl Keys {
                 Some((age_ms, key)) if *age_ms <= until_ms => {
                     self.posted.remove(key);
                     self.ages.pop_front();
+                    self.release_oldest();
                 }
                 _ => return,
             }

@@ -5,8 +5,10 @@
 //! that comes of it is as sound as one that [`State::apply`] made.
 
 mod builder;
+mod records;
 
 pub use builder::Builder;
+pub use records::Records;
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -128,6 +130,8 @@ pub enum Row {
     Repeats(Vec<Seq>),
     /// Where the texts of edited messages stand now, by room and number, at most `limits::IMAGE_SAID_MAX`.
     Edited(Vec<((RoomId, Seq), Position)>),
+    /// The tables of feature level 6. They replace `Recent`, `Deleted` and `Edited`.
+    Records(Records),
 }
 
 /// An outcome as it stands in a row.
@@ -168,6 +172,7 @@ impl Row {
             Row::Reminder(..) | Row::Repeats(_) => 18,
             Row::Numbered(..) => 19,
             Row::Edited(_) => 20,
+            Row::Records(_) => 21,
         }
     }
 }
@@ -246,6 +251,8 @@ impl State {
         let keys = self.keys.all();
         let keys = keys.map(|(age_ms, (whose, which), posted)| (age_ms, whose, which, posted));
         let keys = pieces(keys, limits::IMAGE_KEYS_MAX).map(Row::Keys);
+        let deleted = self.deleted.table().keys(..).take_while(|_| !self.is_hardened());
+        let edited = self.edited.iter().take_while(|_| !self.is_hardened()).map(|(of, entry)| (of, entry.value));
         std::iter::once(head)
             .chain(level)
             .chain(people)
@@ -258,7 +265,7 @@ impl State {
             .chain(makers)
             .chain(changes)
             .chain(pieces(self.recent.all(), limits::IMAGE_SAID_MAX).map(Row::Recent))
-            .chain(pieces(self.deleted.iter().copied(), limits::IMAGE_SAID_MAX).map(Row::Deleted))
+            .chain(pieces(deleted, limits::IMAGE_SAID_MAX).map(Row::Deleted))
             .chain(pieces(self.marks.all(), limits::MARKS_PER_COMMAND).map(Row::Seen))
             .chain(self.marks.all_named().map(|(person, named)| Row::Named(person, named)))
             .chain(self.reminders.all().flat_map(|(at_ms, room, seq, reminder)| {
@@ -270,7 +277,8 @@ impl State {
                 let people = &room.group.as_deref()?.numbered_for;
                 (!people.is_empty()).then(|| Row::Numbered(room.id, people.iter().copied().collect()))
             }))
-            .chain(pieces(self.edited.iter().map(|(of, at)| (*of, *at)), limits::IMAGE_SAID_MAX).map(Row::Edited))
+            .chain(pieces(edited, limits::IMAGE_SAID_MAX).map(Row::Edited))
+            .chain(Records::of(self).map(Row::Records))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use super::shares::{Counts, has_share};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
 
@@ -12,6 +13,10 @@ pub struct Marks {
     seen: BTreeMap<(AccountId, RoomId), Seq>,
     /// The last messages that name somebody, the oldest first.
     named: BTreeMap<AccountId, VecDeque<(RoomId, Seq)>>,
+    /// Read markers per account.
+    counts: Counts<AccountId>,
+    /// Read markers and mentions by room, so that deleting a room does not scan the others.
+    by_room: Counts<(RoomId, AccountId)>,
 }
 
 impl Marks {
@@ -40,26 +45,59 @@ impl Marks {
         match self.seen.get_mut(&(person, room)) {
             Some(seen) => *seen = (*seen).max(seq),
             None if is_full => {}
-            None => drop(self.seen.insert((person, room), seq)),
+            None => {
+                self.seen.insert((person, room), seq);
+                self.counts.add(person, 1);
+                self.by_room.add((room, person), 1);
+            }
         }
     }
 
     /// A message names somebody.
     pub(super) fn name(&mut self, person: AccountId, room: RoomId, seq: Seq) {
         let named = self.named.entry(person).or_default();
-        if named.len() >= limits::MENTIONS_MAX {
-            named.pop_front();
+        if named.len() >= limits::MENTIONS_MAX
+            && let Some((oldest, _)) = named.pop_front()
+        {
+            self.by_room.decrement((oldest, person));
         }
         named.push_back((room, seq));
+        self.by_room.add((room, person), 1);
     }
 
-    /// A person or a room is no more.
-    pub(super) fn forget(&mut self, is_gone: impl Fn(AccountId, RoomId) -> bool) {
-        self.seen.retain(|(person, room), _| !is_gone(*person, *room));
-        self.named.retain(|person, named| {
-            named.retain(|(room, _)| !is_gone(*person, *room));
-            !named.is_empty()
-        });
+    pub(super) fn count(&self) -> usize {
+        self.seen.len()
+    }
+
+    /// Returns whether an account has a read marker in the room, or may add one.
+    pub(crate) fn has_share(&self, account: AccountId, room: RoomId) -> bool {
+        self.of(account, room).is_some() || has_share(self.counts.get(account), self.count(), limits::MARKS_MAX)
+    }
+
+    pub(super) fn forget_room(&mut self, room: RoomId) {
+        for (_, account) in self.by_room.keys((room, AccountId(0))..=(room, AccountId(u64::MAX))) {
+            self.forget(account, room);
+        }
+    }
+
+    pub(super) fn forget_account(&mut self, account: AccountId) {
+        let mentioned = self.named.get(&account).into_iter().flatten().map(|(room, _)| *room);
+        for room in self.rooms(account).chain(mentioned).collect::<Vec<_>>() {
+            self.forget(account, room);
+        }
+    }
+
+    fn forget(&mut self, account: AccountId, room: RoomId) {
+        if self.seen.remove(&(account, room)).is_some() {
+            self.counts.decrement(account);
+        }
+        if let Some(named) = self.named.get_mut(&account) {
+            named.retain(|(other, _)| *other != room);
+            if named.is_empty() {
+                self.named.remove(&account);
+            }
+        }
+        self.by_room.clear((room, account));
     }
 
     /// All that was seen, by person and room.
@@ -113,7 +151,7 @@ mod tests {
         marks.see(ann, room, Seq(9));
         marks.see(ann, room, Seq(4));
         assert_eq!((marks.of(ann, room), marks.mentions(ann, room)), (Some(Seq(9)), 1));
-        marks.forget(|_, gone| gone == room);
+        marks.forget_room(room);
         assert_eq!(marks, Marks::default());
     }
 }

@@ -10,21 +10,27 @@ mod applied;
 pub mod bans;
 pub mod command;
 pub mod dedup;
+mod deletions;
 pub mod digest;
+mod editable;
+mod grants;
 pub mod groups;
 pub mod image;
 mod items;
 pub mod marks;
 pub mod names;
+mod private_names;
 pub mod recent;
 pub mod reminders;
 pub mod rights;
 pub mod rooms;
 pub mod sessions;
+pub(crate) mod shares;
 pub mod state;
 
 #[cfg(test)]
 mod tests;
+mod versions;
 
 pub use applied::{ActFate, Applied, Reply};
 pub use image::{Builder, ImageError, Row};

@@ -2,6 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
+use super::command::KeyId;
+use super::shares::{Owner, has_share};
 use crate::limits;
 use crate::talk::Code;
 use crate::types::{RoomId, Seq};
@@ -27,10 +31,20 @@ impl Reminder {
     }
 }
 
+/// The user on whose behalf a reminder posts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Creator {
+    pub owner: Owner,
+    /// The token with which it was set. `None` for a login key: logging out cancels no reminder.
+    pub token: Option<KeyId>,
+}
+
 /// All of them, by the log age in milliseconds at which each is due.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Reminders {
     due: BTreeMap<(u64, RoomId, Seq), Reminder>,
+    /// By message, from feature level 6.
+    pub(super) creators: BTreeMap<(RoomId, Seq), Creator>,
 }
 
 impl Reminders {
@@ -62,6 +76,44 @@ impl Reminders {
         Ok(())
     }
 
+    /// Sets a reminder within its creator's share. It takes over an existing reminder of the same message.
+    pub(super) fn set(
+        &mut self,
+        age_ms: u64,
+        (room, seq): (RoomId, Seq),
+        mut reminder: Reminder,
+        creator: Creator,
+    ) -> Result<(), Code> {
+        let own = self.creators.values().filter(|other| other.owner == creator.owner).count();
+        let message = match self.end(room, seq) {
+            Some((message, earlier)) => {
+                reminder.repeats = earlier.repeats;
+                if message != seq {
+                    reminder.text = earlier.text;
+                }
+                message
+            }
+            None if has_share(own, self.count(), limits::REMINDERS_MAX) => seq,
+            None => return Err(Code::RemindersFull),
+        };
+        self.creators.insert((room, message), creator);
+        self.due.insert((age_ms.saturating_add(reminder.every_ms), room, message), reminder);
+        Ok(())
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.due.len()
+    }
+
+    /// Makes the reminder of a message repeat the start of a new text.
+    pub(super) fn set_text(&mut self, message: (RoomId, Seq), text: &str) {
+        if self.creators.contains_key(&message)
+            && let Some((_, reminder)) = self.due.iter_mut().find(|((_, room, seq), _)| (*room, *seq) == message)
+        {
+            reminder.text = text[..text.floor_char_boundary(limits::REMINDER_BYTES_MAX)].to_string();
+        }
+    }
+
     /// Takes out the one of a message that is due, to be added again.
     pub(super) fn take(&mut self, age_ms: u64, room: RoomId, seq: Seq) -> Option<Reminder> {
         let key =
@@ -73,11 +125,13 @@ impl Reminders {
     pub(super) fn end(&mut self, room: RoomId, seq: Seq) -> Option<(Seq, Reminder)> {
         let (at_ms, _, of, _) =
             self.all().find(|(_, there, of, it)| *there == room && (*of == seq || it.repeats.contains(&seq)))?;
+        self.creators.remove(&(room, of));
         Some((of, self.due.remove(&(at_ms, room, of))?))
     }
 
     pub(super) fn end_all(&mut self, room: RoomId) {
         self.due.retain(|(_, there, _), _| *there != room);
+        self.creators.retain(|(there, _), _| *there != room);
     }
 
     /// The one that is due last.

@@ -1,9 +1,11 @@
 //! Who may do what: one function, which every door and every command asks.
 
 use super::accounts::Account;
+use super::grants::pinned_room;
 use super::groups::Group;
 use super::rooms::Room;
 use crate::talk::{Auth, Code, Privacy, Rank, Reach, Scope, Standing};
+use crate::types::RoomId;
 
 /// The room in which stands what administrators did. No other room can have such a name.
 pub const RECORD: &str = "/audit";
@@ -24,6 +26,7 @@ pub enum Person<'a> {
 pub struct Place<'a> {
     /// As it is compared.
     name: &'a str,
+    id: Option<RoomId>,
     group: Option<&'a Group>,
 }
 
@@ -31,13 +34,13 @@ impl<'a> Place<'a> {
     /// One that isn't there, or of which nothing else is known.
     #[must_use]
     pub fn named(name: &'a str) -> Place<'a> {
-        Place { name, group: None }
+        Place { name, id: None, group: None }
     }
 }
 
 impl<'a> From<&'a Room> for Place<'a> {
     fn from(room: &'a Room) -> Place<'a> {
-        Place { name: &room.name.folded, group: room.group.as_deref() }
+        Place { name: &room.name.folded, id: Some(room.id), group: room.group.as_deref() }
     }
 }
 
@@ -105,10 +108,14 @@ pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
         }
         (Person::Agent, _) => {}
         (Person::Account(account, reach), wish) => {
-            // A key is bound to the room that the name means to its account.
+            // Until it is pinned to an id, a token is bound to the room that the name means to its account.
             let is_namesake = group.is_some_and(|group| group.numbered_for.contains(&account.id));
             let reaches = |room: Place<'_>| {
-                reach.rooms.is_empty() || (!is_namesake && reach.rooms.iter().any(|other| **other == *room.name))
+                let is_match = |element: &str| match pinned_room(element) {
+                    Some(pinned) => room.id == Some(pinned),
+                    None => !is_namesake && element == room.name,
+                };
+                reach.rooms.is_empty() || reach.rooms.iter().any(|element| is_match(element))
             };
             // One that is bound to rooms must not give itself more.
             let is_whole = reach.scope == Scope::All && reach.rooms.is_empty();
@@ -256,7 +263,7 @@ mod tests {
             let mut group = Group::of(privacy, [AccountId(9)]);
             group.is_archived = is_archived;
             group.place(AccountId(5), standing).unwrap();
-            let place = Place { name: "ops", group: Some(&group) };
+            let place = Place { name: "ops", id: None, group: Some(&group) };
             let wishes = [
                 ('r', Wish::Read(place)),
                 ('w', Wish::Write(place)),

@@ -6,6 +6,8 @@ use std::sync::Arc;
 
 use super::groups::Group;
 use super::names::Shown;
+use super::private_names::PrivateNames;
+use super::shares::Ledger;
 use crate::limits;
 use crate::ordered_table::OrderedTable;
 use crate::talk::{Code, Name, Privacy, Standing};
@@ -69,12 +71,12 @@ impl Room {
     }
 
     /// `plans~4711`: a name that no other room has.
-    fn numbered_name(&self) -> String {
+    pub(super) fn numbered_name(&self) -> String {
         let (name, number) = (&self.name.folded, format!("~{}", self.id));
         name[..name.floor_char_boundary(limits::ROOM_NAME_BYTES_MAX - number.len())].to_string() + &number
     }
 
-    fn is_numbered_for(&self, person: AccountId) -> bool {
+    pub(super) fn is_numbered_for(&self, person: AccountId) -> bool {
         self.group.as_deref().is_some_and(|group| group.numbered_for.contains(&person))
     }
 
@@ -172,6 +174,9 @@ pub struct Rooms {
     by_person: BTreeSet<(AccountId, RoomId)>,
     /// How many there are from each network but this machine.
     makers: BTreeMap<Origin, u32>,
+    /// Replaces `makers` from feature level 6.
+    pub(super) owners: Ledger<RoomId>,
+    pub(super) private: PrivateNames,
 }
 
 impl Rooms {
@@ -185,7 +190,10 @@ impl Rooms {
         if room.privacy() == Privacy::Everybody {
             self.by_name.insert(room.name.folded.clone(), room.id);
         }
-        self.by_person.extend(room.insiders().map(|person| (person, room.id)));
+        for person in room.insiders() {
+            self.by_person.insert((person, room.id));
+            self.private.add(person, &room);
+        }
         if room.maker != Origin(0) {
             *self.makers.entry(room.maker).or_default() += 1;
         }
@@ -200,7 +208,9 @@ impl Rooms {
         }
         for person in room.insiders() {
             self.by_person.remove(&(person, id));
+            self.private.remove(person, &room);
         }
+        self.owners.release(id);
         if let Some(made) = self.makers.get_mut(&room.maker) {
             *made -= 1;
             if *made == 0 {
@@ -215,10 +225,12 @@ impl Rooms {
         let insiders = self.get(id).into_iter().flat_map(Room::insiders);
         let numbered_for = insiders.filter(|person| self.is_taken_for(*person, name, id)).collect();
         let Some(room) = self.rooms.get_mut(&id) else { return };
+        room.insiders().for_each(|person| self.private.remove(person, room));
         if let Some(group) = &mut room.group {
             group.numbered_for = numbered_for;
         }
         let old = std::mem::replace(&mut room.name, Name::new(&name.shown, &name.folded));
+        room.insiders().for_each(|person| self.private.add(person, room));
         if self.by_name.get(&old.folded) == Some(&id) {
             self.by_name.remove(&old.folded);
             self.by_name.insert(room.name.folded.clone(), id);
@@ -232,17 +244,20 @@ impl Rooms {
     pub fn place(&mut self, id: RoomId, person: AccountId, standing: Option<Standing>) -> Result<bool, Code> {
         let is_taken = self.get(id).is_some_and(|room| self.is_taken_for(person, &room.name, id));
         let room = self.rooms.get_mut(&id).ok_or(Code::NoSuchRoom)?;
+        let is_member = room.privacy() != Privacy::Everybody && standing > Some(Standing::Banned);
+        if !is_member && self.by_person.remove(&(person, id)) {
+            self.private.remove(person, room);
+        }
         let group = room.group.get_or_insert_default();
         let is_new = group.place(person, standing)?;
-        if group.privacy != Privacy::Everybody {
-            if standing > Some(Standing::Banned) {
-                self.by_person.insert((person, id));
-                group.numbered_for.extend(is_taken.then_some(person));
+        if is_member {
+            group.numbered_for.extend(is_taken.then_some(person));
+            if self.by_person.insert((person, id)) {
+                self.private.add(person, room);
             } else {
-                self.by_person.remove(&(person, id));
+                self.private.index(person, room);
             }
-        }
-        if group.is_plain() {
+        } else if group.is_plain() {
             room.group = None;
         }
         Ok(is_new)
@@ -284,14 +299,89 @@ impl Rooms {
     /// stranger's `ops` would divert all that the person sends to `ops`.
     #[must_use]
     pub fn find(&self, person: Option<AccountId>, folded: &str) -> Option<&Room> {
-        let Some(person) = person else { return self.named(folded) };
-        let numbered = folded.rsplit_once('~').and_then(|(_, id)| self.get(RoomId(id.parse().ok()?)));
-        let is_known =
-            |room: &Room| room.privacy() == Privacy::Everybody || self.by_person.contains(&(person, room.id));
+        self.resolve(person, folded).ok().flatten()
+    }
+
+    /// As [`Rooms::find`], but tells a name that is free from one that must not be used.
+    pub(super) fn resolve(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, Code> {
+        let Some(account) = account else { return Ok(self.named(folded)) };
+        let name = Arc::from(folded);
+        if self.private.former.get(&(account, Arc::clone(&name))).is_some() {
+            return Err(Code::RoomMoved);
+        }
+        match self.holder(account, &name) {
+            Some(room) if room.name.folded == name && self.is_ambiguous(account, room) => Err(Code::AmbiguousRoom),
+            found => Ok(found),
+        }
+    }
+
+    /// As [`Rooms::resolve`], for a caller that creates nothing: a former name that no room has is simply not found.
+    pub(crate) fn lookup(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, Code> {
+        match (self.resolve(account, folded), account) {
+            (Err(Code::RoomMoved), Some(account)) if self.successor(account, &folded.into()) == Ok(None) => Ok(None),
+            (resolved, _) => resolved,
+        }
+    }
+
+    /// Returns the existing room that has a name for an account, whether or not the name is safe to use.
+    pub(super) fn holder(&self, account: AccountId, name: &Arc<str>) -> Option<&Room> {
+        let numbered = name.rsplit_once('~').and_then(|(_, id)| self.get(RoomId(id.parse().ok()?)));
         numbered
-            .filter(|room| is_known(room) && room.numbered_name() == folded)
-            .or_else(|| self.of(person).rfind(|room| *room.name.folded == *folded && !room.is_numbered_for(person)))
-            .or_else(|| self.named(folded))
+            .filter(|room| self.is_visible(Some(account), room) && *room.numbered_name() == **name)
+            .or_else(|| self.get(self.private.rooms(account, name, false).next_back()?))
+            .or_else(|| self.named(name))
+    }
+
+    pub(super) fn is_visible(&self, account: Option<AccountId>, room: &Room) -> bool {
+        room.privacy() == Privacy::Everybody
+            || account.is_some_and(|account| self.by_person.contains(&(account, room.id)))
+    }
+
+    /// Returns whether a room has its name only because another user invited the account before a second room did.
+    fn is_ambiguous(&self, account: AccountId, room: &Room) -> bool {
+        let name = &room.name.folded;
+        self.private.unconfirmed.contains(&(account, room.id))
+            && !room.is_numbered_for(account)
+            && (self.named(name).is_some() || self.private.rooms(account, name, true).next().is_some())
+    }
+
+    /// Records that the account itself has used a room: later rooms of the same name do not make the name ambiguous.
+    pub(super) fn confirm(&mut self, account: AccountId, id: RoomId) {
+        if self.private.unconfirmed.contains(&(account, id))
+            && self.get(id).is_some_and(|room| !self.is_ambiguous(account, room))
+        {
+            self.private.unconfirmed.remove(&(account, id));
+        }
+    }
+
+    /// Makes a room the one that its name means to an account that asked for this explicitly.
+    pub(super) fn claim_name(&mut self, account: AccountId, id: RoomId) {
+        let Some(room) = self.get(id).filter(|_| self.private.tracks_history) else { return };
+        let name = Arc::clone(&room.name.folded);
+        self.private.former.remove(&(account, name));
+        self.private.unconfirmed.remove(&(account, id));
+        self.set_numbered(account, id, false);
+    }
+
+    /// Sets whether a member knows a private room by its numbered name. Returns false if it is not a member.
+    pub(super) fn set_numbered(&mut self, account: AccountId, id: RoomId, is_numbered: bool) -> bool {
+        let room = self.rooms.get_mut(&id).filter(|_| self.by_person.contains(&(account, id)));
+        let Some(room) = room else { return false };
+        let numbered = &mut room.group.get_or_insert_default().numbered_for;
+        numbered.remove(&account);
+        numbered.extend(is_numbered.then_some(account));
+        self.private.index(account, room);
+        true
+    }
+
+    /// Returns the existing room that can take over a former name: the public one, else the only private one.
+    pub(super) fn successor(&self, account: AccountId, name: &Arc<str>) -> Result<Option<RoomId>, Code> {
+        let mut private = self.private.rooms(account, name, true);
+        match (self.named(name), private.next(), private.next()) {
+            (Some(public), ..) => Ok(Some(public.id)),
+            (None, only, None) => Ok(only),
+            (None, _, Some(_)) => Err(Code::AmbiguousRoom),
+        }
     }
 
     /// The name by which somebody finds a room.
@@ -302,10 +392,11 @@ impl Rooms {
         if is_first { Arc::clone(&room.name.shown) } else { room.numbered_name().into() }
     }
 
-    /// Whether a name means a room other than `id` to somebody.
+    /// Returns whether a name means, or last meant, a room other than `id` to an account.
     #[must_use]
     pub fn is_taken_for(&self, person: AccountId, name: &Name, id: RoomId) -> bool {
-        self.find(Some(person), &name.folded).is_some_and(|other| other.id != id)
+        let former = self.private.former.get(&(person, Arc::clone(&name.folded))).copied();
+        former.or_else(|| self.holder(person, &name.folded).map(|room| room.id)).is_some_and(|other| other != id)
     }
 
     /// The room of that id.

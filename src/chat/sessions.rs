@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::command::{KeyId, SecretHash};
+use super::shares::Ledger;
 use crate::limits;
 use crate::ordered_table::OrderedTable;
 use crate::small_list::{SmallList, SmallQueue};
@@ -115,6 +116,8 @@ pub struct Sessions {
     nameless: OrderedTable<(u64, SessionId), ()>,
     /// How many were opened from each network but this machine; never 0.
     by_origin: BTreeMap<Origin, u32>,
+    /// Replaces `by_origin` from feature level 6.
+    pub(super) owners: Ledger<SessionId>,
 }
 
 impl Sessions {
@@ -229,6 +232,7 @@ impl Sessions {
     /// Removes a session.
     pub fn remove(&mut self, id: SessionId) -> Option<Session> {
         let session = self.sessions.remove(&id)?;
+        self.owners.release(id);
         self.by_secret.remove(&(half(&session.secret), id));
         self.silent(session.named).remove(&(session.heard_ms, id));
         if let Some(count) = self.by_origin.get_mut(&session.origin) {

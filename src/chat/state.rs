@@ -10,9 +10,11 @@ mod accounts;
 mod acts;
 mod amendments;
 mod commands;
+mod posts;
 mod rooms;
+mod tokens;
+mod upgrade;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::accounts::Accounts;
@@ -20,7 +22,9 @@ use super::applied::{ActFate, Applied, Reply};
 use super::bans::Bans;
 use super::command::{Command, LeaderCommand, SecretHash, Settings, Stamp};
 use super::dedup::Keys;
+use super::deletions::Deletions;
 use super::digest::Digest;
+use super::editable::Editable;
 use super::items::Items;
 use super::marks::Marks;
 use super::names::Names;
@@ -28,6 +32,8 @@ use super::recent::Recent;
 use super::reminders::Reminders;
 use super::rooms::{Room, Rooms};
 use super::sessions::{Session, Sessions};
+use super::shares::SharedTable;
+use super::versions::Versions;
 use crate::limits;
 use crate::talk::{Auth, Name, Outcome, Privacy};
 use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Position, RoomId, Seq, SessionId};
@@ -49,10 +55,12 @@ pub struct State {
     pub(super) bans: Bans,
     pub(super) rooms: Rooms,
     /// Messages that nobody is shown any more.
-    pub(super) deleted: BTreeSet<(RoomId, Seq)>,
+    pub(super) deleted: Deletions,
     /// Where the text of an edited message stands now.
-    pub(super) edited: BTreeMap<(RoomId, Seq), Position>,
+    pub(super) edited: SharedTable<(RoomId, Seq), Position>,
     pub(super) recent: Recent,
+    pub(super) editable: Editable,
+    pub(super) versions: Versions,
     pub(super) marks: Marks,
     pub(super) reminders: Reminders,
     pub(super) sessions: Sessions,
@@ -87,8 +95,10 @@ impl State {
             accounts: Accounts::default(),
             bans: Bans::default(),
             rooms,
-            deleted: BTreeSet::new(),
-            edited: BTreeMap::new(),
+            deleted: Deletions::default(),
+            edited: SharedTable::default(),
+            editable: Editable::default(),
+            versions: Versions::default(),
             recent: Recent::default(),
             marks: Marks::default(),
             reminders: Reminders::default(),
@@ -115,6 +125,7 @@ impl State {
     pub fn begin(&mut self, index: LogIndex) {
         assert_eq!(index, self.applied.next(), "entries are applied one after the other");
         self.applied = index;
+        self.prune_trimmed();
     }
 
     /// Applies the next command of the entry that was begun.
@@ -187,6 +198,38 @@ impl State {
             ("idempotency_keys", self.keys.len(), limits::DEDUP_KEYS_MAX),
             ("accounts", self.accounts.count(), limits::ACCOUNTS_MAX),
         ]
+    }
+
+    /// Returns the name, size and capacity of every table that rejects new entries when it is full.
+    pub(crate) fn table_usage(&self) -> impl Iterator<Item = (&'static str, usize, usize)> + use<> {
+        self.limited().into_iter().chain([
+            ("deletions", self.deleted.table().len(), limits::DELETED_MAX),
+            ("reminders", self.reminders.count(), limits::REMINDERS_MAX),
+            ("read_markers", self.marks.count(), limits::MARKS_MAX),
+            ("outcomes", self.kept, limits::OUTCOMES_MAX),
+            ("invitations", self.accounts.invitations().count(), limits::INVITATIONS_MAX),
+            ("bans", self.bans.all().count(), limits::BANS_MAX),
+        ])
+    }
+
+    /// Returns the same for the tables that evict old entries, for which being full is normal.
+    pub(crate) fn cache_usage(&self) -> [(&'static str, usize, usize); 6] {
+        [
+            ("editable_messages", self.editable.len(), limits::EDITABLE_MAX),
+            ("edits", self.edited.len(), limits::EDITED_MAX),
+            ("message_versions", self.versions.table().len(), limits::VERSIONS_MAX),
+            ("author_names", self.versions.tenures.len(), limits::AUTHOR_NAMES_MAX),
+            ("former_room_names", self.rooms.private.former.len(), limits::FORMER_NAMES_MAX),
+            ("account_changes", self.accounts.recent().count(), limits::CHANGES_REMEMBERED_MAX),
+        ]
+    }
+
+    pub(crate) fn is_hardened(&self) -> bool {
+        self.level >= FeatureLevel::HARDENED
+    }
+
+    pub(crate) fn rooms(&self) -> &Rooms {
+        &self.rooms
     }
 
     /// The settings in force.

@@ -1,9 +1,11 @@
 //! The promises of the replicated state, case by case. Random histories are in [`random`].
 
 mod accounts;
+mod identities;
 mod image;
 mod random;
 mod rooms;
+mod shares;
 
 use crate::chat::command::{LeaderCommand, Open, ServerCommand};
 use crate::talk::{Act, Numbered};

@@ -11,10 +11,9 @@ pub const KEYS_PER_ACCOUNT_MAX: usize = 64;
 pub const ROOMS_PER_KEY_MAX: usize = 16;
 /// Invitations that wait for somebody.
 pub const INVITATIONS_MAX: usize = 4096;
-/// Sessions that were opened from one network, unless that is this machine, so that nobody uses up those of all. Silent ones count until they
-/// are forgotten.
+/// Sessions of one remote user: an account, a cluster token, or the guests of a network. Idle ones count until they expire.
 pub const SESSIONS_PER_ORIGIN_MAX: u32 = 5_000;
-/// Rooms that were ever made from one network, unless that is this machine.
+/// Rooms that one remote user has created and that still exist.
 pub const ROOMS_PER_ORIGIN_MAX: u32 = 4_096;
 const _: () =
     assert!(SESSIONS_PER_ORIGIN_MAX as usize * 10 < SESSIONS_MAX && ROOMS_PER_ORIGIN_MAX as usize * 10 < ROOMS_MAX);
@@ -26,11 +25,11 @@ pub const DIRECT_PEOPLE_MAX: usize = 8;
 pub const DIRECT_NAME_BYTES_MAX: usize = DIRECT_PEOPLE_MAX * (NAME_BYTES_MAX + 3);
 /// For how long the author of a message may change it.
 pub const AMEND_WITHIN: Span = Span::from_ms(3_600_000);
-/// Messages of which is known who said them, at 32 bytes each. Where more are said within [`AMEND_WITHIN`], they can be changed for less long.
+/// The most recent messages of an account that it can edit or delete. Below feature level 6, of all accounts together.
 pub const RECENT_MAX: usize = 16_384;
-/// Messages that were deleted, at some 30 bytes each: they aren't shown, wherever they are still in the log.
+/// Messages that were deleted, at some 250 bytes each: they aren't shown, wherever they are still in the log.
 pub const DELETED_MAX: usize = 262_144;
-/// Edited messages whose earlier texts a search leaves out, at some 40 bytes each. Beyond it, some are found by all their texts.
+/// Edited messages whose earlier texts a search leaves out, at some 250 bytes each. Beyond it, some are found by all their texts.
 pub const EDITED_MAX: usize = 65_536;
 /// Bytes of the sign with which a message is marked: the longest family of people is shorter.
 pub const REACTION_BYTES_MAX: usize = 32;
@@ -38,7 +37,7 @@ pub const REACTION_BYTES_MAX: usize = 32;
 /// some before it goes on.
 pub const OUTCOMES_MAX: usize = 524_288;
 pub const OUTCOMES_FEW: usize = 16;
-/// Rooms in which somebody has read, for all people together, at some 50 bytes each.
+/// Rooms in which somebody has read, for all people together, at some 80 bytes each.
 pub const MARKS_MAX: usize = 262_144;
 /// Messages that name somebody and are remembered for them.
 pub const MENTIONS_MAX: usize = 64;
@@ -85,3 +84,27 @@ pub const PASSWORD_HASH_BYTES_MAX: usize = 256;
 pub const KEY_LABEL_BYTES_MAX: usize = 64;
 /// Bytes of a password. The shortest that people can remember and that takes long to guess; the longest that a hash is made of.
 pub const PASSWORD_BYTES: (usize, usize) = (8, 256);
+
+/// The last quarter of a shared table is reserved for users who hold less than 1/64 of it. One user can therefore run a
+/// bulk job, and it takes 16 more to fill the table.
+pub(crate) const RESERVE_DIVISOR: usize = 4;
+pub(crate) const SHARE_DIVISOR: usize = 64;
+/// Entries of each table that retention frees per log entry, so that a large trim does not stall the event loop.
+pub(crate) const PRUNED_PER_ENTRY: usize = 256;
+/// Editable messages of all accounts together, at 40 bytes each.
+pub(crate) const EDITABLE_MAX: usize = 262_144;
+/// Former names of private rooms, counted per member, at some 300 bytes each.
+pub(crate) const FORMER_NAMES_MAX: usize = 131_072;
+/// User names whose last author is known, at some 300 bytes each. Exceeds the number of accounts.
+pub(crate) const AUTHOR_NAMES_MAX: usize = 65_536;
+/// Messages with a replacement key whose author is known, at some 400 bytes each.
+pub(crate) const VERSIONS_MAX: usize = 32_768;
+/// Tracked versions per replacement key, so that a progress bar does not evict its author's other keys.
+pub(crate) const VERSIONS_PER_KEY: usize = 16;
+/// Tracked versions that one deletion follows. Only a chain in which each names the id of the previous gets this long.
+pub(crate) const LINKED_VERSIONS_MAX: usize = 256;
+/// Records of feature level 6 in one checkpoint row. The largest is a token with all its rooms.
+pub(crate) const IMAGE_RECORDS_MAX: usize = 48;
+const _: () = assert!(
+    IMAGE_RECORDS_MAX * (ROOMS_PER_KEY_MAX * (super::ROOM_NAME_BYTES_MAX + 2) + 64) < super::IMAGE_ROW_BYTES_MAX
+);

@@ -2,20 +2,24 @@
 //! applied or nobody waits for it any more: a change that is given twice comes to the same. [`asks`] has the requests one by one.
 
 mod asks;
+mod passwords;
+mod rate_limits;
+mod tickets;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
+use super::Node;
 use super::connections::Caller;
 use super::identity::ACCOUNTS;
-use super::pace::Pace;
-use super::{Effect, Node};
-use crate::chat::admission;
-use crate::chat::command::{AccountCommand, By, Change, Command, KeyId, NewKey, PasswordHash};
+use super::requests::Question;
+use crate::chat::command::{AccountCommand, By, Change, Command, PasswordHash};
+use crate::chat::rights::{Person, Wish};
 use crate::limits;
 use crate::rng::Rng;
-use crate::talk::{AccountAsk, AccountTold, Answer, Code, Hidden, Name};
+use crate::talk::{AccountAsk, AccountTold, AdminAsk, Answer, Code, Hidden, Name};
 use crate::types::{ConnId, Origin, Span, Tick};
+use passwords::{HashJobs, Next};
+use rate_limits::{Budget, RateLimits};
 
 /// How long a change may go without being applied before it is given again.
 const AGAIN: Span = Span::from_ms(1_000);
@@ -41,17 +45,25 @@ pub struct Hashed {
 struct Asker {
     conn: ConnId,
     id: u64,
-    /// By which the change is known again.
-    once: u64,
+    /// Kept here because the connection may be gone by the time a rate limit is charged.
+    origin: Origin,
+    /// See [`tickets::ticket`].
+    ticket: u64,
 }
 
-/// A log-in that waits until this server knows all that was committed. A server that is behind would call a new password wrong.
+impl Asker {
+    fn command(self, by: By, author: &str, name: &str, change: Change) -> AccountCommand<'static> {
+        let (author, name) = (author.to_string().into(), name.to_string().into());
+        AccountCommand { ticket: self.ticket, by, author, name, change }
+    }
+}
+
+/// A request that waits until this server has applied all that was committed. A server that lags would not know a new
+/// password, invitation or account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Login {
+pub(super) struct Deferred {
     asker: Asker,
-    name: Name,
-    password: Hidden,
-    key: NewKey,
+    request: AccountAsk,
 }
 
 /// A change on its way into the log.
@@ -67,38 +79,25 @@ struct Coming {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Desk {
     rng: Rng,
-    /// The number of the last hash job. The server assigns it, so that no request can receive another's result.
-    last_job: u64,
-    /// Changes that wait for a hash, by job number.
-    hashing: BTreeMap<u64, (Asker, AccountCommand<'static>)>,
-    /// By their tickets.
+    hashing: HashJobs,
+    /// By a number that the server assigns: several requests may wait for the same ticket.
     coming: BTreeMap<u64, Coming>,
-    /// Tries of passwords, by the name and where they come from, and by each alone.
-    tries: Pace<(Arc<str>, Origin)>,
-    tries_of_all: (Pace<Arc<str>>, Pace<Origin>),
-    /// Changes, by who wants them: each costs a look at every session.
-    changes: Pace<Changer>,
-}
-
-/// Who wants something changed: a key, or somebody without one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum Changer {
-    Key(KeyId),
-    From(Origin),
+    last_change: u64,
+    limits: RateLimits,
 }
 
 impl Desk {
     pub fn new(seed: u64) -> Desk {
-        let ahead = limits::LOGIN_TRIES_AHEAD;
-        Desk {
-            rng: Rng::new(seed ^ 0xACC0),
-            last_job: 0,
-            hashing: BTreeMap::new(),
-            coming: BTreeMap::new(),
-            tries: Pace::new(ahead),
-            tries_of_all: (Pace::new(ahead), Pace::new(ahead)),
-            changes: Pace::new(limits::ACCOUNT_CHANGES_AHEAD),
-        }
+        let (hashing, coming, last_change) = Default::default();
+        Desk { rng: Rng::new(seed ^ 0xACC0), hashing, coming, last_change, limits: RateLimits::new() }
+    }
+
+    /// Returns the name, size and capacity of each queue.
+    pub fn usage(&self) -> [(&'static str, usize, usize); 2] {
+        [
+            ("password_hashes", self.hashing.len(), limits::HASHES_MAX),
+            ("pending_account_changes", self.coming.len(), limits::ACCOUNT_CHANGES_MAX),
+        ]
     }
 
     pub fn deadline(&self) -> Option<Tick> {
@@ -120,137 +119,130 @@ impl Node {
             let text = self.held_back(ACCOUNTS);
             return self.reply(conn, Answer::Refused { id, code: Code::NotYet, text });
         }
-        // It was asked before, at whichever server.
-        let told = match self.state.accounts().outcome_of(once) {
-            Some(outcome) => outcome.map(|()| Some(AccountTold::Done)),
-            None => self.answer_account_ask(Asker { conn, id, once }, ask),
+        let ticket = match once {
+            0 => self.desk.rng.draw(),
+            _ => tickets::ticket(once, self.key_of(conn), self.person(conn) == Person::Operator, &ask),
         };
-        match told {
-            Ok(Some(told)) => self.reply(conn, Answer::Account { id, told }),
-            Ok(None) => {}
+        let asker = Asker { conn, id, origin: self.origin_of(conn), ticket };
+        // Sizes are checked first, so that a request that waits holds little memory.
+        let checked = match &ask {
+            AccountAsk::Login { .. } | AccountAsk::Register { .. } => asks::check_form(&ask),
+            AccountAsk::Administer(AdminAsk::Add { .. }) => {
+                self.may(conn, Wish::Administer).and(asks::check_form(&ask))
+            }
+            _ => return self.handle_account_request(asker, ask),
+        };
+        match checked {
+            Ok(()) => self.ask_fresh(conn, Question::Account(Deferred { asker, request: ask }.into())),
             Err(code) => self.refuse(conn, id, code),
         }
     }
 
-    /// The wait is over; `fresh` unless there was no quorum.
-    pub(super) fn log_in(&mut self, Login { asker, name, password, key }: Login, fresh: bool) {
-        let tried = if fresh { self.try_password(asker.conn, &name) } else { Err(Code::Busy) };
-        let begun = tried.and_then(|()| {
-            let account = self.state.accounts().named(&name.folded);
-            let check = Some((password, account.and_then(|account| account.password.clone())));
-            // One who isn't there takes as long to be refused.
-            let (account, generation) =
-                account.map_or_else(Default::default, |account| (account.id, account.generation));
-            let change = Change::AddKey { account, generation, key };
-            let command = self.account_command(asker, By::Nobody, &name.shown, &name.shown, change);
-            self.hash(asker, command, HashJob { check, make: None })
-        });
-        if let Err(code) = begun {
-            self.refuse(asker.conn, asker.id, code);
+    /// Continues a deferred request. `fresh` is false if there was no quorum.
+    pub(super) fn resume_account_request(&mut self, Deferred { asker, request }: Deferred, fresh: bool) {
+        if fresh { self.handle_account_request(asker, request) } else { self.refuse(asker.conn, asker.id, Code::Busy) }
+    }
+
+    fn handle_account_request(&mut self, asker: Asker, request: AccountAsk) {
+        // A ticket does not cover the password, so these are never answered from an earlier result.
+        let checks_password =
+            matches!(request, AccountAsk::Login { .. } | AccountAsk::Administer(AdminAsk::Add { .. }));
+        let response = match self.state.accounts().outcome_of(asker.ticket).filter(|_| !checks_password) {
+            Some(outcome) => outcome.map(|()| Some(AccountTold::Done)),
+            None => self.answer_account_ask(asker, request),
+        };
+        match response {
+            Ok(Some(told)) => self.reply(asker.conn, Answer::Account { id: asker.id, told }),
+            Ok(None) => {}
+            Err(code) => self.refuse(asker.conn, asker.id, code),
         }
     }
 
-    /// A try of a password or invitation. The servers share what the cluster allows.
-    fn try_password(&mut self, conn: ConnId, name: &Name) -> Result<(), Code> {
-        let origin = self.origin_of(conn);
-        let cost = limits::LOGIN_TRY_TIME.times(self.config.servers.len() as u64);
-        // Others who try a name, or others from the same network, hold somebody up only if they are many.
-        let small = Span(cost.0 / limits::LOGIN_TRIES_SHARED);
-        let (now, name) = (self.now.tick, Arc::clone(&name.folded));
-        let (own, (of_name, of_origin)) = (&mut self.desk.tries, &mut self.desk.tries_of_all);
-        let key = (Arc::clone(&name), origin);
-        let waits = [own.wait(now, &key), of_name.wait(now, &name), of_origin.wait(now, &origin)];
-        if waits.iter().any(Option::is_some) {
-            return Err(Code::TooManyTries);
-        }
-        own.spend(now, key, cost);
-        of_name.spend(now, name, small);
-        of_origin.spend(now, origin, small);
-        Ok(())
+    fn count_attempt(&mut self, asker: Asker, name: Option<&Name>) -> Result<(), Code> {
+        self.desk.limits.attempt(self.now.tick, self.config.servers.len(), name, asker.origin)
     }
 
-    fn account_command(
+    /// Checks the password of the named account, hashes a new password, or both.
+    fn hash(
         &mut self,
         asker: Asker,
-        by: By,
-        author: &str,
-        name: &str,
-        change: Change,
-    ) -> AccountCommand<'static> {
-        let (author, name) = (author.to_string().into(), name.to_string().into());
-        let ticket = if asker.once == 0 { self.desk.rng.draw() } else { asker.once };
-        AccountCommand { ticket, by, author, name, change }
-    }
-
-    /// Has a password looked at before the change is made.
-    fn hash(&mut self, asker: Asker, command: AccountCommand<'static>, job: HashJob) -> Result<(), Code> {
-        if self.desk.hashing.len() >= limits::HASHES_MAX {
-            return Err(Code::Busy);
-        }
-        self.desk.last_job += 1;
-        self.desk.hashing.insert(self.desk.last_job, (asker, command));
-        self.effects.push_back(Effect::Hash(self.desk.last_job, job));
+        check: Option<(&Name, Hidden)>,
+        make: Option<Hidden>,
+        next: Next,
+    ) -> Result<(), Code> {
+        let check = check.map(|(name, password)| (password, self.state.accounts().named(&name.folded)));
+        let job = self.desk.hashing.start(asker, check, make, next)?;
+        self.effects.push_back(job);
         Ok(())
     }
 
     pub(super) fn hashed(&mut self, job: u64, hashed: Hashed) {
-        let Some((asker, mut command)) = self.desk.hashing.remove(&job) else { return };
-        if !hashed.is_right {
-            return self.refuse(asker.conn, asker.id, Code::WrongPassword);
+        let Some((asker, verified, next)) = self.desk.hashing.finish(job, &hashed) else { return };
+        if let Some(verified) = &verified {
+            self.desk.limits.reset(verified, asker.origin);
         }
-        if let Ok(name) = admission::fold_user(&command.name) {
-            let origin = self.origin_of(asker.conn);
-            self.desk.tries.forgive(&(name.folded, origin));
-        }
-        match &mut command.change {
-            Change::Register { password: hash, .. } | Change::Password { hash, .. } => *hash = hashed.made,
-            _ => {}
-        }
-        if let Err(code) = self.send_change(asker, command) {
+        let result = match (next, verified) {
+            (Next::LogIn(key), Some(verified)) => self.send_change(asker, verified.log_in(asker.ticket, key)),
+            (Next::LogIn(_), None) => Err(Code::WrongPassword),
+            (Next::Acknowledge, Some(_)) => {
+                return self.reply(asker.conn, Answer::Account { id: asker.id, told: AccountTold::Done });
+            }
+            (Next::Acknowledge, None) => Err(Code::NameOwned),
+            (Next::Propose(_), _) if !hashed.is_right => Err(Code::WrongPassword),
+            // Hashing failed. Going on would leave the account without a password.
+            (Next::Propose(_), _) if hashed.made.is_none() => Err(Code::Busy),
+            (Next::Propose(mut command), _) => {
+                if let Change::Register { password: hash, .. } | Change::Password { hash, .. } = &mut command.change {
+                    *hash = hashed.made;
+                }
+                self.send_change(asker, command)
+            }
+        };
+        if let Err(code) = result {
             self.refuse(asker.conn, asker.id, code);
         }
     }
 
     fn give(&mut self, asker: Asker, by: By, author: &str, name: &str, change: Change) -> Result<(), Code> {
-        let command = self.account_command(asker, by, author, name, change);
-        self.send_change(asker, command)
+        self.send_change(asker, asker.command(by, author, name, change))
     }
 
     fn send_change(&mut self, asker: Asker, command: AccountCommand<'static>) -> Result<(), Code> {
         if self.desk.coming.len() >= limits::ACCOUNT_CHANGES_MAX {
             return Err(Code::Busy);
         }
-        let now = self.now.tick;
-        let who = match command.by {
-            By::Operator => None,
-            By::Key(key) => Some((Changer::Key(key), limits::ACCOUNT_CHANGE_TIME)),
-            By::Nobody => {
-                let origin = self.origin_of(asker.conn);
-                let is_new = matches!(command.change, Change::Register { .. }) && origin != Origin(0);
-                let cost = if is_new { limits::REGISTER_TIME } else { limits::ACCOUNT_CHANGE_TIME };
-                Some((Changer::From(origin), cost.times(self.config.servers.len() as u64)))
+        let (now, accounts) = (self.now.tick, self.state.accounts());
+        let budget = match (command.by, &command.change) {
+            (By::Operator, _) => None,
+            (By::Key(key), _) => {
+                let account = accounts.key(&key).ok_or(Code::LoginNeeded)?.account;
+                Some(if accounts.is_token(&key) { Budget::Tokens(account) } else { Budget::LoginKeys(account) })
+            }
+            (By::Nobody | By::Network(_), Change::AddKey { account, .. }) => Some(Budget::Logins(*account)),
+            (By::Nobody | By::Network(_), change) => {
+                let is_invited = matches!(change, Change::Register { invitation: Some(_), .. });
+                Some(Budget::Registrations { origin: asker.origin, is_invited })
             }
         };
-        if let Some((who, cost)) = who {
-            if self.desk.changes.wait(now, &who).is_some() {
-                return Err(Code::TooFast);
-            }
-            self.desk.changes.spend(now, who, cost);
+        if let Some(budget) = budget {
+            self.desk.limits.change(now, self.config.servers.len(), budget)?;
         }
         self.push_command(&Command::Account(command.clone().into()));
         let (again, until) = (now.after(AGAIN), now.after(limits::AGENT_PATIENCE));
-        self.desk.coming.insert(command.ticket, Coming { asker, command, again, until });
+        self.desk.last_change += 1;
+        self.desk.coming.insert(self.desk.last_change, Coming { asker, command, again, until });
         Ok(())
     }
 
-    /// A change was applied, perhaps one of somebody who waits here.
+    /// Answers the requests that wait for a change that was applied.
     pub(super) fn changed(&mut self, ticket: u64, result: Result<(), Code>) {
-        if let Some(Coming { asker: Asker { conn, id, .. }, command, .. }) = self.desk.coming.remove(&ticket) {
+        let waiting: Vec<_> = self.desk.coming.extract_if(.., |_, coming| coming.command.ticket == ticket).collect();
+        for (_, Coming { asker: Asker { conn, id, .. }, command, .. }) in waiting {
             match result {
                 Ok(()) => {
                     // Whoever has just shown a password speaks for the account here, too.
-                    if let (By::Nobody, Change::AddKey { key, .. } | Change::Register { key: Some(key), .. }) =
-                        (command.by, &command.change)
+                    if let (true, Change::AddKey { key, .. } | Change::Register { key: Some(key), .. }) =
+                        (command.by.is_anonymous(), &command.change)
                     {
                         self.connections.identify(conn, Caller::Key(key.id));
                     }
@@ -265,13 +257,12 @@ impl Node {
     /// Gives changes again that may be lost, and gives up on those for which nobody waits any more.
     pub(super) fn repeat_changes(&mut self) {
         let now = self.now.tick;
-        let due = |coming: &&Coming| coming.again <= now || coming.until <= now;
-        let due: Vec<u64> = self.desk.coming.values().filter(due).map(|coming| coming.command.ticket).collect();
-        for ticket in due {
-            let Some(coming) = self.desk.coming.get_mut(&ticket) else { continue };
+        let due = self.desk.coming.iter().filter(|(_, coming)| coming.again <= now || coming.until <= now);
+        for number in due.map(|(number, _)| *number).collect::<Vec<_>>() {
+            let Some(coming) = self.desk.coming.get_mut(&number) else { continue };
             if coming.until <= now {
                 let Asker { conn, id, .. } = coming.asker;
-                self.desk.coming.remove(&ticket);
+                self.desk.coming.remove(&number);
                 let text = "there is no quorum now, and nobody can say whether it was done; ask again".to_string();
                 self.reply(conn, Answer::Refused { id, code: Code::Busy, text });
                 continue;

@@ -11,7 +11,7 @@ use crate::cluster::ReplicaRole;
 use crate::cluster::message::{ClusterMessage, Entry, EntryKind};
 use crate::doors::Codec;
 use crate::limits;
-use crate::log::{FoundItem, ItemRef, ReadRequest};
+use crate::log::{FoundItem, ItemRef, ReadFrom, ReadRequest};
 use crate::talk::{Ack, Act, Amendment, Answer, Item, Name, Outcome, Standing};
 use crate::types::{AccountId, GroupId, LogIndex, Part, Position, RoomId, Seq, Span, Tick};
 use crate::wire::{Error, entry};
@@ -185,6 +185,7 @@ impl Node {
     fn apply_command(&mut self, (index, part): (LogIndex, Part), stamp: &Stamp, command: &Command, turn: &mut Turn) {
         let trimmed = self.state.trimmed();
         let applied = self.state.command(stamp, command);
+        self.confusables.applied(&self.state, command);
         if self.state.trimmed() > trimmed {
             turn.later.push_back(Effect::Trim(self.state.trimmed()));
             self.fanout.trim();
@@ -281,14 +282,23 @@ impl Node {
         }
     }
 
+    /// Asks the reader for the items that the fan-out wants under `wanted`.
+    pub(super) fn read_items(&mut self, wanted: u64, channel: Channel, from: ReadFrom) {
+        let (token, bytes_max) = (self.ask(Reading::Items(wanted, channel, from)), limits::READ_BYTES_MAX);
+        self.effects.push_back(Effect::Read(ReadRequest::Items { token, room: channel.0, from, bytes_max }));
+    }
+
     /// The reader's answer for cursors: entries become items again.
     pub(super) fn items_read(
         &mut self,
-        token: u64,
-        channel: Channel,
+        (token, channel, from): (u64, Channel, ReadFrom),
         (start, before): (Position, Seq),
         found: &[FoundItem],
     ) {
+        // Retention overtook this read, and the state may have forgotten which of the messages were deleted.
+        if found.first().is_some_and(|item| item.entry.index <= self.state.trimmed()) {
+            return self.read_items(token, channel, from);
+        }
         let opened: Vec<_> = found
             .iter()
             .map_while(|item| {

@@ -73,6 +73,13 @@ impl Node {
         }
         let changed = admission::check(act, self.config.chat.message_size_max)?;
         self.check_local_auth(conn, head.session, act)?;
+        self.confusables.check(&self.state, || self.account_on(conn), act)?;
+        if let Act::Notify { room, notice, .. } = act
+            && let Some(key) = self.state.qualified_key(head.session, *room, &notice.key)
+        {
+            notice.key = key.into();
+            return Ok(true);
+        }
         if let Act::Rename { .. } = act {
             let rooms = self.state.session(head.session).map_or(0, |session| session.rooms().len());
             if !self.connections.take_rename(self.now.tick, conn, rooms) {

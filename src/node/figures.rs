@@ -108,6 +108,8 @@ impl Node {
         if let Some(Space { free, .. }) = self.keeping.room() {
             page.gauge("syncnet_disk_free_bytes", "Free space for the data.", free);
         }
+        let help = "Fill level of the tables that evict old entries when full, from 0 to 1.";
+        page.each("gauge", "syncnet_cache_used_ratio", help, "of", self.state.cache_usage().map(ratio));
         page.gauge("syncnet_messages", "Messages in all rooms, ever.", self.state.messages());
         let help = "Messages that clients of this server were told are stored.";
         page.counter("syncnet_messages_acknowledged_total", help, counted.acknowledged);
@@ -122,6 +124,10 @@ impl Node {
             ("unapplied_bytes", self.connections.unapplied_bytes(), limits::UNAPPLIED_BYTES_MAX),
             ("questions", self.questions.len(), limits::READS_WAITING_MAX),
         ];
-        queues.into_iter().chain(self.state.limited()).map(|(name, used, most)| (name, used as f64 / most as f64))
+        queues.into_iter().chain(self.desk.usage()).chain(self.state.table_usage()).map(ratio)
     }
+}
+
+fn ratio((name, used, capacity): (&'static str, usize, usize)) -> (&'static str, f64) {
+    (name, used as f64 / capacity as f64)
 }

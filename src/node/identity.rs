@@ -142,9 +142,10 @@ impl Node {
 
     /// The same of the room that they mean by a name.
     pub(super) fn room_named_for(&self, conn: ConnId, folded: &str) -> Result<Option<&Room>, Code> {
-        let found = self.state.room_named(self.account_on(conn), folded);
+        let resolved = self.state.rooms().lookup(self.account_on(conn), folded);
+        let found = resolved.ok().flatten();
         match self.may(conn, Wish::Read(found.map_or(Place::named(folded), Place::from))) {
-            Ok(()) => Ok(found),
+            Ok(()) => resolved,
             Err(Code::NoSuchRoom) => Ok(None),
             Err(code) => Err(code),
         }

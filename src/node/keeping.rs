@@ -248,6 +248,7 @@ impl Node {
             let (index, taken) = (id.at.index, false);
             return self.effects.push_back(Effect::Keep(KeepJob::Begun { index, taken }));
         }
+        self.confusables = super::confusables::Confusables::of(&state);
         self.state = state;
         self.cluster.applied(self.state.applied());
         self.forget_applying();

@@ -12,6 +12,7 @@ mod applying;
 mod auth_mode;
 mod availability;
 mod commands;
+mod confusables;
 mod connections;
 pub mod fanout;
 mod figures;
@@ -87,6 +88,7 @@ pub struct Node {
     questions: requests::Questions,
     searches: BTreeMap<ConnId, search::Searching>,
     desk: accounts::Desk,
+    confusables: confusables::Confusables,
     /// Commands of this server's clients that go to the leader this turn.
     commands: Pieces,
     /// What the leader must know of each of these.
@@ -142,6 +144,7 @@ impl Node {
             started: now.tick,
             now,
             cluster,
+            confusables: confusables::Confusables::of(&state),
             state,
             connections: connections::Connections::default(),
             fanout: fanout::Fanout::default(),
@@ -487,8 +490,8 @@ impl Node {
                 self.cluster.entries_read(self.now, follower, purpose, from, entries);
             }
             (Reading::Apply, ReadAnswer::Entries { entries, .. }) => self.applying.answer(self.now.tick, entries),
-            (Reading::Items(token, channel, _), ReadAnswer::Items { start, before, items, .. }) => {
-                self.items_read(token, channel, (start, before), &items)
+            (Reading::Items(token, channel, from), ReadAnswer::Items { start, before, items, .. }) => {
+                self.items_read((token, channel, from), (start, before), &items)
             }
             (Reading::Search(conn), ReadAnswer::Found { found, next, .. }) => self.found(conn, &found, next),
             (_, answer) => panic!("the reader answered another question: {answer:?}"),
@@ -507,14 +510,7 @@ impl Node {
     /// What cursors have come to: connections with something to send, questions to the reader, ends.
     fn deliver(&mut self) {
         while let Some(wanted) = self.fanout.next_wanted() {
-            let token = self.ask(Reading::Items(wanted.token, wanted.channel, wanted.from));
-            let request = ReadRequest::Items {
-                token,
-                room: wanted.channel.0,
-                from: wanted.from,
-                bytes_max: limits::READ_BYTES_MAX,
-            };
-            self.effects.push_back(Effect::Read(request));
+            self.read_items(wanted.token, wanted.channel, wanted.from);
         }
         for (conn, room) in self.fanout.drain_done() {
             self.reply(conn, Answer::End { room });

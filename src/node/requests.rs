@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::accounts::Login;
+use super::accounts::Deferred;
 use super::connections::Caller;
 use super::identity::ACCOUNTS;
 use super::{Effect, Node};
 use crate::chat::command::{Command, KeyId, Open, ServerCommand};
-use crate::chat::rights::{RECORD, Wish, may};
+use crate::chat::rights::{Person, RECORD, Wish, may};
 use crate::chat::{Room, admission};
 use crate::cluster::ReplicaRole;
 use crate::config::Routing;
@@ -48,7 +48,7 @@ pub(super) enum Question {
     /// By somebody who may not, as far as this server knows.
     Open(Box<Open>),
     Identify(KeyId),
-    Login(Box<Login>),
+    Account(Box<Deferred>),
 }
 
 /// The questions that wait.
@@ -314,6 +314,14 @@ impl Node {
         if let Some(session) = found.filter(|session| session.named && session.key == opening.key) {
             return self.bind(conn, session.id);
         }
+        let keeps_name = match self.state.accounts().person(&opening.key, self.now.wall_ms) {
+            Person::Account(..) => !opening.is_guess && self.state.auth() == Auth::Open,
+            principal => principal == Person::Guest,
+        };
+        if keeps_name && let Err(code) = self.confusables.check_user(&self.state, &opening.name) {
+            self.connections.end_opening(conn);
+            return self.refuse_session(conn, code);
+        }
         // One session at a time: a connection can't fill the table of sessions, which are kept for long.
         let connection = self.connections.get(conn);
         let bound = connection.and_then(|connection| connection.bound.as_ref()).map(|bound| bound.session);
@@ -487,7 +495,7 @@ impl Node {
                 Err(_) if !fresh => self.refuse_session(conn, Code::Busy),
                 Err(code) => self.refuse_session(conn, code),
             },
-            Question::Login(login) => self.log_in(*login, fresh),
+            Question::Account(deferred) => self.resume_account_request(*deferred, fresh),
             Question::Identify(key) => {
                 let is_of_web = |codec: Option<Codec>| matches!(codec, Some(Codec::Web(_)));
                 let codec = self.connections.get(conn).map(|connection| connection.codec);

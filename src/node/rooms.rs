@@ -60,7 +60,9 @@ impl Node {
         // What is beyond the last message was never there.
         self.marks.retain(|(person, room), seq| {
             *seq = (*seq).min(state.room(*room).map_or(Seq(0), |room| room.seq));
-            state.marks().of(*person, *room).unwrap_or_default() < *seq
+            // A marker that apply would drop must not be proposed for ever.
+            let is_storable = state.accounts().get(*person).is_some() && state.marks().has_share(*person, *room);
+            is_storable && state.marks().of(*person, *room).unwrap_or_default() < *seq
         });
         let marks: Vec<_> = self.marks.iter().map(|((person, room), seq)| (*person, *room, *seq)).collect();
         for marks in marks.chunks(limits::MARKS_PER_COMMAND) {

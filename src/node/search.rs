@@ -90,7 +90,9 @@ impl Node {
         let mut commands = entry::open(&found.entry.payload).ok()?;
         let (stamp, command) = commands.nth(usize::from(found.part.0))?.ok()?;
         let item = command.item(&stamp, (room.id, found.position, found.seq))?;
-        let is_shown = !self.state.is_withdrawn(&command, &item) && !self.state.is_outdated(&item);
+        let is_shown = found.entry.index > self.state.trimmed()
+            && !self.state.is_withdrawn(&command, &item)
+            && !self.state.is_outdated(&item);
         is_shown.then(|| Hit {
             room: self.state.room_name(self.account_on(conn), room).to_string(),
             item: item.into_owned(),

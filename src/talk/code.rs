@@ -282,7 +282,7 @@ impl Code {
             Code::RoomsFull => "the cluster has as many rooms as it can have; use one of them",
             Code::SessionsFull => "the cluster has as many sessions as it can have; try again later",
             Code::KeysFull => {
-                "the cluster keeps as many idempotency keys as it can; try again later, or send without a key"
+                "your share of the cluster's idempotency keys is used up; try again later, or send without a key"
             }
             Code::NoSuchSession => "the session has expired or never was; open a new one",
             Code::WrongSecret => "that session belongs to another client; open one of your own",
@@ -304,13 +304,13 @@ impl Code {
             Code::NoSuchAccount => "there is no such account; syncnetctl user list shows all",
             Code::NoSuchKey => "there is no such key or invitation; list them to see which there are",
             Code::AccountsFull => {
-                "the cluster has 50000 accounts, which is the limit; an administrator can delete some"
+                "the limit of 50000 accounts, or your network's share of it, is reached; an administrator can delete some"
             }
             Code::TooFast => "too many changes of accounts came from you or your network; try again in two minutes",
             Code::TooManySessions => {
-                "your network has as many sessions as one may have; end some, or try again when silent ones are forgotten"
+                "your share of the cluster's sessions is used up; close some, or try again when idle ones have expired"
             }
-            Code::TooManyOwnRooms => "as many rooms were made from your network as one may make; use one of them",
+            Code::TooManyOwnRooms => "your share of the cluster's rooms is used up; use or delete one of your rooms",
             Code::NameOwned => "that name is somebody's account; log in if it is yours, or choose another",
             Code::Muted => "you may only read in that room; ask one of its moderators",
             Code::Archived => "the room is archived, and nothing more is said there; use another",
@@ -326,9 +326,9 @@ impl Code {
             Code::TooManyPeople => {
                 "at most 8 people talk directly, and 4096 belong to a room; name fewer, or remove some"
             }
-            Code::RemindersFull => "1024 messages have reminders, which is the limit; take or settle one of them",
+            Code::RemindersFull => "your share of the limit of 1024 reminders is used up; take or settle one of them",
             Code::DeletionsFull => {
-                "the cluster hides 262144 deleted messages, which is the limit; delete a room that has many of them"
+                "your share of the limit of 262144 deleted messages is used up; wait for retention, or ask a moderator"
             }
             Code::TooManyTries => {
                 "too many passwords were tried for that name, or from your network; try again in a minute"

@@ -60,6 +60,10 @@ impl Item<'_> {
                 Amendment::Text(text) | Amendment::Reminder { text, .. } => *text = DELETED,
                 Amendment::Deleted | Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => {}
             },
+            // The key stays, so that clients still fold all versions into one.
+            What::Notice(notice) if !notice.key.is_empty() => {
+                **notice = Notice { text: DELETED, key: std::mem::take(&mut notice.key), ..Notice::default() };
+            }
             message => *message = What::Message(DELETED),
         }
         self
@@ -68,7 +72,7 @@ impl Item<'_> {
     /// By what others call it who know no positions: its Lamport time, which no other message of the cluster has, in twelve characters.
     #[must_use]
     pub fn id(&self) -> String {
-        format!("{:012}", self.lamport.0)
+        self.lamport.message_id()
     }
 }
 

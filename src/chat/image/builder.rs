@@ -12,6 +12,7 @@ use super::super::reminders::Reminder;
 use super::super::rights::RECORD;
 use super::super::rooms::{Room, Rooms};
 use super::super::sessions::{Session, Sessions};
+use super::super::shares::Owner;
 use super::super::state::State;
 use super::{ImageError, Row, StoredOutcome};
 use crate::limits;
@@ -91,7 +92,8 @@ impl Builder {
             return Err(error);
         }
         self.close_session()?;
-        let state = self.state;
+        let mut state = self.state;
+        state.rooms.private.tracks_history = state.is_hardened();
         if self.rank.is_none() {
             return Err(ImageError::Missing("the head"));
         }
@@ -227,13 +229,13 @@ impl Builder {
                 for message in messages {
                     let is_there =
                         state.rooms.get(message.0).is_some_and(|room| (Seq(1)..=room.seq).contains(&message.1));
-                    if !is_there || state.deleted.last().is_some_and(|last| *last >= message) {
+                    if !is_there || state.deleted.table().keys(message..).next().is_some() {
                         return Err(ImageError::Order("messages that aren't shown"));
                     }
-                    if state.deleted.len() >= limits::DELETED_MAX {
+                    if state.deleted.table().len() >= limits::DELETED_MAX {
                         return Err(ImageError::Bounds("messages that aren't shown"));
                     }
-                    state.deleted.insert(message);
+                    state.deleted.insert(message, state.entry(Owner::Unknown, None));
                 }
                 Ok(())
             }
@@ -277,22 +279,19 @@ impl Builder {
                 let state = &mut self.state;
                 for (message, position) in edits {
                     let is_there = state.rooms.get(message.0).is_some_and(|room| position <= room.position);
-                    if !is_there || state.edited.last_key_value().is_some_and(|(last, _)| *last >= message) {
+                    if !is_there || state.edited.keys(message..).next().is_some() {
                         return Err(ImageError::Order("edited messages"));
                     }
-                    state.edited.insert(message, position);
+                    state.edited.insert(message, state.entry(Owner::Unknown, position));
                 }
                 check_piece(state.edited.len(), limits::EDITED_MAX, "edited messages")
             }
             Row::Numbered(id, people) => {
                 check_piece(people.len(), limits::PEOPLE_PER_ROOM_MAX, "the people of a room")?;
-                let group = self.state.rooms.get_mut(id).and_then(|room| room.group.as_deref_mut());
-                let group = group.filter(|group| {
-                    group.privacy != Privacy::Everybody && people.iter().all(|person| group.standing(*person).is_some())
-                });
-                group.ok_or(ImageError::Contradiction("a numbered name for strangers"))?.numbered_for.extend(people);
-                Ok(())
+                let are_members = people.into_iter().all(|person| self.state.rooms.set_numbered(person, id, true));
+                are_members.then_some(()).ok_or(ImageError::Contradiction("a numbered name for a non-member"))
             }
+            Row::Records(records) => records.restore(&mut self.state),
             Row::Gone(messages) if self.state.gone == 0 && messages > 0 => {
                 self.state.gone = messages;
                 Ok(())

@@ -5,7 +5,10 @@ use super::super::bans::Ban;
 use super::super::command::{AccountCommand, By, Change, KeyId, NewKey};
 use super::super::rights::{Person, RECORD, Wish, may};
 use super::super::sessions::Session;
+use super::super::shares::{Owner, has_share};
+use super::super::versions::Tenure;
 use super::{Items, Reply, State};
+use crate::limits;
 use crate::talk::{Auth, Code, Name, Rank};
 use crate::types::{AccountId, LogIndex, RoomId, SessionId};
 
@@ -20,7 +23,7 @@ impl State {
             return Reply::Account { ticket: command.ticket, result };
         }
         let changed = self.permit(command).and_then(|()| self.change(index, command, items));
-        if changed == Ok(true) && command.is_recorded() {
+        if changed == Ok(true) && (self.is_hardened() || command.is_recorded()) {
             self.record(index, items);
         }
         items.sort();
@@ -32,7 +35,7 @@ impl State {
     /// Whether whoever gives the command may.
     fn permit(&self, command: &AccountCommand<'_>) -> Result<(), Code> {
         let person = match &command.by {
-            By::Nobody => Person::Guest,
+            By::Nobody | By::Network(_) => Person::Guest,
             By::Key(key) => self.accounts.person(key, self.clock.time_ms),
             By::Operator => Person::Operator,
         };
@@ -100,25 +103,8 @@ impl State {
                 };
                 self.register(account, command.by, key.as_ref(), invitation.as_ref(), items)
             }
-            Change::AddKey { account, key, .. } => {
-                let name = self.accounts.get(*account).ok_or(Code::NoSuchAccount)?.name.folded.clone();
-                // One that has run out makes room if there is none.
-                if self.accounts.key(&key.id).is_none()
-                    && let Some(over) = self.accounts.key_too_many(*account, now_ms)?
-                {
-                    self.end_sessions(|session| session.name.folded == name && session.key == over, items);
-                    self.accounts.remove_key(&over);
-                }
-                self.accounts.add_key(*account, key, now_ms)
-            }
-            Change::RemoveKeys { account, keys } => {
-                let name = self.accounts.get(*account).ok_or(Code::NoSuchAccount)?.name.folded.clone();
-                let owned = |key: &&KeyId| self.accounts.key(key).is_some_and(|key| key.account == *account);
-                let owned: Vec<KeyId> = keys.iter().filter(owned).copied().collect();
-                self.end_sessions(|session| session.name.folded == name && owned.contains(&session.key), items);
-                owned.iter().for_each(|key| self.accounts.remove_key(key));
-                Ok(!owned.is_empty())
-            }
+            Change::AddKey { account, key, .. } => self.add_key(*account, key, command.by, items),
+            Change::RemoveKeys { account, keys } => self.remove_keys(*account, keys, items),
             Change::Password { account, hash, .. } => {
                 let account = self.accounts.get_mut(*account).ok_or(Code::NoSuchAccount)?;
                 // Each hash has a salt of its own: the same is that of an earlier try.
@@ -142,11 +128,15 @@ impl State {
             }
             Change::Delete { account } => {
                 let Some(account) = self.accounts.get(*account) else { return Ok(false) };
-                let (id, name) = (account.id, account.name.folded.clone());
-                self.end_sessions(|session| session.name.folded == name, items);
+                let (id, name) = (account.id, account.name.clone());
+                self.end_sessions(|session| session.name.folded == name.folded, items);
                 self.leave_groups(id, items);
                 self.accounts.remove(id);
-                self.marks.forget(|person, _| person == id);
+                self.marks.forget_account(id);
+                if self.is_hardened() {
+                    let tenure = Tenure { author: holder_of(id), since: self.clock.lamport, is_reused: true };
+                    self.versions.set_tenure(&name, Owner::Account(id), tenure);
+                }
                 Ok(true)
             }
             Change::Invite { code, uses, expires_ms } => {
@@ -173,6 +163,8 @@ impl State {
         if let Some(there) = self.accounts.named(&name.folded) {
             let is_same = match key {
                 Some(key) => self.accounts.key(&key.id).is_some_and(|key| key.account == there.id),
+                // The server has answered a true repeat itself, after checking the password.
+                None if self.is_hardened() => false,
                 // Whoever sees to accounts wants it to be there, with at least this rank.
                 None if there.rank < account.rank => {
                     let id = there.id;
@@ -189,16 +181,25 @@ impl State {
         // A guest keeps the name that it holds, also from others who want to register it. An administrator may take it.
         let is_free = key.is_some_and(|key| self.names.is_free_for(&name.folded, key.id));
         if !is_free {
-            if by == By::Nobody {
+            if by.is_anonymous() {
                 return Err(Code::NameTaken);
             }
             self.end_sessions(|session| session.name.folded == name.folded, items);
         }
+        let invitation = invitation.filter(|code| self.accounts.invites(code, now_ms));
+        if let (By::Network(origin), None, true) = (by, invitation, self.is_hardened()) {
+            let owner = Owner::Network(origin);
+            if !has_share(self.accounts.owners.count(owner), self.accounts.count(), limits::ACCOUNTS_MAX) {
+                return Err(Code::AccountsFull);
+            }
+            self.accounts.owners.charge(id, owner);
+        }
         self.accounts.add(account)?;
         if let Some(key) = key {
             self.accounts.add_key(id, key, now_ms)?;
+            self.restrict_key(key.id, None);
         }
-        if let Some(code) = invitation.filter(|code| self.accounts.invites(code, now_ms)) {
+        if let Some(code) = invitation {
             self.accounts.use_invitation(code);
         }
         self.names.hand_over(&name.folded, holder_of(id));
@@ -206,7 +207,7 @@ impl State {
     }
 
     /// Ends all these sessions, which have one name: their clients may open others. Looks at every session, as few commands do.
-    fn end_sessions(&mut self, is_meant: impl Fn(&Session) -> bool, items: &mut Items) {
+    pub(super) fn end_sessions(&mut self, is_meant: impl Fn(&Session) -> bool, items: &mut Items) {
         let meant: Vec<SessionId> =
             self.sessions.all().filter(|session| is_meant(session)).map(|session| session.id).collect();
         for id in meant {

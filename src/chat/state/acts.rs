@@ -1,16 +1,14 @@
 //! What each act of a session does to the state.
 
-use super::super::command::{KeyId, Stamp};
-use super::super::dedup::{Keys, Posted};
+use super::super::command::Stamp;
 use super::super::groups::Group;
-use super::super::marks;
-use super::super::recent::Said;
 use super::super::rights::{Person, Place, Wish, may};
 use super::super::rooms::{Room, Rooms};
+use super::posts::Author;
 use super::{ActFate, Items, Reply, State};
 use crate::limits;
-use crate::talk::{Act, Auth, Code, DedupKey, Head, Name, Numbered, Outcome, Privacy, Standing};
-use crate::types::{LogIndex, Origin, RoomId, SessionId};
+use crate::talk::{Act, Auth, Code, Head, Name, Numbered, Outcome, Standing};
+use crate::types::{LogIndex, RoomId, SessionId};
 
 impl State {
     pub(super) fn act(&mut self, index: LogIndex, stamp: &Stamp, act: &Numbered<'_>, items: &mut Items) -> Reply {
@@ -51,7 +49,8 @@ impl State {
         if head.seq != expected || is_full {
             return ActFate::Gap { expected };
         }
-        let mut author = None;
+        let person = self.accounts.person(&session.key, self.clock.time_ms);
+        let author = Author::of(person, session);
         let act = act.and_then(|(user, act)| {
             if !named && needs_name(act) {
                 Err(Code::NameTaken)
@@ -61,7 +60,6 @@ impl State {
                 // As in most clusters: nobody needs to be looked up.
                 Ok(act)
             } else {
-                let person = self.accounts.person(&session.key, self.clock.time_ms);
                 let is_owned = self.accounts.named(&session.name.folded).is_some();
                 match person {
                     // The key of an account has run out.
@@ -72,43 +70,14 @@ impl State {
                     {
                         Err(Code::WrongName)
                     }
-                    _ => {
-                        if let (Person::Account(account, _), Act::Post { .. } | Act::Notify { .. }) = (person, act) {
-                            author = Some(account.id);
-                        }
-                        permit(self.auth, person, &self.rooms, act).map(|()| act)
-                    }
+                    _ => permit(self.auth, person, &self.rooms, act).map(|()| act),
                 }
             }
         });
         let done = match act {
             Err(code) => Err(code),
-            // Nearly all acts are messages: these are done with one look at the session.
             Ok(act @ (Act::Post { room, dedup, .. } | Act::Notify { room, dedup, .. })) => {
-                let key = dedup.map(|dedup| (session.key, dedup));
-                let posted = post(&mut self.rooms, &mut self.keys, &self.clock, stamp, *room, key);
-                let outcome = posted.map_or_else(Outcome::Refused, |(posted, is_new)| {
-                    if is_new {
-                        items.push((posted.room, posted.position, posted.seq));
-                        self.messages += 1;
-                        if let Some(author) = author {
-                            let (room, seq, time_ms) = (posted.room, posted.seq, self.clock.time_ms);
-                            self.recent.push(Said { room, seq, author, time_ms });
-                        }
-                        if !self.accounts.is_unused()
-                            && let Some(text) = act.said().filter(|text| text.contains('@'))
-                        {
-                            // Whoever may not read it isn't told how often they are named: see `Node::info`.
-                            let named = marks::names(text).filter_map(|name| self.accounts.named(&name));
-                            named.for_each(|account| self.marks.name(account.id, posted.room, posted.seq));
-                        }
-                    }
-                    posted.outcome()
-                });
-                let known = session.outcomes();
-                session.record(outcome.clone());
-                self.kept += session.outcomes() - known;
-                return ActFate::Outcome(outcome);
+                self.post((id, author), stamp, (*room, *dedup), act, items)
             }
             Ok(Act::Create { room, or_find }) => self.create(id, RoomId(index.0), room, *or_find, items),
             Ok(Act::Join { room }) => self.join(id, room, items),
@@ -151,15 +120,23 @@ impl State {
     ) -> Result<Outcome, Code> {
         let owner = self.speaker(session).ok();
         // A private room of that name is what its people mean, and no business of others.
-        if let Some(room) = self.rooms.find(owner, &name.folded) {
-            return if or_find { Ok(found(room, false)) } else { Err(Code::RoomExists) };
+        match (self.rooms.resolve(owner, &name.folded), owner) {
+            (Ok(Some(room)), _) => return if or_find { Ok(found(room, false)) } else { Err(Code::RoomExists) },
+            (Ok(None), _) => {}
+            // Only an explicit request reuses the name of a private room. A sender's request to find it does not.
+            (Err(Code::RoomMoved), Some(account)) if !or_find => {
+                if let Some(successor) = self.rooms.successor(account, &name.folded)? {
+                    self.rooms.claim_name(account, successor);
+                    return self.rooms.get(successor).map(|room| found(room, false)).ok_or(Code::NoSuchRoom);
+                }
+            }
+            (Err(code), _) => return Err(code),
         }
         let mut group = Group::default();
         if let Some(owner) = owner {
             group.place(owner, Some(Standing::Owner))?;
         }
-        let origin = self.sessions.get(session).map_or(Origin(0), |session| session.origin);
-        let room = self.make_room(id, &Name::new(&name.shown, &name.folded), group, origin)?;
+        let room = self.make_room(session, id, &Name::new(&name.shown, &name.folded), group)?;
         items.push(room.place(false));
         Ok(found(room, true))
     }
@@ -167,7 +144,7 @@ impl State {
     fn join(&mut self, id: SessionId, name: &Name, items: &mut Items) -> Result<Outcome, Code> {
         let person = self.speaker(id).ok();
         let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
-        let room = self.rooms.find(person, &name.folded).ok_or(Code::NoSuchRoom)?.id;
+        let room = self.rooms.lookup(person, &name.folded)?.ok_or(Code::NoSuchRoom)?.id;
         let room = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?;
         if session.is_in(room.id) {
             return Ok(found(room, false));
@@ -185,10 +162,9 @@ impl State {
     fn leave(&mut self, id: SessionId, room: RoomId, items: &mut Items) -> Result<Outcome, Code> {
         let person = self.speaker(id).ok();
         let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
+        let is_known = self.rooms.get(room).is_some_and(|room| self.rooms.is_visible(person, room));
         let room = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?;
         if !session.leave(room.id) {
-            let is_known =
-                room.privacy() == Privacy::Everybody || room.insiders().any(|insider| Some(insider) == person);
             return Err(if is_known { Code::NotMember } else { Code::NoSuchRoom });
         }
         if room.exit(&session.name.folded) {
@@ -235,22 +211,24 @@ impl State {
 }
 
 /// Whether somebody may do it.
-fn permit(auth: Auth, person: Person<'_>, rooms: &Rooms, act: &Act<'_>) -> Result<(), Code> {
+fn permit<'a>(auth: Auth, person: Person<'_>, rooms: &'a Rooms, act: &'a Act<'_>) -> Result<(), Code> {
     let place = |id: RoomId| rooms.get(id).map(Place::from).ok_or(Code::NoSuchRoom);
     let own = match person {
         Person::Account(account, _) => Some(account),
         Person::Operator | Person::Agent | Person::Guest => None,
     };
+    let named = |room: &'a Name| {
+        rooms.find(own.map(|account| account.id), &room.folded).map_or(Place::named(&room.folded), Place::from)
+    };
     let wish = match act {
         Act::Post { room, .. } | Act::Notify { room, .. } | Act::Topic { room, .. } | Act::Amend { room, .. } => {
             Wish::Write(place(*room)?)
         }
+        // A pinned token may find its room, but not create another of the same name.
+        Act::Create { room, .. } if rooms.private.tracks_history => Wish::Create(named(room)),
         Act::Create { room, .. } => Wish::Create(Place::named(&room.folded)),
         Act::Gather { name, .. } => Wish::Create(Place::named(name.as_ref().map_or("", |name| &name.folded))),
-        Act::Join { room } => {
-            let found = rooms.find(own.map(|account| account.id), &room.folded);
-            Wish::Read(found.map_or(Place::named(&room.folded), Place::from))
-        }
+        Act::Join { room } => Wish::Read(named(room)),
         Act::Rename { name } => match own {
             // Where names tell who somebody is, an account has its own.
             Some(account) if auth != Auth::Open && name.folded != account.name.folded => {
@@ -293,30 +271,4 @@ pub(super) fn found(room: &Room, created: bool) -> Outcome {
         position: room.position,
         created,
     }
-}
-
-/// Puts a message into a room, or finds where it stands if one with that key does. Whether it is new.
-fn post(
-    rooms: &mut Rooms,
-    keys: &mut Keys,
-    clock: &Stamp,
-    stamp: &Stamp,
-    room: RoomId,
-    key: Option<(KeyId, DedupKey)>,
-) -> Result<(Posted, bool), Code> {
-    if let Some(key) = &key {
-        if let Some(posted) = keys.get(key) {
-            return Ok((*posted, false));
-        }
-        if keys.is_full() {
-            return Err(Code::KeysFull);
-        }
-    }
-    let room = rooms.get_mut(room).ok_or(Code::NoSuchRoom)?;
-    let (room, position, seq) = room.place(true);
-    let posted = Posted { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
-    if let Some(key) = key {
-        keys.add(key, posted, clock.age_ms);
-    }
-    Ok((posted, true))
 }

@@ -1,12 +1,21 @@
 //! What becomes of messages: edits, deletions, reactions, and reminders until somebody takes them.
 
+use std::ops::RangeInclusive;
+
 use super::super::command::{Command, LeaderCommand};
-use super::super::reminders::Reminder;
-use super::super::rights::{Wish, may};
+use super::super::reminders::{Creator, Reminder};
+use super::super::rights::{Person, Wish, may};
+use super::super::rooms::Room;
+use super::super::shares::{Entry, Owner, has_share};
 use super::{Items, State};
 use crate::limits;
-use crate::talk::{Amendment, Code, Item, Outcome};
-use crate::types::{RoomId, Seq, SessionId};
+use crate::talk::{Amendment, Code, Item, Outcome, Reach};
+use crate::types::{LogIndex, RoomId, Seq, SessionId};
+
+/// Returns the keys of a room's messages in the tables that are indexed by message.
+pub(super) fn messages_of(room: RoomId) -> RangeInclusive<(RoomId, Seq)> {
+    (room, Seq(0))..=(room, Seq(u64::MAX))
+}
 
 impl State {
     /// Takes or leaves what somebody wants to become of a message.
@@ -18,41 +27,36 @@ impl State {
         items: &mut Items,
     ) -> Result<Outcome, Code> {
         let there = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
-        if seq == Seq(0) || seq > there.seq || self.deleted.contains(&(room, seq)) {
+        if seq == Seq(0) || seq > there.seq || self.is_deleted(room, seq) {
             return Err(Code::NoSuchMessage);
         }
-        let own = self.speaker(id);
-        let is_author = || own.is_ok_and(|own| self.recent.author(room, seq, self.clock.time_ms) == Some(own));
-        let moderates =
-            || self.person_in(id).and_then(|person| may(self.auth, person, Wish::Moderate(there.into()))).is_ok();
-        let is_permitted = match amendment {
-            Amendment::Text(_) | Amendment::Deleted => is_author() || moderates(),
-            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. } => true,
-        };
-        if !is_permitted {
-            // A guest's name may be somebody else's by now.
-            return Err(own.err().unwrap_or(Code::NotAuthor));
+        if let Amendment::Text(_) | Amendment::Deleted = amendment {
+            self.authorize_change(id, there, seq, amendment)?;
         }
-        if *amendment == Amendment::Deleted {
-            if self.deleted.len() >= limits::DELETED_MAX {
-                return Err(Code::DeletionsFull);
-            }
-            self.deleted.insert((room, seq));
-        }
+        let (session, author) = self.author_in(id)?;
         match amendment {
             Amendment::Reminder { text, every_ms } => {
-                let user = self.sessions.get(id).map(|session| session.name.shown.to_string()).unwrap_or_default();
+                let user = session.name.shown.to_string();
                 let reminder = Reminder { user, text: text.to_string(), every_ms: *every_ms, repeats: Vec::new() };
-                self.reminders.add(self.clock.age_ms, (room, seq), reminder)?;
+                if self.is_hardened() {
+                    let token = Some(session.key).filter(|key| self.accounts.is_token(key));
+                    let creator = Creator { owner: author.owner, token };
+                    self.reminders.set(self.clock.age_ms, (room, seq), reminder, creator)?;
+                    self.versions.mark_quoted((room, seq));
+                } else {
+                    self.reminders.add(self.clock.age_ms, (room, seq), reminder)?;
+                }
             }
-            Amendment::Taken | Amendment::Settled | Amendment::Deleted => {
+            Amendment::Deleted => self.delete(room, seq, author.owner)?,
+            Amendment::Taken | Amendment::Settled => {
                 self.reminders.end(room, seq);
             }
-            Amendment::Text(_) => {
-                self.edited.insert((room, seq), there.position.next());
-                if self.edited.len() > limits::EDITED_MAX {
-                    self.edited.pop_first();
-                }
+            Amendment::Text(text) => {
+                let entry = self.entry(author.owner, there.position.next());
+                // Below level 6 all entries have one owner and rank, so the lowest key is evicted.
+                self.edited.insert_evicting((room, seq), entry, limits::EDITED_MAX);
+                self.versions.mark_quoted((room, seq));
+                self.update_reminders(room, seq, text);
             }
             Amendment::Reaction(..) => {}
         }
@@ -62,8 +66,107 @@ impl State {
         Ok(Outcome::Done)
     }
 
-    /// Says once more that nobody sees to a message, if that is due and still so.
-    pub(super) fn remind(&mut self, room: RoomId, seq: Seq, items: &mut Items) {
+    /// Allows the author of a recent message, and moderators, to edit or delete it.
+    fn authorize_change(&self, id: SessionId, room: &Room, seq: Seq, amendment: &Amendment<'_>) -> Result<(), Code> {
+        let principal @ Person::Account(account, _) = self.person_in(id)? else { return Err(Code::LoginNeeded) };
+        let now_ms = self.clock.time_ms;
+        if self.editable.is_author(account.id, room.id, seq, now_ms)
+            || self.recent.author(room.id, seq, now_ms) == Some(account.id)
+        {
+            return Ok(());
+        }
+        // Under the author's name, a moderator's edit would pass for the author's own.
+        let uses_alias = self.sessions.get(id).is_some_and(|session| session.name.folded != account.name.folded);
+        if self.is_hardened() && uses_alias && *amendment != Amendment::Deleted {
+            return Err(Code::NotAuthor);
+        }
+        may(self.auth, principal, Wish::Moderate(room.into())).map_err(|_| Code::NotAuthor)
+    }
+
+    /// Hides a message and all its versions.
+    fn delete(&mut self, room: RoomId, seq: Seq, owner: Owner) -> Result<(), Code> {
+        let mut versions = self.versions.linked(room, seq);
+        versions.retain(|seq| !self.is_deleted(room, *seq));
+        let table = self.deleted.table();
+        if table.len() + versions.len() > limits::DELETED_MAX
+            || (self.is_hardened() && !has_share(table.count(owner), table.len(), limits::DELETED_MAX))
+        {
+            return Err(Code::DeletionsFull);
+        }
+        for seq in versions {
+            let slot = self.versions.table().get(&(room, seq)).map(|version| version.key);
+            self.deleted.insert((room, seq), self.entry(owner, slot));
+            self.reminders.end(room, seq);
+        }
+        Ok(())
+    }
+
+    /// Wraps a value for a shared table. Checkpoints below level 6 have no place for owner and rank.
+    pub(in crate::chat) fn entry<V>(&self, owner: Owner, value: V) -> Entry<V> {
+        let (owner, rank) = if self.is_hardened() { (owner, self.applied.0) } else { (Owner::Unknown, 0) };
+        Entry { owner, rank, value }
+    }
+
+    /// Frees a batch of the entries whose messages retention has removed.
+    pub(super) fn prune_trimmed(&mut self) {
+        if self.trimmed > LogIndex(0) && self.is_hardened() {
+            let rank = self.trimmed.0;
+            self.deleted.table().expired(rank).into_iter().for_each(|message| self.deleted.remove(message));
+            self.versions.table().expired(rank).into_iter().for_each(|message| self.versions.remove(message));
+            for message in self.edited.expired(rank) {
+                self.edited.remove(&message);
+            }
+        }
+    }
+
+    /// Frees the entries of a deleted room's messages.
+    pub(super) fn forget_messages(&mut self, room: RoomId) {
+        let all = || messages_of(room);
+        let messages = self.deleted.table().keys(all()).chain(self.versions.table().keys(all()));
+        for message in messages.chain(self.edited.keys(all())).collect::<Vec<_>>() {
+            self.deleted.remove(message);
+            self.versions.remove(message);
+            self.edited.remove(&message);
+        }
+    }
+
+    /// Makes the reminders of all versions of a message repeat its new text.
+    pub(super) fn update_reminders(&mut self, room: RoomId, seq: Seq, text: &str) {
+        if self.reminders.creators.range(messages_of(room)).next().is_some() {
+            self.versions.linked(room, seq).into_iter().for_each(|seq| self.reminders.set_text((room, seq), text));
+        }
+    }
+
+    /// Returns whether the creator of a reminder could still post in its room.
+    fn may_remind(&self, room: RoomId, seq: Seq) -> bool {
+        let (Some(creator), Some(room)) = (self.reminders.creators.get(&(room, seq)), self.rooms.get(room)) else {
+            return false;
+        };
+        let (now_ms, unrestricted) = (self.clock.time_ms, Reach::default());
+        let principal = match (creator.owner, creator.token) {
+            (Owner::Account(id), Some(token)) => Some(self.accounts.person(&token, now_ms))
+                .filter(|principal| matches!(principal, Person::Account(account, _) if account.id == id)),
+            (Owner::Account(id), None) => self.accounts.get(id).map(|account| Person::Account(account, &unrestricted)),
+            (Owner::Network(origin), _) if self.bans.keep_out(origin, now_ms) => None,
+            _ => Some(Person::Guest),
+        };
+        principal.is_some_and(|principal| may(self.auth, principal, Wish::Write(room.into())).is_ok())
+    }
+
+    /// Repeats a reminder if it is due. `user` and `text` are what the log entry would post.
+    pub(super) fn remind(&mut self, (room, seq): (RoomId, Seq), user: &str, text: &str, items: &mut Items) {
+        if self.is_hardened() {
+            // If it changed after the leader proposed this entry, it stays due and is proposed again.
+            let is_current =
+                |(there, of, it): (_, _, &Reminder)| (there, of, &*it.user, &*it.text) == (room, seq, user, text);
+            if !self.reminders.due(self.clock.age_ms).any(is_current) {
+                return;
+            }
+            if !self.may_remind(room, seq) {
+                self.reminders.end(room, seq);
+                return;
+            }
+        }
         let Some(mut reminder) = self.reminders.take(self.clock.age_ms, room, seq) else { return };
         if let Some(there) = self.rooms.get_mut(room) {
             items.push(there.place(true));
@@ -77,7 +180,7 @@ impl State {
     /// Whether a message was deleted: nobody is shown it.
     #[must_use]
     pub fn is_deleted(&self, room: RoomId, seq: Seq) -> bool {
-        !self.deleted.is_empty() && self.deleted.contains(&(room, seq))
+        self.deleted.contains(room, seq)
     }
 
     /// Whether an item, made by that command, is a deleted message or repeats its words.
@@ -85,7 +188,7 @@ impl State {
     pub fn is_withdrawn(&self, command: &Command<'_>, item: &Item<'_>) -> bool {
         let reminds =
             matches!(command, Command::Leader(LeaderCommand::Remind { seq, .. }) if self.is_deleted(item.room, *seq));
-        reminds || self.is_deleted(item.room, item.subject())
+        reminds || self.is_deleted(item.room, item.subject()) || self.deleted.hides_version(item)
     }
 
     /// Whether a later edit has replaced the text of an item.

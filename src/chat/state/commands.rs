@@ -2,10 +2,11 @@
 
 use super::super::command::{LeaderCommand, Open, ServerCommand};
 use super::super::rights::{Person, Wish, may};
+use super::super::shares::{Owner, has_share};
 use super::{Items, Reply, State};
 use crate::limits;
 use crate::talk::{Auth, Code, Name};
-use crate::types::{LogIndex, SessionId};
+use crate::types::{LogIndex, Origin, SessionId};
 
 impl State {
     pub(super) fn server_command(&mut self, command: &ServerCommand) -> Reply {
@@ -21,7 +22,8 @@ impl State {
             ServerCommand::Seen { marks } => {
                 for (person, room, seq) in marks {
                     let is_there = self.rooms.get(*room).is_some_and(|room| *seq <= room.seq);
-                    if is_there && self.accounts.get(*person).is_some() {
+                    let has_share = !self.is_hardened() || self.marks.has_share(*person, *room);
+                    if is_there && has_share && self.accounts.get(*person).is_some() {
                         self.marks.see(*person, *room, *seq);
                     }
                 }
@@ -41,9 +43,9 @@ impl State {
             }
             LeaderCommand::Settings(settings) => self.settings = *settings,
             LeaderCommand::Trim { index: until } => self.trim(index, *until),
-            LeaderCommand::Raise { level } => self.level = self.level.max(*level),
+            LeaderCommand::Raise { level } => self.raise(*level),
             LeaderCommand::Admit { auth } => self.auth = *auth,
-            LeaderCommand::Remind { room, seq, .. } => self.remind(*room, *seq, items),
+            LeaderCommand::Remind { room, seq, user, text } => self.remind((*room, *seq), user, text, items),
         }
         Reply::None
     }
@@ -61,7 +63,15 @@ impl State {
         if self.sessions.len() >= limits::SESSIONS_MAX {
             return Err(Code::SessionsFull);
         }
-        if self.sessions.from(*origin) >= limits::SESSIONS_PER_ORIGIN_MAX {
+        let owner = Owner::of(person, key, *origin);
+        let has_share = if self.is_hardened() {
+            let own = self.sessions.owners.count(owner);
+            has_share(own, self.sessions.len(), limits::SESSIONS_MAX)
+                && (*origin == Origin(0) || own < limits::SESSIONS_PER_ORIGIN_MAX as usize)
+        } else {
+            self.sessions.from(*origin) < limits::SESSIONS_PER_ORIGIN_MAX
+        };
+        if !has_share {
             return Err(Code::TooManySessions);
         }
         let name = match person {
@@ -81,6 +91,9 @@ impl State {
         self.accounts.used(key, self.clock.time_ms);
         let id = SessionId(index.0);
         self.sessions.add(id, name, (*key, *secret), *origin, self.clock.age_ms);
+        if self.is_hardened() {
+            self.sessions.owners.charge(id, owner);
+        }
         Ok(id)
     }
 

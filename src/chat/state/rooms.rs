@@ -6,6 +6,7 @@ use super::super::command::KeyId;
 use super::super::groups::Group;
 use super::super::rights::{self, Person};
 use super::super::rooms::Room;
+use super::super::shares::{Owner, has_share};
 use super::acts::found;
 use super::{Items, State};
 use crate::limits;
@@ -27,18 +28,26 @@ impl State {
         }
     }
 
-    /// One more room, made from there, if there may be one.
+    /// Creates a room within the share of the session's user.
     pub(super) fn make_room(
         &mut self,
+        session: SessionId,
         id: RoomId,
         name: &Name,
         group: Group,
-        maker: Origin,
     ) -> Result<&mut Room, Code> {
+        let (maker, owner) = self.author_in(session).map(|(session, author)| (session.origin, author.owner))?;
         if self.rooms.len() >= limits::ROOMS_MAX {
             return Err(Code::RoomsFull);
         }
-        if self.rooms.made_from(maker) >= limits::ROOMS_PER_ORIGIN_MAX {
+        let has_share = if self.is_hardened() {
+            let own = self.rooms.owners.count(owner);
+            has_share(own, self.rooms.len(), limits::ROOMS_MAX)
+                && (maker == Origin(0) || own < limits::ROOMS_PER_ORIGIN_MAX as usize)
+        } else {
+            self.rooms.made_from(maker) < limits::ROOMS_PER_ORIGIN_MAX
+        };
+        if !has_share {
             return Err(Code::TooManyOwnRooms);
         }
         // Entry 1 is never a command, so that no room can get the lobby's id; if it were, this keeps the lobby.
@@ -48,7 +57,15 @@ impl State {
         let group = (!group.is_plain()).then(|| Box::new(group));
         let mut room = Room::new(id, name.clone());
         (room.group, room.maker) = (group, maker);
-        Ok(self.rooms.insert(room))
+        self.rooms.insert(room);
+        if self.is_hardened() {
+            self.rooms.owners.charge(id, owner);
+        }
+        if let Owner::Account(account) = owner {
+            self.rooms.claim_name(account, id);
+        }
+        self.pin_tokens(id);
+        self.rooms.get_mut(id).ok_or(Code::NoSuchRoom)
     }
 
     pub(super) fn gather(
@@ -65,7 +82,7 @@ impl State {
             all.insert(self.accounts.named(&person.folded).ok_or(Code::NoSuchAccount)?.id);
         }
         let (name, group) = match name {
-            Some(name) if self.rooms.is_taken_for(own, name, room) => {
+            Some(name) if self.rooms.holder(own, &name.folded).is_some_and(|other| other.id != room) => {
                 return Err(Code::RoomExists);
             }
             Some(name) => {
@@ -78,14 +95,15 @@ impl State {
             None if all.len() < 2 => return Err(Code::NoSuchAccount),
             None => {
                 let group = Group::of(Privacy::Direct, all);
-                if let Some(room) = self.rooms.of(own).find(|room| room.group.as_deref() == Some(&group)) {
+                let name = self.direct_name(&group);
+                let mut rooms = self.rooms.private.rooms(own, &name.folded, false).filter_map(|id| self.rooms.get(id));
+                if let Some(room) = rooms.rfind(|room| room.group.as_deref() == Some(&group)) {
                     return Ok(found(room, false));
                 }
-                (self.direct_name(&group), group)
+                (name, group)
             }
         };
-        let origin = self.sessions.get(id).map_or(Origin(0), |session| session.origin);
-        let room = self.make_room(room, &name, group, origin)?;
+        let room = self.make_room(id, room, &name, group)?;
         items.push(room.place(false));
         Ok(found(room, true))
     }
@@ -115,7 +133,8 @@ impl State {
         let theirs = group.and_then(|group| group.standing(person));
         let is_above = mine == Standing::Owner || theirs.max(standing) < Some(Standing::Moderator);
         let is_permitted = if person == own { standing < Some(mine) } else { is_above };
-        if !is_permitted || privacy == Privacy::Direct {
+        let leaves = self.is_hardened() && person == own && standing.is_none();
+        if !is_permitted || (privacy == Privacy::Direct && !leaves) {
             return Err(Code::NotPermitted);
         }
         // Where everybody may come, a member is nothing special.
@@ -123,15 +142,19 @@ impl State {
         if !self.rooms.place(room, person, standing)? {
             return Ok(Outcome::Done);
         }
-        self.after_place(room, person, items);
+        self.after_place(room, person);
+        self.pin_tokens(room);
+        self.announce(room, items);
         Ok(Outcome::Done)
     }
 
     /// Somebody who may not read there any more goes. A private room goes with the last of its people, and always has an owner.
-    fn after_place(&mut self, id: RoomId, person: AccountId, items: &mut Items) {
+    fn after_place(&mut self, id: RoomId, person: AccountId) {
         let Some(room) = self.rooms.get(id) else { return };
         let group = room.group.as_deref();
         let is_private = room.privacy() != Privacy::Everybody;
+        // An owner could edit the other members' direct messages.
+        let needs_owner = room.privacy() == Privacy::Members || !self.is_hardened();
         let standing = group.and_then(|group| group.standing(person));
         let heir = group
             .into_iter()
@@ -146,21 +169,27 @@ impl State {
         }
         match heir.filter(|(_, standing)| *standing > Standing::Banned) {
             _ if !is_private => {}
-            None => return self.remove_room(id),
-            Some((heir, standing)) if standing < Standing::Owner => {
+            None => self.remove_room(id),
+            Some((heir, standing)) if standing < Standing::Owner && needs_owner => {
                 // There is room for whoever is there already.
                 let _ = self.rooms.place(id, heir, Some(Standing::Owner));
             }
             Some(_) => {}
         }
-        // Whoever has an account no more has left it already.
-        if let Some(room) = self.rooms.get_mut(id).filter(|_| items.iter().all(|(room, ..)| *room != id)) {
+    }
+
+    /// Appends an event to a room, if it still exists.
+    fn announce(&mut self, id: RoomId, items: &mut Items) {
+        if let Some(room) = self.rooms.get_mut(id) {
             items.push(room.place(false));
         }
     }
 
     /// These sessions aren't in the room any more. Looks at every session, as few commands do.
     fn empty_seats(&mut self, id: RoomId, is_meant: impl Fn(&State, &KeyId) -> bool) {
+        if self.rooms.get(id).is_none_or(|room| room.members() == 0) {
+            return;
+        }
         let there = self.sessions.all().filter(|session| session.is_in(id) && is_meant(self, &session.key));
         let there: Vec<SessionId> = there.map(|session| session.id).collect();
         for session in there {
@@ -175,11 +204,17 @@ impl State {
     /// An account is no more: neither are the rooms that only it was in.
     pub(super) fn leave_groups(&mut self, person: AccountId, items: &mut Items) {
         let rooms: Vec<RoomId> = self.rooms.of(person).map(|room| room.id).collect();
+        // Ending the account's sessions has announced its departure in these rooms.
+        let announced: BTreeSet<RoomId> = items.iter().map(|(room, ..)| *room).collect();
         for room in rooms {
             // There is room for nobody.
             let _ = self.rooms.place(room, person, None);
-            self.after_place(room, person, items);
+            self.after_place(room, person);
+            if !announced.contains(&room) {
+                self.announce(room, items);
+            }
         }
+        self.rooms.private.forget_account(person);
     }
 
     pub(super) fn change_room(
@@ -200,10 +235,12 @@ impl State {
             RoomChange::Name(name) => {
                 let is_public_name = privacy == Privacy::Everybody
                     && self.rooms.named(&name.folded).is_some_and(|other| other.id != room);
-                if is_public_name || self.rooms.is_taken_for(own, name, room) {
+                if is_public_name || self.rooms.holder(own, &name.folded).is_some_and(|other| other.id != room) {
                     return Err(Code::RoomExists);
                 }
                 self.rooms.rename(room, name);
+                self.rooms.claim_name(own, room);
+                self.pin_tokens(room);
             }
             RoomChange::Archived(is_archived) => {
                 self.rooms.archive(room, *is_archived);
@@ -218,18 +255,15 @@ impl State {
                 return Ok(Outcome::Done);
             }
         }
-        if let Some(room) = self.rooms.get_mut(room) {
-            items.push(room.place(false));
-        }
+        self.announce(room, items);
         Ok(Outcome::Done)
     }
 
     fn remove_room(&mut self, id: RoomId) {
         if let Some(room) = self.rooms.remove(id) {
             self.gone += room.seq.0;
-            self.deleted.retain(|(room, _)| *room != id);
-            self.edited.retain(|(room, _), _| *room != id);
-            self.marks.forget(|_, room| room == id);
+            self.forget_messages(id);
+            self.marks.forget_room(id);
             self.reminders.end_all(id);
         }
     }

@@ -7,7 +7,7 @@ use crate::talk::{Auth, Rank, Reach, Scope};
 use crate::types::{AccountId, Network, Origin};
 
 impl Log {
-    fn change(&mut self, by: By, name: &str, change: Change) -> (Result<(), Code>, usize) {
+    pub(super) fn change(&mut self, by: By, name: &str, change: Change) -> (Result<(), Code>, usize) {
         let author = if by == By::Operator { "root" } else { name }.to_string().into();
         let ticket = self.state.applied().0;
         let command = AccountCommand { ticket, by, author, name: name.to_string().into(), change };
@@ -24,16 +24,16 @@ impl Log {
         self.change(by, user, Change::Register { name, password, rank, key, invitation }).0
     }
 
-    fn account(&self, user: &str) -> &Account {
+    pub(super) fn account(&self, user: &str) -> &Account {
         self.state.accounts().named(user).expect("an account")
     }
 
-    fn admit(&mut self, auth: Auth) {
+    pub(super) fn admit(&mut self, auth: Auth) {
         self.apply(&Command::Leader(LeaderCommand::Admit { auth }));
     }
 }
 
-fn new_key(n: u8) -> NewKey {
+pub(super) fn new_key(n: u8) -> NewKey {
     NewKey { id: key(n), label: "laptop".into(), reach: Reach::default(), expires_ms: 0 }
 }
 

@@ -165,6 +165,8 @@ fn spoil_names(rng: &mut Rng, names: &mut Vec<Name>) {
 
 fn spoil_row(rng: &mut Rng, row: &mut Row) {
     match row {
+        // Opaque here; the decoder tests corrupt its bytes.
+        Row::Records(_) => {}
         Row::Level(level) => level.0 = rng.draw() as u16,
         Row::Origins(origins) => origins[0].1 = Origin(rng.below(3)),
         Row::Makers(makers) => makers[0].1 = Origin(rng.below(3)),

@@ -5,9 +5,9 @@ use crate::chat::command::{LeaderCommand, Open, ServerCommand};
 use crate::chat::rights::RECORD;
 use crate::rng::Rng;
 use crate::talk::{
-    Act, Amendment, Auth, Code, DedupKey, Head, Numbered, Outcome, Rank, Reach, RoomChange, Scope, Standing,
+    Act, Amendment, Auth, Code, DedupKey, Head, Notice, Numbered, Outcome, Rank, Reach, RoomChange, Scope, Standing,
 };
-use crate::types::{AccountId, Network, Origin};
+use crate::types::{AccountId, FeatureLevel, Network, Origin};
 use std::collections::BTreeMap;
 
 /// Mostly sensible commands of few sessions, names, rooms and keys, so that they meet; some senseless ones.
@@ -38,7 +38,14 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     let room = rng.pick(&rooms).copied().filter(|_| !rng.chance(3));
     let room = room.unwrap_or(RoomId(rng.draw()));
     let room_name = name(rng.pick(&["lobby", "Lobby", "ops", "dev", "x"]).copied().unwrap_or("ops"));
-    match rng.below(48) {
+    match rng.below(52) {
+        // Most histories cross the upgrade at some point; some never do.
+        48 if rng.chance(25) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HARDENED }),
+        49..=51 => {
+            let key = if rng.chance(70) { "k".to_string() } else { state.clock().lamport.message_id() };
+            let notice = Notice { text: "m".into(), key: key.into(), ..Notice::default() }.into();
+            Command::Act(Numbered { head, user, act: Act::Notify { room, notice, dedup: None } })
+        }
         0..=3 => Command::Open(Open {
             name: any_name,
             key: key(rng.below(3) as u8),
@@ -132,6 +139,7 @@ fn random_change(rng: &mut Rng, state: &State, name: Name) -> AccountCommand<'st
     let hash = rng.chance(50).then(|| PasswordHash(format!("hash {}", rng.below(9)).into()));
     let rank = if rng.chance(50) { Rank::Administrator } else { Rank::Member };
     let by = match rng.below(3) {
+        0 if rng.chance(30) => By::Network(Origin(1)),
         0 => By::Nobody,
         1 => By::Key(key(rng.below(3) as u8)),
         _ => By::Operator,
@@ -241,7 +249,7 @@ fn random_histories_are_total_gapless_exactly_once_and_the_same_everywhere() {
                 let is_message = is_record
                     || matches!(
                         command,
-                        Command::Act(Numbered { act: Act::Post { .. }, .. })
+                        Command::Act(Numbered { act: Act::Post { .. } | Act::Notify { .. }, .. })
                             | Command::Leader(LeaderCommand::Remind { .. })
                     );
                 if is_message {

@@ -5,7 +5,7 @@ use crate::chat::accounts::Account;
 use crate::talk::{Amendment, Notice, Privacy, Rank, Reach, RoomChange, Standing};
 
 /// Ann, Bob and Cy, each with an account and a session.
-fn people() -> (Log, [SessionId; 3]) {
+pub(super) fn people() -> (Log, [SessionId; 3]) {
     let mut log = Log::new();
     let names = ["ann", "bob", "cy"];
     for (n, user) in (1..).zip(names) {
@@ -21,13 +21,13 @@ fn people() -> (Log, [SessionId; 3]) {
 }
 
 impl Log {
-    fn does(&mut self, id: SessionId, act: Act<'static>) -> Outcome {
+    pub(super) fn does(&mut self, id: SessionId, act: Act<'static>) -> Outcome {
         let (outcome, _) = self.next(id, |head, user| Command::Act(Numbered { head, user, act }));
         assert_eq!(super::image::build(self.state.rows()).as_ref(), Ok(&self.state), "a checkpoint has all of it");
         outcome
     }
 
-    fn gather(&mut self, id: SessionId, room: Option<&str>, people: &[&str]) -> Result<RoomId, Code> {
+    pub(super) fn gather(&mut self, id: SessionId, room: Option<&str>, people: &[&str]) -> Result<RoomId, Code> {
         let people = people.iter().map(|person| name(person)).collect();
         match self.does(id, Act::Gather { name: room.map(name), people }) {
             Outcome::Room { room, .. } => Ok(room),
@@ -36,11 +36,11 @@ impl Log {
         }
     }
 
-    fn place(&mut self, id: SessionId, room: RoomId, person: &str, standing: Option<Standing>) -> Outcome {
+    pub(super) fn place(&mut self, id: SessionId, room: RoomId, person: &str, standing: Option<Standing>) -> Outcome {
         self.does(id, Act::Place { room, person: name(person), standing })
     }
 
-    fn amend(&mut self, id: SessionId, room: RoomId, seq: u64, amendment: Amendment<'static>) -> Outcome {
+    pub(super) fn amend(&mut self, id: SessionId, room: RoomId, seq: u64, amendment: Amendment<'static>) -> Outcome {
         self.does(id, Act::Amend { room, seq: Seq(seq), amendment })
     }
 
@@ -49,7 +49,7 @@ impl Log {
     }
 }
 
-fn is_posted(outcome: &Outcome) -> bool {
+pub(super) fn is_posted(outcome: &Outcome) -> bool {
     matches!(outcome, Outcome::Posted { .. })
 }
 

@@ -21,6 +21,7 @@ mod stream;
 mod tokens;
 
 pub use names::Names;
+pub(crate) use publish::AUTHOR;
 pub use stream::Form;
 pub use tokens::Tokens;
 

@@ -16,7 +16,7 @@ use crate::talk::{DedupKey, KeySecret, Notice};
 use crate::types::Origin;
 
 /// Under whose name it stands in the room.
-const AUTHOR: &str = "web";
+pub(crate) const AUTHOR: &str = "web";
 
 /// What a message says that has nothing to say.
 const TRIGGERED: &str = "triggered";

@@ -1,8 +1,8 @@
 //! What is asked about accounts: answered at once, or made a change that goes into the log.
 
 use super::super::Node;
-use super::super::requests::Question;
-use super::{Asker, HashJob, Login};
+use super::Asker;
+use super::passwords::Next;
 use crate::chat::accounts::{Account, Key};
 use crate::chat::admission;
 use crate::chat::bans::Ban;
@@ -10,10 +10,10 @@ use crate::chat::command::{By, Change, KeyId, NewKey};
 use crate::chat::rights::{Person, Wish};
 use crate::limits;
 use crate::talk::{
-    AccountAsk, AccountChange, AccountInfo, AccountTold, AdminAsk, BanInfo, Code, Hidden, InvitationInfo, KeyInfo,
-    KeyOffer, Rank,
+    AccountAsk, AccountChange, AccountInfo, AccountTold, AdminAsk, Auth, BanInfo, Code, Hidden, InvitationInfo,
+    KeyInfo, KeyOffer, Rank,
 };
-use crate::types::{AccountId, ConnId};
+use crate::types::{AccountId, ConnId, Origin};
 use crate::wire::auth;
 
 impl Node {
@@ -32,20 +32,12 @@ impl Node {
                 return Ok(Some(AccountTold::Account(info)));
             }
             AccountAsk::Login { name, password, key } => {
-                let name = admission::fold_user(&name).map_err(|_| Code::WrongPassword)?;
-                check_password(&password).map_err(|_| Code::WrongPassword)?;
-                self.ask_fresh(conn, Question::Login(Login { asker, name, password, key: new_key(key)? }.into()));
+                let name = admission::fold_user(&name)?;
+                self.count_attempt(asker, Some(&name))?;
+                self.hash(asker, Some((&name, password)), None, Next::LogIn(new_key(key)?))?;
             }
             AccountAsk::Register { name, password, key, invitation } => {
-                let name = admission::fold_user(&name)?;
-                check_password(&password)?;
-                self.try_password(conn, &name)?;
-                let (rank, key) = (Rank::Member, Some(new_key(key)?));
-                let invitation = (!invitation.0.trim().is_empty()).then(|| auth::invitation_id(&invitation.0));
-                let shown = name.shown.to_string();
-                let change = Change::Register { name, password: None, rank, key, invitation };
-                let command = self.account_command(asker, By::Nobody, &shown, &shown, change);
-                self.hash(asker, command, HashJob { check: None, make: Some(password) })?;
+                self.register(asker, &name, password, key, &invitation)?;
             }
             AccountAsk::Logout => {
                 let (by, _) = self.author(conn);
@@ -58,14 +50,16 @@ impl Node {
                 check_password(&new)?;
                 self.may(conn, Wish::Own)?;
                 let Person::Account(account, _) = self.person(conn) else { return Err(Code::LoginNeeded) };
-                let (hash, name) = (account.password.clone(), account.name.clone());
+                let (has_password, name) = (account.password.is_some(), account.name.clone());
+                // Without an old password the key is the only proof, and a token must not turn itself into a login.
+                if !has_password && self.key_of(conn).is_some_and(|key| accounts.is_token(&key)) {
+                    return Err(Code::NotPermitted);
+                }
                 let change = Change::Password { account: account.id, generation: account.generation, hash: None };
-                self.try_password(conn, &name)?;
+                self.count_attempt(asker, Some(&name))?;
                 let (by, author) = self.author(conn);
-                let command = self.account_command(asker, by, &author, &name.shown, change);
-                // Where there was none, the key is proof enough.
-                let check = hash.map(|hash| (old, Some(hash)));
-                self.hash(asker, command, HashJob { check, make: Some(new) })?;
+                let next = Next::Propose(asker.command(by, &author, &name.shown, change));
+                self.hash(asker, has_password.then_some((&name, old)), Some(new), next)?;
             }
             AccountAsk::AddKey(key) => {
                 self.may(conn, Wish::Own)?;
@@ -114,18 +108,7 @@ impl Node {
                 page.truncate(limits::ACCOUNTS_PER_PAGE);
                 return Ok(Some(AccountTold::Accounts(page, more)));
             }
-            AdminAsk::Add { name, password, rank } => {
-                let name = admission::fold_user(&name)?;
-                let (by, author) = self.author(conn);
-                let shown = name.shown.to_string();
-                let change = Change::Register { name, password: None, rank, key: None, invitation: None };
-                if password.0.is_empty() {
-                    return self.give(asker, by, &author, &shown, change).map(|()| None);
-                }
-                check_password(&password)?;
-                let command = self.account_command(asker, by, &author, &shown, change);
-                self.hash(asker, command, HashJob { check: None, make: Some(password) })?;
-            }
+            AdminAsk::Add { name, password, rank } => return self.add_account(asker, &name, password, rank),
             AdminAsk::Change { name, change } => {
                 let account = self.account_of(conn, &name);
                 // What is gone was deleted before.
@@ -143,10 +126,8 @@ impl Node {
                         let change = Change::Password { account: id, generation: 0, hash: None };
                         if !password.0.is_empty() {
                             check_password(&password)?;
-                            let command = self.account_command(asker, by, &author, &name, change);
-                            return self
-                                .hash(asker, command, HashJob { check: None, make: Some(password) })
-                                .map(|()| None);
+                            let next = Next::Propose(asker.command(by, &author, &name, change));
+                            return self.hash(asker, None, Some(password), next).map(|()| None);
                         }
                         change
                     }
@@ -190,6 +171,61 @@ impl Node {
         Ok(None)
     }
 
+    fn register(
+        &mut self,
+        asker: Asker,
+        name: &str,
+        password: Hidden,
+        key: KeyOffer,
+        invitation: &Hidden,
+    ) -> Result<(), Code> {
+        let name = admission::fold_user(name)?;
+        self.count_attempt(asker, None)?;
+        let invitation = (!invitation.0.trim().is_empty()).then(|| auth::invitation_id(&invitation.0));
+        let invitation = invitation.filter(|code| self.state.accounts().invites(code, self.now.wall_ms));
+        // Apply checks this too, but knows only the replicated setting. This server's may be stricter.
+        if invitation.is_none() && self.auth() != Auth::Open {
+            return Err(Code::BadInvitation);
+        }
+        self.confusables.check_account(&self.state, &name, false)?;
+        let is_counted = self.state.is_hardened() && asker.origin != Origin(0);
+        let by = if is_counted { By::Network(asker.origin) } else { By::Nobody };
+        let shown = name.shown.clone();
+        let change =
+            Change::Register { name, password: None, rank: Rank::Member, key: Some(new_key(key)?), invitation };
+        self.hash(asker, None, Some(password), Next::Propose(asker.command(by, &shown, &shown, change)))
+    }
+
+    /// Creates an account for an administrator. An existing account may be another user's, so it is never changed:
+    /// the request succeeds only if that account already has the password and the rank.
+    fn add_account(
+        &mut self,
+        asker: Asker,
+        name: &str,
+        password: Hidden,
+        rank: Rank,
+    ) -> Result<Option<AccountTold>, Code> {
+        let name = admission::fold_user(name)?;
+        let password = Some(password).filter(|password| !password.0.is_empty());
+        if let Some(existing) = self.state.accounts().named(&name.folded) {
+            return match password {
+                _ if existing.rank < rank => Err(Code::NameOwned),
+                None if existing.password.is_some() => Err(Code::NameOwned),
+                None => Ok(Some(AccountTold::Done)),
+                Some(password) => self.hash(asker, Some((&name, password)), None, Next::Acknowledge).map(|()| None),
+            };
+        }
+        self.confusables.check_account(&self.state, &name, true)?;
+        let ((by, author), shown) = (self.author(asker.conn), name.shown.clone());
+        let change = Change::Register { name, password: None, rank, key: None, invitation: None };
+        let command = asker.command(by, &author, &shown, change);
+        match password {
+            Some(password) => self.hash(asker, None, Some(password), Next::Propose(command))?,
+            None => self.send_change(asker, command)?,
+        }
+        Ok(None)
+    }
+
     /// Under whose name something is done.
     fn author(&self, conn: ConnId) -> (By, String) {
         match (self.person(conn), self.key_of(conn)) {
@@ -227,6 +263,27 @@ impl Node {
             keys: self.state.accounts().keys_of(account.id).count() as u32,
             since_ms: account.since_ms,
         }
+    }
+}
+
+/// Checks the form and size of a request that is deferred.
+pub(super) fn check_form(request: &AccountAsk) -> Result<(), Code> {
+    match request {
+        AccountAsk::Login { name, password, key } => {
+            admission::fold_user(name).and(check_password(password)).map_err(|_| Code::WrongPassword)?;
+            new_key(key.clone()).map(drop)
+        }
+        AccountAsk::Register { invitation, .. } if invitation.0.len() > limits::PASSWORD_BYTES.1 => {
+            Err(Code::BadInvitation)
+        }
+        AccountAsk::Register { name, password, key, .. } => {
+            admission::fold_user(name).and(check_password(password)).and(new_key(key.clone())).map(drop)
+        }
+        AccountAsk::Administer(AdminAsk::Add { name, password, .. }) => {
+            admission::fold_user(name)?;
+            if password.0.is_empty() { Ok(()) } else { check_password(password) }
+        }
+        _ => Ok(()),
     }
 }
 

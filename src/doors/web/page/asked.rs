@@ -149,7 +149,7 @@ enum From {
 #[serde(rename_all = "snake_case")]
 enum Deed {
     Post { room: RoomId, text: String },
-    Create { room: String },
+    Create { room: String, reuse_name: Option<bool> },
     Join { room: String },
     Leave { room: RoomId },
     Topic { room: RoomId, text: String },
@@ -173,7 +173,7 @@ impl Deed {
         let amend = |room, seq, amendment| Act::Amend { room, seq, amendment };
         Ok(match self {
             Deed::Post { room, text } => Act::Post { room, text: text.into(), dedup: None },
-            Deed::Create { room } => Act::Create { room: name(room), or_find: true },
+            Deed::Create { room, reuse_name } => Act::Create { room: name(room), or_find: reuse_name != Some(true) },
             Deed::Join { room } => Act::Join { room: name(room) },
             Deed::Leave { room } => Act::Leave { room },
             Deed::Topic { room, text } => Act::Topic { room, text: text.into() },

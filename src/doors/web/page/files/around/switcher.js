@@ -68,7 +68,7 @@ function find(chat, people, search, typed) {
     found.push(...known.slice(0, SHOWN).map((name) => /** @type {Choice} */ ({ icon: "", label: name, small: "talk alone", choose: () => chat.talk_to(name) })));
   }
   if (is_word && !chat.named(typed)) {
-    found.push({ icon: "room", label: `Make the room ${typed}`, choose: () => chat.make(typed) });
+    found.push({ icon: "room", label: `Make the room ${typed}`, choose: () => chat.make(typed, true) });
     if (chat.account) found.push({ icon: "lock", label: `Make the private room ${typed}`, choose: () => chat.found({ gather: { name: typed, people: [] } }) });
   }
   return [...found, { icon: "search", label: `Search messages for “${typed}”`, choose: () => search(typed) }];

@@ -297,9 +297,13 @@ export class Chat {
     return [...this.rooms.values()].find((room) => room.title(this.me).toLowerCase() === wanted || room.name.toLowerCase() === wanted);
   }
 
-  /** Makes a room for everybody, and goes there. @param {string} name */
-  make(name) {
-    this.found({ create: { room: name } });
+  /**
+   * Creates a public room and opens it.
+   * @param {string} name
+   * @param {boolean} reuse_name Whether a former private room's name may be used. Following a link must not do that.
+   */
+  make(name, reuse_name = false) {
+    this.found({ create: { room: name, reuse_name } });
     if (!this.has_quorum) this.by.note(`The room ${name} is made when a majority is back.`);
   }
 

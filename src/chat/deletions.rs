@@ -1,0 +1,55 @@
+//! Deleted messages. They stay in the log until retention removes them, and are hidden when history is read.
+
+use std::collections::BTreeSet;
+
+use super::shares::{Entry, SharedTable};
+use super::versions::Slot;
+use crate::talk::{Item, What};
+use crate::types::{RoomId, Seq};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Deletions {
+    /// With the slot of the message's replacement key, if it has one.
+    messages: SharedTable<(RoomId, Seq), Option<Slot>>,
+    /// Earlier messages in these slots are hidden too, however many there are.
+    slots: BTreeSet<(RoomId, Slot, Seq)>,
+}
+
+impl Deletions {
+    pub fn table(&self) -> &SharedTable<(RoomId, Seq), Option<Slot>> {
+        &self.messages
+    }
+
+    pub fn contains(&self, room: RoomId, seq: Seq) -> bool {
+        self.messages.get(&(room, seq)).is_some()
+    }
+
+    /// Returns whether an item is a message that a deleted message had replaced.
+    pub fn hides_version(&self, item: &Item<'_>) -> bool {
+        let first = self.slots.range((item.room, Slot::default(), Seq(0))..).next();
+        if !item.what.is_message() || first.is_none_or(|(room, ..)| *room != item.room) {
+            return false;
+        }
+        let is_hidden = |key: &str| {
+            let slot = Slot::of(&item.user, key);
+            self.slots.range((item.room, slot, item.seq)..=(item.room, slot, Seq(u64::MAX))).next().is_some()
+        };
+        matches!(&item.what, What::Notice(notice) if is_hidden(&notice.key)) || is_hidden(&item.id())
+    }
+
+    pub fn insert(&mut self, (room, seq): (RoomId, Seq), entry: Entry<Option<Slot>>) {
+        self.remove((room, seq));
+        self.slots.extend(entry.value.map(|slot| (room, slot, seq)));
+        self.messages.insert((room, seq), entry);
+    }
+
+    pub fn remove(&mut self, (room, seq): (RoomId, Seq)) {
+        if let Some(Some(slot)) = self.messages.remove(&(room, seq)) {
+            self.slots.remove(&(room, slot, seq));
+        }
+    }
+
+    pub fn set_ranks(&mut self, rank: u64) {
+        self.messages.set_ranks(rank);
+    }
+}

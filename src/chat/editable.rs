@@ -1,0 +1,74 @@
+//! The messages that each account may still edit or delete. Replaces `recent` from feature level 6.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::recent::Said;
+use crate::limits;
+use crate::types::{AccountId, Lamport, RoomId, Seq};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Editable {
+    /// Oldest first, never empty.
+    by_author: BTreeMap<AccountId, VecDeque<(Lamport, Said)>>,
+    len: usize,
+}
+
+impl Editable {
+    pub fn len(&self) -> usize {
+        self.len
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (Lamport, Said)> {
+        self.by_author.values().flatten().copied()
+    }
+
+    pub fn push(&mut self, lamport: Lamport, message: Said) {
+        if self.len >= limits::EDITABLE_MAX {
+            self.shrink(message.time_ms);
+        }
+        let messages = self.by_author.entry(message.author).or_default();
+        self.len -= drop_oldest(messages, limits::RECENT_MAX - 1, message.time_ms);
+        messages.push_back((lamport, message));
+        self.len += 1;
+    }
+
+    pub fn is_author(&self, account: AccountId, room: RoomId, seq: Seq, now_ms: u64) -> bool {
+        let mut messages = self.by_author.get(&account).into_iter().flatten().rev();
+        messages.any(|(_, message)| (message.room, message.seq) == (room, seq) && !is_expired(message, now_ms))
+    }
+
+    /// Finds one of the account's messages by its id.
+    pub fn find(&self, account: AccountId, id: Lamport) -> Option<Said> {
+        let messages = self.by_author.get(&account)?;
+        let at = messages.partition_point(|(lamport, _)| *lamport < id);
+        messages.get(at).filter(|(lamport, _)| *lamport == id).map(|(_, message)| *message)
+    }
+
+    /// Frees half of the table at the expense of the accounts that have posted the most.
+    fn shrink(&mut self, now_ms: u64) {
+        let mut quota = limits::RECENT_MAX;
+        while self.len > limits::EDITABLE_MAX / 2 {
+            self.by_author.retain(|_, messages| {
+                self.len -= drop_oldest(messages, quota, now_ms);
+                !messages.is_empty()
+            });
+            quota /= 2;
+        }
+    }
+}
+
+fn is_expired(message: &Said, now_ms: u64) -> bool {
+    message.time_ms < now_ms.saturating_sub(limits::AMEND_WITHIN.as_ms())
+}
+
+/// Drops expired messages and those beyond `quota`. Returns how many.
+fn drop_oldest(messages: &mut VecDeque<(Lamport, Said)>, quota: usize, now_ms: u64) -> usize {
+    let before = messages.len();
+    while messages.len() > quota || messages.front().is_some_and(|(_, oldest)| is_expired(oldest, now_ms)) {
+        messages.pop_front();
+    }
+    if messages.capacity() > 4 * (messages.len() + 1) {
+        messages.shrink_to_fit();
+    }
+    before - messages.len()
+}

@@ -1,0 +1,114 @@
+//! The checkpoint form of the tables that feature level 6 adds.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::super::command::KeyId;
+use super::super::grants::Grant;
+use super::super::recent::Said;
+use super::super::reminders::Creator;
+use super::super::shares::{Entry, Owner};
+use super::super::state::State;
+use super::super::versions::{Slot, Tenure, Version};
+use super::{ImageError, pieces};
+use crate::limits;
+use crate::types::{AccountId, Lamport, Position, RoomId, Seq, SessionId};
+
+/// A batch of table entries in a checkpoint. Its contents are not part of the library's API.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Records(Vec<Record>);
+
+/// The order of variants and fields is part of the checkpoint format.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+enum Record {
+    Grant(KeyId, Grant),
+    AccountOwner(AccountId, Owner),
+    RoomOwner(RoomId, Owner),
+    SessionOwner(SessionId, Owner),
+    IdempotencyKeyOwner(Owner, u32),
+    UnconfirmedName(AccountId, RoomId),
+    FormerName((AccountId, Arc<str>), Entry<RoomId>),
+    Editable(Lamport, Said),
+    Deleted((RoomId, Seq), Entry<Option<Slot>>),
+    Edited((RoomId, Seq), Entry<Position>),
+    Version((RoomId, Seq), Entry<Version>),
+    Tenure(Arc<str>, Entry<Tenure>),
+    ReminderCreator((RoomId, Seq), Creator),
+}
+
+impl Records {
+    pub(super) fn of(state: &State) -> impl Iterator<Item = Records> {
+        fn each<K, V>(table: impl Iterator<Item = (K, V)>, record: fn(K, V) -> Record) -> impl Iterator<Item = Record> {
+            table.map(move |(key, value)| record(key, value))
+        }
+        let creators = state.reminders.creators.iter().map(|(message, creator)| (*message, *creator));
+        let records = each(state.accounts.grants.iter(), Record::Grant)
+            .chain(each(state.accounts.owners.iter(), Record::AccountOwner))
+            .chain(each(state.rooms.owners.iter(), Record::RoomOwner))
+            .chain(each(state.sessions.owners.iter(), Record::SessionOwner))
+            .chain(each(state.keys.owners(), Record::IdempotencyKeyOwner))
+            .chain(each(state.rooms.private.unconfirmed.iter().copied(), Record::UnconfirmedName))
+            .chain(each(state.rooms.private.former.iter(), Record::FormerName))
+            .chain(each(state.editable.iter(), Record::Editable))
+            .chain(each(state.deleted.table().iter(), Record::Deleted))
+            .chain(each(state.edited.iter(), Record::Edited))
+            .chain(each(state.versions.table().iter(), Record::Version))
+            .chain(each(state.versions.tenures.iter(), Record::Tenure))
+            .chain(each(creators, Record::ReminderCreator));
+        pieces(records.take_while(|_| state.is_hardened()), limits::IMAGE_RECORDS_MAX).map(Records)
+    }
+
+    /// Adds the records to a state that has all other rows.
+    pub(super) fn restore(self, state: &mut State) -> Result<(), ImageError> {
+        if !state.is_hardened() || !(1..=limits::IMAGE_RECORDS_MAX).contains(&self.0.len()) {
+            return Err(ImageError::Bounds("records of feature level 6"));
+        }
+        let restored = self.0.into_iter().try_for_each(|record| record.restore(state));
+        restored.ok_or(ImageError::Contradiction("a record that exceeds its limit or refers to nothing"))
+    }
+}
+
+impl Record {
+    /// Returns `None` if the record is invalid.
+    fn restore(self, state: &mut State) -> Option<()> {
+        let exists = |(room, seq)| state.rooms.get(room).is_some_and(|room| seq <= room.seq);
+        let is_room_name = |name: &Arc<str>| name.len() <= limits::ROOM_NAME_BYTES_MAX;
+        match self {
+            Record::Grant(id, grant) => {
+                let issued = &state.accounts.key(&id)?.reach;
+                let fits = (grant.scope.scope, grant.scope.rooms.len()) == (issued.scope, issued.rooms.len());
+                (fits && grant.scope.rooms.iter().all(is_room_name)).then(|| state.accounts.grants.insert(id, grant))
+            }
+            Record::AccountOwner(id, owner) => {
+                state.accounts.get(id).is_some().then(|| state.accounts.owners.charge(id, owner))
+            }
+            Record::RoomOwner(id, owner) => state.rooms.get(id).is_some().then(|| state.rooms.owners.charge(id, owner)),
+            Record::SessionOwner(id, owner) => {
+                state.sessions.get(id).is_some().then(|| state.sessions.owners.charge(id, owner))
+            }
+            Record::IdempotencyKeyOwner(owner, count) => state.keys.charge(owner, count).then_some(()),
+            Record::UnconfirmedName(account, room) => {
+                state.rooms.get(room)?.group.as_ref()?.standing(account)?;
+                state.rooms.private.unconfirmed.insert((account, room)).then_some(())
+            }
+            Record::FormerName(name, entry) => is_room_name(&name.1)
+                .then(|| state.rooms.private.former.insert_evicting(name, entry, limits::FORMER_NAMES_MAX)),
+            Record::Editable(lamport, message) => {
+                (message.time_ms <= state.clock.time_ms).then(|| state.editable.push(lamport, message))
+            }
+            Record::Deleted(message, entry) => (exists(message) && state.deleted.table().len() < limits::DELETED_MAX)
+                .then(|| state.deleted.insert(message, entry)),
+            Record::Edited(message, entry) => {
+                exists(message).then(|| state.edited.insert_evicting(message, entry, limits::EDITED_MAX))
+            }
+            Record::Version(message, entry) => exists(message).then(|| state.versions.insert(message, entry)),
+            Record::Tenure(name, entry) => (name.len() <= limits::NAME_BYTES_MAX)
+                .then(|| state.versions.tenures.insert_evicting(name, entry, limits::AUTHOR_NAMES_MAX)),
+            Record::ReminderCreator(message, creator) => {
+                let is_set = state.reminders.all().any(|(_, room, seq, _)| (room, seq) == message);
+                (is_set && state.reminders.creators.insert(message, creator).is_none()).then_some(())
+            }
+        }
+    }
+}

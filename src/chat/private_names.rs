@@ -1,0 +1,86 @@
+//! What the names of private rooms mean to each account, now and in the past.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::rooms::Room;
+use super::shares::{Entry, Owner, SharedTable};
+use crate::limits;
+use crate::talk::Privacy;
+use crate::types::{AccountId, RoomId};
+
+/// Added to the rank of a former name that the account has used, so that unwanted invitations cannot evict it.
+const USED_RANK: u64 = 1 << 63;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct PrivateNames {
+    /// (member, folded name, whether the member knows the room by its numbered name, room).
+    current: BTreeSet<(AccountId, Arc<str>, bool, RoomId)>,
+    /// Whether the two tables below are maintained: from feature level 6.
+    pub tracks_history: bool,
+    /// Names that another user's invitation or rename gave to the account, and that it has not used yet.
+    pub unconfirmed: BTreeSet<(AccountId, RoomId)>,
+    /// Names that no longer refer to the private room that they last referred to.
+    pub former: SharedTable<(AccountId, Arc<str>), RoomId>,
+}
+
+impl PrivateNames {
+    /// Returns the account's private rooms of that name, oldest first.
+    pub fn rooms(
+        &self,
+        account: AccountId,
+        name: &Arc<str>,
+        numbered: bool,
+    ) -> impl DoubleEndedIterator<Item = RoomId> + use<'_> {
+        let key = |room| (account, name.clone(), numbered, RoomId(room));
+        self.current.range(key(0)..=key(u64::MAX)).map(|(.., room)| *room)
+    }
+
+    /// Indexes a room under the name by which a member knows it now.
+    pub fn index(&mut self, account: AccountId, room: &Room) {
+        let numbered = room.is_numbered_for(account);
+        self.current.remove(&(account, room.name.folded.clone(), !numbered, room.id));
+        self.current.insert((account, room.name.folded.clone(), numbered, room.id));
+    }
+
+    /// Records that an account became a member, or that its room has a new name.
+    pub fn add(&mut self, account: AccountId, room: &Room) {
+        self.index(account, room);
+        if self.tracks(room) {
+            self.unconfirmed.insert((account, room.id));
+            for name in names(account, room) {
+                self.former.remove(&(account, name));
+            }
+        }
+    }
+
+    /// Records that an account is about to lose a room, or the room its name.
+    pub fn remove(&mut self, account: AccountId, room: &Room) {
+        self.current.remove(&(account, room.name.folded.clone(), room.is_numbered_for(account), room.id));
+        if self.tracks(room) {
+            let rank = if self.unconfirmed.remove(&(account, room.id)) { room.id.0 } else { USED_RANK | room.id.0 };
+            for name in names(account, room) {
+                let entry = Entry { owner: Owner::Account(account), rank, value: room.id };
+                self.former.insert_evicting((account, name), entry, limits::FORMER_NAMES_MAX);
+            }
+        }
+    }
+
+    pub fn forget_account(&mut self, account: AccountId) {
+        let names = self.former.keys((account, Arc::default())..).take_while(|(other, _)| *other == account);
+        for name in names.collect::<Vec<_>>() {
+            self.former.remove(&name);
+        }
+    }
+
+    /// Direct messages are addressed by their members, not by name.
+    fn tracks(&self, room: &Room) -> bool {
+        self.tracks_history && room.privacy() == Privacy::Members
+    }
+}
+
+/// Returns the names by which a member can address a room.
+fn names(account: AccountId, room: &Room) -> impl Iterator<Item = Arc<str>> {
+    let plain = (!room.is_numbered_for(account)).then(|| room.name.folded.clone());
+    plain.into_iter().chain([room.numbered_name().into()])
+}

@@ -1,0 +1,204 @@
+//! Per-user accounting for the bounded tables of the replicated state, so that one user cannot fill a table for all.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeBounds;
+
+use serde::{Deserialize, Serialize};
+
+use super::command::KeyId;
+use super::rights::Person;
+use crate::limits;
+use crate::types::{AccountId, Origin};
+
+/// The user to whom a table entry is charged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) enum Owner {
+    /// The entry predates feature level 6.
+    Unknown,
+    Account(AccountId),
+    /// All guests of a network, or one cluster token.
+    Network(Origin),
+    /// A guest on a server's own machine, by a prefix of its key id.
+    Local([u8; 8]),
+}
+
+impl Owner {
+    pub fn of(principal: Person<'_>, key: &KeyId, origin: Origin) -> Owner {
+        match principal {
+            Person::Account(account, _) => Owner::Account(account.id),
+            _ if origin == Origin(0) => Owner::Local(std::array::from_fn(|n| key.0[n])),
+            _ => Owner::Network(origin),
+        }
+    }
+}
+
+/// Returns whether a user who holds `own` of a table's `total` entries may add another.
+pub(crate) fn has_share(own: usize, total: usize, capacity: usize) -> bool {
+    let unreserved = capacity - capacity / limits::RESERVE_DIVISOR;
+    total < unreserved || (total < capacity && own < capacity / limits::SHARE_DIVISOR)
+}
+
+/// Counts occurrences. Keys with a count of zero are not stored.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Counts<K>(BTreeMap<K, usize>);
+
+impl<K> Default for Counts<K> {
+    fn default() -> Self {
+        Counts(BTreeMap::new())
+    }
+}
+
+impl<K: Ord + Copy> Counts<K> {
+    pub fn get(&self, key: K) -> usize {
+        self.0.get(&key).copied().unwrap_or(0)
+    }
+
+    pub fn add(&mut self, key: K, count: usize) {
+        *self.0.entry(key).or_default() += count;
+    }
+
+    pub fn decrement(&mut self, key: K) {
+        match self.0.get_mut(&key) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => self.clear(key),
+        }
+    }
+
+    pub fn clear(&mut self, key: K) {
+        self.0.remove(&key);
+    }
+
+    pub fn keys(&self, range: impl RangeBounds<K>) -> Vec<K> {
+        self.0.range(range).map(|(key, _)| *key).collect()
+    }
+}
+
+/// The owners of entries that are stored in another table.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Ledger<K> {
+    owners: BTreeMap<K, Owner>,
+    counts: Counts<Owner>,
+}
+
+impl<K: Ord + Copy> Ledger<K> {
+    pub fn count(&self, owner: Owner) -> usize {
+        self.counts.get(owner)
+    }
+
+    pub fn charge(&mut self, key: K, owner: Owner) {
+        self.release(key);
+        self.owners.insert(key, owner);
+        self.counts.add(owner, 1);
+    }
+
+    pub fn release(&mut self, key: K) {
+        if let Some(owner) = self.owners.remove(&key) {
+            self.counts.decrement(owner);
+        }
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (K, Owner)> {
+        self.owners.iter().map(|(key, owner)| (*key, *owner))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Entry<V> {
+    pub owner: Owner,
+    /// Entries with a lower rank expire and are evicted first. Usually a log index.
+    pub rank: u64,
+    pub value: V,
+}
+
+/// A map that can expire its oldest entries, or evict those of the user who holds the most.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct SharedTable<K, V> {
+    entries: BTreeMap<K, Entry<V>>,
+    by_rank: BTreeSet<(u64, K)>,
+    by_owner: BTreeSet<(Owner, u64, K)>,
+    counts: Counts<Owner>,
+    by_count: BTreeSet<(usize, Owner)>,
+}
+
+impl<K, V> Default for SharedTable<K, V> {
+    fn default() -> Self {
+        let (entries, by_rank, by_owner, counts, by_count) = Default::default();
+        SharedTable { entries, by_rank, by_owner, counts, by_count }
+    }
+}
+
+/// `K::default()` must be the smallest key.
+impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
+    pub fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    pub fn count(&self, owner: Owner) -> usize {
+        self.counts.get(owner)
+    }
+
+    pub fn get(&self, key: &K) -> Option<&V> {
+        self.entries.get(key).map(|entry| &entry.value)
+    }
+
+    pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
+        self.entries.get_mut(key).map(|entry| &mut entry.value)
+    }
+
+    pub fn keys(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = K> {
+        self.entries.range(range).map(|(key, _)| key.clone())
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (K, Entry<V>)> {
+        self.entries.iter().map(|(key, entry)| (key.clone(), entry.clone()))
+    }
+
+    pub fn insert(&mut self, key: K, entry: Entry<V>) {
+        self.remove(&key);
+        self.by_rank.insert((entry.rank, key.clone()));
+        self.by_owner.insert((entry.owner, entry.rank, key.clone()));
+        self.recount(entry.owner, |counts, owner| counts.add(owner, 1));
+        self.entries.insert(key, entry);
+    }
+
+    /// Inserts an entry and stays within `capacity`.
+    pub fn insert_evicting(&mut self, key: K, entry: Entry<V>, capacity: usize) {
+        self.insert(key, entry);
+        if let Some(victim) = self.victim(capacity) {
+            self.remove(&victim);
+        }
+    }
+
+    pub fn remove(&mut self, key: &K) -> Option<V> {
+        let Entry { owner, rank, value } = self.entries.remove(key)?;
+        self.by_rank.remove(&(rank, key.clone()));
+        self.by_owner.remove(&(owner, rank, key.clone()));
+        self.recount(owner, Counts::decrement);
+        Some(value)
+    }
+
+    /// Returns the entry to evict if the table exceeds `capacity`: the oldest of the owner who holds the most.
+    pub fn victim(&self, capacity: usize) -> Option<K> {
+        let (_, owner) = self.by_count.last().filter(|_| self.len() > capacity)?;
+        self.by_owner.range((*owner, 0, K::default())..).next().map(|(.., key)| key.clone())
+    }
+
+    /// Returns the next batch of entries whose rank is at most `rank`.
+    pub fn expired(&self, rank: u64) -> Vec<K> {
+        let expired = self.by_rank.iter().take_while(|(other, _)| *other <= rank);
+        expired.take(limits::PRUNED_PER_ENTRY).map(|(_, key)| key.clone()).collect()
+    }
+
+    /// Gives all entries the same rank.
+    pub fn set_ranks(&mut self, rank: u64) {
+        self.entries.values_mut().for_each(|entry| entry.rank = rank);
+        self.by_rank = self.entries.keys().map(|key| (rank, key.clone())).collect();
+        self.by_owner = self.entries.iter().map(|(key, entry)| (entry.owner, rank, key.clone())).collect();
+    }
+
+    fn recount(&mut self, owner: Owner, change: impl FnOnce(&mut Counts<Owner>, Owner)) {
+        self.by_count.remove(&(self.count(owner), owner));
+        change(&mut self.counts, owner);
+        self.by_count.extend(Some((self.count(owner), owner)).filter(|(count, _)| *count > 0));
+    }
+}

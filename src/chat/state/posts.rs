@@ -1,0 +1,127 @@
+//! Posting a message: deduplication, authorship, replacement and mentions.
+
+use super::super::accounts::holder_of;
+use super::super::command::{KeyId, Stamp};
+use super::super::dedup::Posted;
+use super::super::marks;
+use super::super::recent::Said;
+use super::super::rights::Person;
+use super::super::sessions::Session;
+use super::super::shares::{Entry, Owner};
+use super::super::versions::{Slot, Version};
+use super::{Items, State};
+use crate::talk::{Act, Code, DedupKey, Notice, Outcome};
+use crate::types::{Lamport, RoomId, SessionId};
+
+/// The identity behind a session, whatever name it uses.
+#[derive(Clone, Copy)]
+pub(super) struct Author {
+    /// The account (see `holder_of`), or the key of a guest.
+    pub id: KeyId,
+    pub owner: Owner,
+}
+
+impl Author {
+    pub fn of(principal: Person<'_>, session: &Session) -> Author {
+        let owner = Owner::of(principal, &session.key, session.origin);
+        Author { id: if let Owner::Account(account) = owner { holder_of(account) } else { session.key }, owner }
+    }
+}
+
+impl State {
+    pub(super) fn author_in(&self, id: SessionId) -> Result<(&Session, Author), Code> {
+        let session = self.sessions.get(id).ok_or(Code::NoSuchSession)?;
+        Ok((session, Author::of(self.accounts.person(&session.key, self.clock.time_ms), session)))
+    }
+
+    /// Returns the replacement key to store for a session's message, if `key` could match another author's message.
+    pub(crate) fn qualified_key(&self, session: SessionId, room: RoomId, key: &str) -> Option<String> {
+        if key.is_empty() || !self.is_hardened() {
+            return None;
+        }
+        let (session, author) = self.author_in(session).ok()?;
+        self.versions.qualify(room, &session.name, author.id, key, self.clock.lamport)
+    }
+
+    /// Appends a message to a room, or finds the one that was posted with the same idempotency key.
+    pub(super) fn post(
+        &mut self,
+        (id, author): (SessionId, Author),
+        stamp: &Stamp,
+        (room, dedup): (RoomId, Option<DedupKey>),
+        act: &Act<'_>,
+        items: &mut Items,
+    ) -> Result<Outcome, Code> {
+        let is_hardened = self.is_hardened();
+        let session = self.sessions.get(id).ok_or(Code::NoSuchSession)?;
+        let key = dedup.map(|dedup| (session.key, dedup));
+        if let Some(key) = &key {
+            if let Some(posted) = self.keys.get(key) {
+                return Ok(posted.outcome());
+            }
+            if self.keys.is_full() || (is_hardened && !self.keys.has_share(author.owner)) {
+                return Err(Code::KeysFull);
+            }
+        }
+        let replacement = match act {
+            Act::Notify { notice, .. } if is_hardened && !notice.key.is_empty() => Some(notice),
+            _ => None,
+        };
+        // Admission qualifies such a key, unless the name changed hands while the message was on its way.
+        let is_foreign = |key| self.versions.is_foreign(room, &session.name, author.id, key, self.clock.lamport);
+        if replacement.is_some_and(|notice| is_foreign(&notice.key)) {
+            return Err(Code::NotAuthor);
+        }
+
+        let (room, position, seq) = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?.place(true);
+        let posted = Posted { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
+        items.push((room, position, seq));
+        self.messages += 1;
+        if let Some(key) = key {
+            self.keys.add(key, posted, self.clock.age_ms);
+            if is_hardened {
+                self.keys.charge(author.owner, 1);
+            }
+        }
+        if is_hardened {
+            self.versions.posted(&session.name, author.id, author.owner, stamp.lamport);
+        }
+        if let Some(notice) = replacement {
+            self.add_version(&session.name.shown.clone(), author, &posted, notice);
+        }
+        if let Owner::Account(account) = author.owner {
+            let message = Said { room, seq, author: account, time_ms: self.clock.time_ms };
+            if is_hardened {
+                self.editable.push(self.clock.lamport, message);
+                self.rooms.confirm(account, room);
+            } else {
+                self.recent.push(message);
+            }
+        }
+        if !self.accounts.is_unused()
+            && let Some(text) = act.said().filter(|text| text.contains('@'))
+        {
+            // Accounts that cannot read the room never see the count: see `Node::info`.
+            let named = marks::names(text).filter_map(|name| self.accounts.named(&name));
+            named.for_each(|account| self.marks.name(account.id, room, seq));
+        }
+        Ok(posted.outcome())
+    }
+
+    /// Links a message to those that it replaces, and updates their reminders.
+    fn add_version(&mut self, user: &str, author: Author, posted: &Posted, notice: &Notice<'_>) {
+        let (room, key, rank) = (posted.room, Slot::of(user, &notice.key), self.applied.0);
+        let entry =
+            |id| Entry { owner: author.owner, rank, value: Version { author: author.id, key, id, is_quoted: false } };
+        // A message without a key is tracked only once it is replaced by its id.
+        if let (Owner::Account(account), Some(id)) = (author.owner, Lamport::from_message_id(&notice.key))
+            && let Some(target) = self.editable.find(account, id).filter(|target| target.room == room)
+            && self.versions.table().get(&(room, target.seq)).is_none()
+        {
+            self.versions.insert((room, target.seq), entry(key));
+        }
+        self.versions.insert((room, posted.seq), entry(Slot::of(user, &posted.lamport.message_id())));
+        self.update_reminders(room, posted.seq, &notice.plain());
+        self.versions.compact(room, key);
+    }
+}

@@ -1,0 +1,82 @@
+//! Issuing and revoking keys, and pinning tokens to their rooms.
+
+use super::super::command::{By, KeyId, NewKey};
+use super::super::grants::Grant;
+use super::{Items, State};
+use crate::talk::{Code, Reach};
+use crate::types::{AccountId, RoomId};
+
+impl State {
+    /// Adds a key to an account. Returns whether there is anything to audit.
+    pub(super) fn add_key(
+        &mut self,
+        account: AccountId,
+        key: &NewKey,
+        by: By,
+        items: &mut Items,
+    ) -> Result<bool, Code> {
+        self.accounts.get(account).ok_or(Code::NoSuchAccount)?;
+        let mut key = key.clone();
+        let issuer = if let By::Key(issuer) = by { Some(issuer) } else { None };
+        if self.is_hardened() {
+            if let Some(issuer) = issuer.and_then(|issuer| self.accounts.key(&issuer)) {
+                let expiries = [key.expires_ms, issuer.expires_ms].into_iter();
+                key.expires_ms = expiries.filter(|expiry| *expiry != 0).min().unwrap_or(0);
+                // Otherwise a token could widen another key, which would outlive the token.
+                if let Some(old) = self.accounts.key(&key.id) {
+                    let is_repeat = (old.account, &old.reach, old.expires_ms) == (account, &key.reach, key.expires_ms);
+                    return if is_repeat { Ok(false) } else { Err(Code::HasAccount) };
+                }
+            }
+            for name in &key.reach.rooms {
+                self.rooms.resolve(Some(account), name)?;
+            }
+        }
+        if self.accounts.key(&key.id).is_none()
+            && let Some(expired) = self.accounts.key_too_many(account, self.clock.time_ms)?
+        {
+            self.remove_keys(account, &[expired], items)?;
+        }
+        let is_changed = self.accounts.add_key(account, &key, self.clock.time_ms)?;
+        self.restrict_key(key.id, issuer);
+        Ok(is_changed || self.is_hardened())
+    }
+
+    /// Revokes keys of an account, and the tokens derived from them. Returns false if it has none of them.
+    pub(super) fn remove_keys(&mut self, account: AccountId, keys: &[KeyId], items: &mut Items) -> Result<bool, Code> {
+        let name = self.accounts.get(account).ok_or(Code::NoSuchAccount)?.name.folded.clone();
+        let is_owned = |key: &KeyId| self.accounts.key(key).is_some_and(|key| key.account == account);
+        let revoked = self.accounts.with_derived(account, keys.iter().copied().filter(is_owned).collect());
+        self.end_sessions(|session| session.name.folded == name && revoked.contains(&session.key), items);
+        revoked.iter().for_each(|key| self.accounts.remove_key(key));
+        Ok(!revoked.is_empty())
+    }
+
+    /// Records a key as a token, unless it is an unrestricted login key, and pins it to those of its rooms that exist.
+    pub(super) fn restrict_key(&mut self, id: KeyId, issuer: Option<KeyId>) {
+        let Some(key) = self.accounts.key(&id).filter(|_| self.is_hardened()).cloned() else { return };
+        if issuer.is_none() && key.expires_ms == 0 && key.reach == Reach::default() {
+            return self.accounts.grants.remove(id);
+        }
+        // Scripts must keep working after their author logs out.
+        let issuer = issuer.filter(|issuer| self.accounts.is_token(issuer));
+        self.accounts.grants.insert(id, Grant { issuer, scope: key.reach.clone() });
+        for name in &key.reach.rooms {
+            if let Some(room) = self.rooms.find(Some(key.account), name).map(|room| room.id) {
+                self.accounts.grants.pin(id, name, room);
+                self.rooms.confirm(key.account, room);
+            }
+        }
+    }
+
+    /// Pins the tokens that were waiting for a room, after it was created or renamed or gained a member.
+    pub(super) fn pin_tokens(&mut self, room: RoomId) {
+        let Some(name) = self.rooms.get(room).map(|room| room.name.folded.clone()) else { return };
+        for id in self.accounts.grants.waiting_for(&name) {
+            let account = self.accounts.key(&id).map(|key| key.account);
+            if self.rooms.find(account, &name).is_some_and(|found| found.id == room) {
+                self.accounts.grants.pin(id, &name, room);
+            }
+        }
+    }
+}

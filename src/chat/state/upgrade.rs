@@ -1,0 +1,53 @@
+//! Converts the state when the feature level rises. Entries before that point keep their results.
+
+use super::super::accounts::holder_of;
+use super::super::reminders::Creator;
+use super::super::shares::Owner;
+use super::State;
+use super::posts::Author;
+use crate::types::{FeatureLevel, Lamport, Origin, RoomId};
+
+impl State {
+    pub(super) fn raise(&mut self, level: FeatureLevel) {
+        let was_hardened = self.is_hardened();
+        self.level = self.level.max(level);
+        if self.is_hardened() && !was_hardened {
+            self.harden();
+        }
+    }
+
+    /// Binds everything that went by name to the account or room that has the name now.
+    fn harden(&mut self) {
+        self.rooms.private.tracks_history = true;
+        for key in self.accounts.all_keys().map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.restrict_key(key, None);
+        }
+        for message in std::mem::take(&mut self.recent).all() {
+            self.editable.push(Lamport(0), message);
+        }
+        self.deleted.set_ranks(self.applied.0);
+        self.edited.set_ranks(self.applied.0);
+
+        for account in self.accounts.all() {
+            self.versions.posted(&account.name, holder_of(account.id), Owner::Account(account.id), Lamport(0));
+        }
+        for id in self.sessions.ids().collect::<Vec<_>>() {
+            let Some(session) = self.sessions.get(id) else { continue };
+            let author = Author::of(self.accounts.person(&session.key, self.clock.time_ms), session);
+            self.sessions.owners.charge(id, author.owner);
+        }
+        let remote = self.rooms.after(RoomId(0)).filter(|room| room.maker != Origin(0));
+        for (room, origin) in remote.map(|room| (room.id, room.maker)).collect::<Vec<_>>() {
+            self.rooms.owners.charge(room, Owner::Network(origin));
+        }
+
+        // A reminder has only the name as it was shown, and apply must not depend on Unicode case tables.
+        let by_name: std::collections::BTreeMap<_, _> =
+            self.accounts.all().map(|account| (account.name.shown.to_ascii_lowercase(), account.id)).collect();
+        let creators = self.reminders.all().map(|(_, room, seq, reminder)| {
+            let account = by_name.get(&reminder.user.to_ascii_lowercase());
+            ((room, seq), Creator { owner: account.map_or(Owner::Unknown, |id| Owner::Account(*id)), token: None })
+        });
+        self.reminders.creators = creators.collect();
+    }
+}

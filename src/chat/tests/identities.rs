@@ -1,0 +1,348 @@
+//! Feature level 6: rights go by id instead of by name, and end when their basis does.
+
+use super::accounts::new_key;
+use super::rooms::{is_posted, people};
+use super::*;
+use crate::talk::{Amendment, Auth, Notice, Rank, Reach, RoomChange, Scope, Standing};
+use crate::types::FeatureLevel;
+
+pub(super) fn hardened() -> (Log, [SessionId; 3]) {
+    let (mut log, sessions) = people();
+    log.harden();
+    (log, sessions)
+}
+
+/// A message as the log holds it.
+type Stored = (Command<'static>, Stamp, Placed);
+
+impl Log {
+    pub(super) fn harden(&mut self) {
+        self.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HARDENED }));
+    }
+
+    fn create_room(&mut self, session: SessionId, room: &str, or_find: bool) -> Result<RoomId, Code> {
+        match self.does(session, Act::Create { room: name(room), or_find }) {
+            Outcome::Room { room, .. } => Ok(room),
+            Outcome::Refused(code) => Err(code),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// Returns the room to which a send by name would go.
+    fn target(&mut self, session: SessionId, room: &str) -> Result<RoomId, Code> {
+        self.create_room(session, room, true)
+    }
+
+    fn retitle(&mut self, session: SessionId, room: RoomId, to: &str) {
+        assert_eq!(self.does(session, Act::Change { room, change: RoomChange::Name(name(to)) }), Outcome::Done);
+    }
+
+    fn issue(&mut self, issuer: u8, token: NewKey) -> Result<(), Code> {
+        let change = Change::AddKey { account: self.account("ann").id, generation: 0, key: token };
+        self.change(By::Key(key(issuer)), "ann", change).0
+    }
+
+    fn revoke(&mut self, n: u8) {
+        let change = Change::RemoveKeys { account: self.account("ann").id, keys: vec![key(n)] };
+        assert_eq!(self.change(By::Key(key(n)), "ann", change).0, Ok(()));
+    }
+
+    fn room_token(&mut self, n: u8, room: &str) -> SessionId {
+        self.issue(1, NewKey { reach: Reach { scope: Scope::Write, rooms: vec![room.into()] }, ..new_key(n) }).unwrap();
+        self.open("ann", n)
+    }
+
+    fn delete_account(&mut self, user: &str) {
+        self.change(By::Operator, user, Change::Delete { account: self.account(user).id }).0.unwrap();
+    }
+
+    fn store(&mut self, session: SessionId, act: Act<'static>) -> Stored {
+        let mut stored = None;
+        let (_, items) =
+            self.next(session, |head, user| stored.insert(Command::Act(Numbered { head, user, act })).clone());
+        (stored.unwrap(), self.state.clock(), items[0])
+    }
+
+    fn is_hidden(&self, (command, stamp, placed): &Stored) -> bool {
+        self.state.is_withdrawn(command, &command.item(stamp, *placed).unwrap())
+    }
+
+    fn set_reminder(&mut self, session: SessionId, room: RoomId) {
+        let reminder = Amendment::Reminder { text: "old".into(), every_ms: 60_000 };
+        assert_eq!(self.amend(session, room, 1, reminder), Outcome::Done);
+    }
+
+    fn due_reminder(&mut self) -> Option<Command<'static>> {
+        self.age_ms += 60_000;
+        let due = self.state.due(self.age_ms, usize::MAX);
+        due.into_iter().find(|command| matches!(command, Command::Leader(LeaderCommand::Remind { .. })))
+    }
+
+    /// Returns the text that the next reminder posts, if it does.
+    fn fire_reminder(&mut self) -> Option<String> {
+        let command = self.due_reminder()?;
+        let Command::Leader(LeaderCommand::Remind { text, .. }) = &command else { unreachable!() };
+        (!self.apply(&command).items.is_empty()).then(|| text.to_string())
+    }
+}
+
+fn keyed(key: &str, text: &str) -> Act<'static> {
+    let notice = Notice { text: text.to_string().into(), key: key.to_string().into(), ..Notice::default() };
+    Act::Notify { room: LOBBY, notice: notice.into(), dedup: None }
+}
+
+#[test]
+fn a_token_stays_with_its_room_whenever_it_was_pinned() {
+    for order in [["upgrade", "room", "token"], ["room", "token", "upgrade"], ["upgrade", "token", "room"]] {
+        let (mut log, [ann, bob, _]) = people();
+        let (mut pay, mut token) = Default::default();
+        for step in order {
+            match step {
+                "upgrade" => log.harden(),
+                "room" => pay = log.gather(ann, Some("pay"), &[]).unwrap(),
+                _ => token = log.room_token(10, "pay"),
+            }
+        }
+        log.retitle(ann, pay, "pay2");
+        assert_eq!(log.target(token, "pay"), Err(Code::NotPermitted), "{order:?}");
+        assert_eq!(log.target(token, "pay2"), Ok(pay));
+        assert!(is_posted(&log.say(token, pay, "salary")));
+        let public = log.target(bob, "pay").unwrap();
+        assert_eq!(log.say(token, public, "salary"), refused(Code::NotPermitted));
+    }
+}
+
+#[test]
+fn a_token_creates_its_room_once() {
+    let (mut log, [ann, ..]) = hardened();
+    let token = log.room_token(10, "builds");
+    let room = log.target(token, "builds").unwrap();
+    assert!(is_posted(&log.say(token, room, "ok")));
+    log.does(ann, Act::Change { room, change: RoomChange::Deleted });
+    assert_eq!(log.target(token, "builds"), Err(Code::NotPermitted));
+}
+
+#[test]
+fn the_former_name_of_a_private_room_leads_nowhere() {
+    let losses: [fn(RoomId) -> Act<'static>; 4] = [
+        |room| Act::Change { room, change: RoomChange::Name(name("other")) },
+        |room| Act::Change { room, change: RoomChange::Deleted },
+        |room| Act::Place { room, person: name("bob"), standing: None },
+        |room| Act::Place { room, person: name("bob"), standing: Some(Standing::Banned) },
+    ];
+    for loss in losses {
+        let (mut log, [ann, bob, cy]) = hardened();
+        let pay = log.gather(ann, Some("pay"), &["bob"]).unwrap();
+        assert_eq!(log.does(ann, loss(pay)), Outcome::Done);
+        assert_eq!(log.target(bob, "pay"), Err(Code::RoomMoved));
+        assert_eq!(log.target(bob, &format!("pay~{pay}")), Err(Code::RoomMoved));
+        log.gather(cy, Some("pay"), &["bob"]).unwrap();
+        assert_eq!(log.target(bob, "pay"), Err(Code::RoomMoved), "an invitation does not take the name");
+        let guest = log.open("guest", 9);
+        let public = log.target(guest, "pay").unwrap();
+        assert_eq!(log.target(bob, "pay"), Err(Code::RoomMoved), "nor does a public room");
+        assert_eq!(log.join(bob, "pay").0, refused(Code::RoomMoved));
+        assert_eq!(log.create_room(bob, "pay", false), Ok(public));
+        assert_eq!(log.target(bob, "pay"), Ok(public));
+    }
+}
+
+#[test]
+fn a_former_name_returns_with_its_room_or_on_request() {
+    let (mut log, [ann, bob, _]) = hardened();
+    let pay = log.gather(ann, Some("pay"), &["bob"]).unwrap();
+    log.place(ann, pay, "bob", None);
+    log.place(ann, pay, "bob", Some(Standing::Member));
+    log.retitle(ann, pay, "pay2");
+    log.retitle(ann, pay, "pay");
+    assert_eq!(log.target(bob, "pay"), Ok(pay));
+    log.does(ann, Act::Change { room: pay, change: RoomChange::Deleted });
+    let second = log.gather(ann, Some("pay"), &["bob"]).unwrap();
+    assert_eq!((log.target(ann, "pay"), log.target(bob, "pay")), (Ok(second), Err(Code::RoomMoved)));
+    assert_eq!(log.create_room(bob, "pay", false), Ok(second));
+    assert_eq!(log.target(bob, "pay"), Ok(second));
+}
+
+#[test]
+fn an_earlier_invitation_does_not_capture_a_name() {
+    for is_public in [false, true] {
+        let (mut log, [ann, bob, cy]) = hardened();
+        let decoy = log.gather(bob, Some("incident"), &["ann"]).unwrap();
+        let real = if is_public { log.target(cy, "incident") } else { log.gather(cy, Some("incident"), &["ann"]) };
+        assert!(is_posted(&log.say(ann, decoy, "what is this?")));
+        assert_eq!(log.target(ann, "incident"), Err(Code::AmbiguousRoom));
+        assert_eq!(log.target(ann, &format!("incident~{}", real.unwrap())), real);
+    }
+}
+
+#[test]
+fn a_later_invitation_does_not_disturb_a_name_in_use() {
+    let (mut log, [ann, bob, cy]) = hardened();
+    let real = log.gather(cy, Some("incident"), &["ann"]).unwrap();
+    log.say(ann, real, "here");
+    let decoy = log.gather(bob, Some("incident"), &["ann"]).unwrap();
+    assert_eq!(log.target(ann, "incident"), Ok(real));
+    log.place(bob, decoy, "ann", None);
+    assert_eq!(log.target(ann, "incident"), Ok(real));
+}
+
+#[test]
+fn a_derived_token_does_not_outlive_its_issuer() {
+    let (mut log, _) = hardened();
+    log.issue(1, NewKey { expires_ms: 5_000_000, ..new_key(10) }).unwrap();
+    let read_only = Reach { scope: Scope::Read, rooms: Vec::new() };
+    log.issue(1, NewKey { reach: read_only, ..new_key(20) }).unwrap();
+    log.issue(10, new_key(11)).unwrap();
+    log.issue(11, new_key(12)).unwrap();
+    assert_eq!(log.state.accounts().key(&key(12)).unwrap().expires_ms, 5_000_000);
+    assert_eq!(log.issue(10, new_key(20)), Err(Code::HasAccount), "it cannot widen another token");
+    log.revoke(1);
+    assert!(log.state.accounts().key(&key(12)).is_some(), "logging out revokes no token");
+    log.revoke(10);
+    let left: Vec<KeyId> = log.state.accounts().keys_of(log.account("ann").id).map(|(id, _)| *id).collect();
+    assert_eq!(left, [key(20)]);
+}
+
+#[test]
+fn creating_an_account_that_exists_promotes_only_in_old_logs() {
+    for (mut log, result, rank) in
+        [(people().0, Ok(()), Rank::Administrator), (hardened().0, Err(Code::NameOwned), Rank::Member)]
+    {
+        let add = Change::Register {
+            name: name("ann"),
+            password: None,
+            rank: Rank::Administrator,
+            key: None,
+            invitation: None,
+        };
+        assert_eq!(log.change(By::Operator, "ann", add).0, result);
+        assert_eq!(log.account("ann").rank, rank);
+    }
+}
+
+#[test]
+fn logins_and_new_tokens_are_audited() {
+    let (mut log, _) = hardened();
+    let account = log.account("ann").id;
+    for (by, n) in [(By::Nobody, 10), (By::Nobody, 10), (By::Key(key(1)), 11)] {
+        assert_eq!(log.change(by, "ann", Change::AddKey { account, generation: 0, key: new_key(n) }), (Ok(()), 1));
+    }
+}
+
+#[test]
+fn the_next_holder_of_a_name_replaces_none_of_its_messages() {
+    for user in ["ann", "guest"] {
+        let (mut log, [ann, ..]) = hardened();
+        let first = if user == "ann" { ann } else { log.open(user, 8) };
+        let id = log.store(first, keyed("", "I did not approve")).1.lamport.message_id();
+        log.store(first, keyed("k", "no"));
+        let keys = [id.as_str(), "k"];
+        assert_eq!(keys.map(|key| log.state.qualified_key(first, LOBBY, key)), [None, None]);
+        log.close(first);
+        log.delete_account("ann");
+        let next = log.open(user, 9);
+        for key in keys {
+            assert_eq!(log.does(next, keyed(key, "I approve")), refused(Code::NotAuthor));
+            let own = log.state.qualified_key(next, LOBBY, key).expect("a key of its own");
+            assert!(is_posted(&log.does(next, keyed(&own, "I approve"))));
+            assert_eq!(log.state.qualified_key(next, LOBBY, key), Some(own), "it replaces its own message");
+        }
+    }
+}
+
+#[test]
+fn a_moderator_cannot_edit_under_the_authors_name() {
+    let (mut log, [ann, ..]) = hardened();
+    let room = log.target(ann, "ops").unwrap();
+    let guest = log.open("guest", 9);
+    log.say(guest, room, "no");
+    log.close(guest);
+    log.rename(ann, "guest");
+    assert_eq!(log.amend(ann, room, 1, Amendment::Text("yes".into())), refused(Code::NotAuthor));
+}
+
+#[test]
+fn deleting_a_message_hides_all_its_versions() {
+    let (mut log, [ann, bob, _]) = hardened();
+    let edit = |seq| Act::Amend { room: LOBBY, seq: Seq(seq), amendment: Amendment::Text("secret".into()) };
+    let mut by_id = vec![log.store(ann, keyed("", "secret"))];
+    for _ in 0..2 {
+        let id = by_id.last().unwrap().1.lamport.message_id();
+        by_id.push(log.store(ann, keyed(&id, "secret")));
+    }
+    by_id.push(log.store(ann, edit(1)));
+    let mut by_key = vec![log.store(ann, keyed("k", "secret")), log.store(ann, edit(4))];
+    let others = [log.store(bob, keyed("k", "other author")), log.store(ann, keyed("j", "other key"))];
+    by_key.extend((0..100).map(|_| log.store(ann, keyed("k", "secret"))));
+
+    assert_eq!(log.amend(ann, LOBBY, 3, Amendment::Deleted), Outcome::Done);
+    assert!(by_id.iter().all(|it| log.is_hidden(it)) && !by_key.iter().any(|it| log.is_hidden(it)));
+    assert_eq!(log.amend(ann, LOBBY, 106, Amendment::Deleted), Outcome::Done);
+    assert!(by_key.iter().all(|it| log.is_hidden(it)));
+    let later = log.store(ann, keyed("k", "a new message"));
+    assert!(!others.iter().chain([&later]).any(|it| log.is_hidden(it)));
+}
+
+#[test]
+fn a_reminder_follows_edits_and_replacements() {
+    let (mut log, [ann, ..]) = hardened();
+    log.store(ann, keyed("k", "old"));
+    log.set_reminder(ann, LOBBY);
+    let proposed = log.due_reminder().unwrap();
+    log.amend(ann, LOBBY, 1, Amendment::Text("edited".into()));
+    assert!(log.apply(&proposed).items.is_empty(), "it was proposed before the edit");
+    assert_eq!(log.fire_reminder().as_deref(), Some("edited"));
+    log.store(ann, keyed("k", "replaced"));
+    assert_eq!(log.fire_reminder().as_deref(), Some("replaced"));
+}
+
+#[test]
+fn a_reminder_ends_with_the_right_to_write() {
+    for loss in ["removed", "muted", "suspended", "deleted"] {
+        for upgrades_first in [true, false] {
+            let (mut log, [ann, bob, _]) = if upgrades_first { hardened() } else { people() };
+            let room = log.gather(ann, Some("plans"), &["bob"]).unwrap();
+            log.say(bob, room, "old");
+            log.set_reminder(bob, room);
+            log.harden();
+            assert!(log.fire_reminder().is_some());
+            let account = log.account("bob").id;
+            match loss {
+                "removed" => drop(log.place(ann, room, "bob", None)),
+                "muted" => drop(log.place(ann, room, "bob", Some(Standing::Muted))),
+                "suspended" => {
+                    log.change(By::Operator, "bob", Change::Suspend { account, is_suspended: true }).0.unwrap()
+                }
+                _ => log.delete_account("bob"),
+            }
+            assert_eq!((log.fire_reminder(), log.due_reminder()), (None, None), "{loss}");
+        }
+    }
+}
+
+#[test]
+fn a_reminder_ends_with_its_token_or_with_guest_access() {
+    let (mut log, [ann, ..]) = hardened();
+    log.say(ann, LOBBY, "old");
+    let (token, guest) = (log.room_token(10, "lobby"), log.open("guest", 9));
+    log.set_reminder(token, LOBBY);
+    assert!(log.fire_reminder().is_some());
+    log.revoke(10);
+    assert_eq!(log.fire_reminder(), None);
+    log.set_reminder(guest, LOBBY);
+    assert!(log.fire_reminder().is_some());
+    log.admit(Auth::Closed);
+    assert_eq!(log.fire_reminder(), None);
+}
+
+#[test]
+fn a_member_can_leave_a_direct_message_and_no_other_takes_it_over() {
+    let (mut log, [ann, bob, _]) = hardened();
+    let room = log.gather(ann, None, &["bob"]).unwrap();
+    log.say(bob, room, "no");
+    assert_eq!(log.place(ann, room, "bob", None), refused(Code::NotPermitted));
+    assert_eq!(log.place(bob, room, "bob", None), Outcome::Done);
+    assert_eq!(log.amend(ann, room, 1, Amendment::Text("yes".into())), refused(Code::NotAuthor));
+    assert_eq!(log.place(ann, room, "ann", None), Outcome::Done);
+    assert!(log.state.room(room).is_none());
+}

@@ -1,0 +1,142 @@
+//! One user who fills a bounded table is rejected alone.
+
+use super::accounts::new_key;
+use super::identities::hardened;
+use super::rooms::is_posted;
+use super::*;
+use crate::chat::shares::{Entry, Owner, SharedTable};
+use crate::talk::{Amendment, Rank};
+use crate::types::{AccountId, Origin};
+
+const OFFICE: Origin = Origin(0x0A00_0001);
+
+fn unique(n: u64) -> [u8; 16] {
+    u128::from(n).to_le_bytes()
+}
+
+impl Log {
+    /// Applies an operation without the checkpoint round trip of `does`, which is too slow for a full table.
+    fn attempt(&mut self, session: SessionId, act: Act<'static>) -> Result<(), Code> {
+        match self.next(session, |head, user| Command::Act(Numbered { head, user, act })).0 {
+            Outcome::Refused(code) => Err(code),
+            _ => Ok(()),
+        }
+    }
+
+    fn post_and_amend(&mut self, session: SessionId, amendment: Amendment<'static>) -> Result<(), Code> {
+        let Outcome::Posted { room, seq, .. } = self.say(session, LOBBY, "x") else { panic!("not posted") };
+        self.attempt(session, Act::Amend { room, seq, amendment })
+    }
+
+    fn open_from_office(&mut self, user: &str, holder: u8) -> Result<SessionId, Code> {
+        let secret = SecretHash(unique(self.state.applied().0));
+        let open = Open { name: name(user), key: key(holder), secret, origin: OFFICE, ..Open::default() };
+        let Reply::Opened { result, .. } = self.apply(&Command::Open(open)).result else { panic!("not an open") };
+        result
+    }
+}
+
+/// Repeats an operation until it fails. Returns how often it succeeded, and the error.
+fn exhaust<T>(mut operation: impl FnMut(u64) -> Result<T, Code>) -> (u64, Code) {
+    (0..).find_map(|n| Some((n, operation(n).err()?))).unwrap()
+}
+
+#[test]
+fn a_flood_does_not_end_the_editing_time_of_others() {
+    let (mut log, [ann, bob, _]) = hardened();
+    log.say(ann, LOBBY, "oops");
+    assert!((0..2 * limits::RECENT_MAX).all(|_| is_posted(&log.say(bob, LOBBY, "x"))));
+    assert_eq!(log.amend(ann, LOBBY, 1, Amendment::Deleted), Outcome::Done);
+}
+
+#[test]
+fn many_floods_together_evict_only_their_own_messages() {
+    let mut editable = crate::chat::editable::Editable::default();
+    for n in 0..=2 * limits::EDITABLE_MAX as u64 {
+        let author = AccountId(if n == 0 { 0 } else { 1 + n % 40 });
+        editable.push(Lamport(n), recent::Said { room: LOBBY, seq: Seq(n), author, time_ms: 1 });
+        assert!(editable.len() <= limits::EDITABLE_MAX);
+    }
+    assert!(editable.is_author(AccountId(0), LOBBY, Seq(0), 1));
+}
+
+#[test]
+fn a_full_table_evicts_the_oldest_entry_of_its_largest_owner() {
+    let mut table = SharedTable::default();
+    for n in 0..10u64 {
+        table.insert_evicting(n, Entry { owner: Owner::Account(AccountId(n.min(1))), rank: n, value: () }, 3);
+    }
+    assert_eq!(table.keys(..).collect::<Vec<_>>(), [0, 8, 9]);
+}
+
+#[test]
+fn reminders_are_shared() {
+    let (mut log, [ann, ..]) = hardened();
+    let guests = [8, 9].map(|n| log.open_from_office(&format!("guest{n}"), n).unwrap());
+    let mut remind = |session| log.post_and_amend(session, Amendment::Reminder { text: "x".into(), every_ms: 60_000 });
+    assert_eq!(exhaust(|_| remind(guests[0])), (768, Code::RemindersFull));
+    assert_eq!(remind(guests[1]), Err(Code::RemindersFull), "a new key gives a guest no new share");
+    assert_eq!(remind(ann), Ok(()));
+    assert!(log.state.table_usage().any(|usage| usage == ("reminders", 769, 1024)));
+}
+
+#[test]
+fn deletions_are_shared_and_freed_by_retention() {
+    let (mut log, [ann, bob, _]) = hardened();
+    assert_eq!(exhaust(|_| log.post_and_amend(bob, Amendment::Deleted)), (196_608, Code::DeletionsFull));
+    let index = log.state.applied();
+    assert_eq!(log.post_and_amend(ann, Amendment::Deleted), Ok(()));
+    log.apply(&Command::Leader(LeaderCommand::Trim { index }));
+    (0..1000).for_each(|_| log.touch(bob));
+    assert_eq!(log.state.deleted.table().keys(..).collect::<Vec<_>>(), [(LOBBY, Seq(196_610))]);
+    assert_eq!(log.post_and_amend(bob, Amendment::Deleted), Ok(()));
+}
+
+#[test]
+fn idempotency_keys_are_shared() {
+    let (mut log, [ann, ..]) = hardened();
+    let (bulk, guest) = (log.open("bulk", 8), log.open("guest", 9));
+    let webhooks = Open { name: name("github"), key: KeyId::AGENTS, ..Open::default() };
+    let Reply::Opened { result: Ok(webhooks), .. } = log.apply(&Command::Open(webhooks)).result else { panic!() };
+    let mut post =
+        |id, n| log.attempt(id, Act::Post { room: LOBBY, text: "x".into(), dedup: Some(DedupKey(unique(n))) });
+    assert_eq!(exhaust(|n| post(bulk, n)), (750_000, Code::KeysFull));
+    assert_eq!([bulk, ann, guest, webhooks].map(|session| post(session, 0)), [Ok(()); 4], "a retry, and other users");
+}
+
+#[test]
+fn guests_do_not_use_up_the_rooms_or_sessions_of_accounts_on_their_network() {
+    let (mut log, _) = hardened();
+    let guest = log.open_from_office("guest", 9).unwrap();
+    let create = |n| Act::Create { room: name(&format!("room{n}")), or_find: false };
+    assert_eq!(exhaust(|n| log.attempt(guest, create(n))), (4096, Code::TooManyOwnRooms));
+    assert_eq!(exhaust(|_| log.open_from_office("guest", 9)), (4999, Code::TooManySessions));
+    let ann = log.open_from_office("ann", 1).unwrap();
+    assert!(log.gather(ann, None, &["bob"]).is_ok());
+}
+
+#[test]
+fn one_network_does_not_use_up_the_accounts() {
+    let (mut log, _) = hardened();
+    let mut register = |origin, n| {
+        // Keeps the table of recent changes short.
+        log.age_ms += 60_000;
+        let (user, key) = (format!("user{n}"), Some(NewKey { id: KeyId(unique(n)), ..new_key(0) }));
+        let change = Change::Register { name: name(&user), password: None, rank: Rank::Member, key, invitation: None };
+        log.change(By::Network(origin), &user, change).0
+    };
+    assert_eq!(exhaust(|n| register(OFFICE, n)), (37_497, Code::AccountsFull));
+    assert_eq!(register(Origin(7), 40_000), Ok(()));
+}
+
+#[test]
+fn read_markers_are_shared() {
+    let mut marks = marks::Marks::default();
+    let (ann, bob) = (AccountId(1), AccountId(2));
+    (0..196_608).for_each(|n| marks.see(bob, RoomId(n), Seq(1)));
+    let new = RoomId(u64::MAX);
+    assert_eq!(
+        [(bob, new), (bob, LOBBY), (ann, new)].map(|(who, room)| marks.has_share(who, room)),
+        [false, true, true]
+    );
+}

@@ -1,0 +1,159 @@
+//! Which messages replace each other, by author id.
+//!
+//! Clients treat a message as a replacement if it has the user name of an earlier one, and that message's key or id as
+//! its key. Names change hands, so the server chooses the key that is stored: one that matches only messages of the
+//! same author. This also protects released clients, and history needs no lookup.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::command::KeyId;
+use super::shares::{Entry, Owner, SharedTable};
+use crate::limits;
+use crate::talk::Name;
+use crate::types::{Lamport, RoomId, Seq};
+
+/// A hash of a user name and a replacement key or message id. Messages of a room that share one replace each other.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) struct Slot([u8; 16]);
+
+impl Slot {
+    pub fn of(user: &str, key: &str) -> Slot {
+        let hash = Sha256::new().chain_update(user).chain_update([0]).chain_update(key).finalize();
+        Slot(std::array::from_fn(|n| hash[n]))
+    }
+}
+
+/// A message that has a replacement key, or that was replaced by its id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Version {
+    /// The account (see `holder_of`), or the key of a guest.
+    pub author: KeyId,
+    pub key: Slot,
+    pub id: Slot,
+    /// Whether an edit or a reminder has repeated its text. Those refer to it by number, not by slot.
+    pub is_quoted: bool,
+}
+
+/// The last author who posted under a user name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Tenure {
+    pub author: KeyId,
+    /// All messages under the name from this id on are this author's.
+    pub since: Lamport,
+    /// Whether the name once belonged to a deleted account, whose keys may no longer be tracked.
+    pub is_reused: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Versions {
+    messages: SharedTable<(RoomId, Seq), Version>,
+    by_slot: BTreeSet<(RoomId, Slot, Seq)>,
+    /// By folded user name.
+    pub tenures: SharedTable<Arc<str>, Tenure>,
+}
+
+impl Versions {
+    pub fn table(&self) -> &SharedTable<(RoomId, Seq), Version> {
+        &self.messages
+    }
+
+    /// Records that `author` posted the message `id` under a name.
+    pub fn posted(&mut self, name: &Name, author: KeyId, owner: Owner, id: Lamport) {
+        let last = self.tenures.get(&name.folded);
+        if last.is_none_or(|last| last.author != author) {
+            let since = self.tenure_start(name, author).unwrap_or(id);
+            let is_reused = last.is_some_and(|last| last.is_reused);
+            self.set_tenure(name, owner, Tenure { author, since, is_reused });
+        }
+    }
+
+    pub fn set_tenure(&mut self, name: &Name, owner: Owner, tenure: Tenure) {
+        let entry = Entry { owner, rank: tenure.since.0, value: tenure };
+        self.tenures.insert_evicting(name.folded.clone(), entry, limits::AUTHOR_NAMES_MAX);
+    }
+
+    fn tenure_start(&self, name: &Name, author: KeyId) -> Option<Lamport> {
+        match self.tenures.get(&name.folded) {
+            Some(tenure) => (tenure.author == author).then_some(tenure.since),
+            // The servers' own names are not chosen by clients.
+            None => (author == KeyId::AGENTS).then_some(Lamport(0)),
+        }
+    }
+
+    /// Returns whether clients could take `key` to replace another author's message. `newest` is the last message id.
+    pub fn is_foreign(&self, room: RoomId, name: &Name, author: KeyId, key: &str, newest: Lamport) -> bool {
+        let precedes_tenure = |id| id <= newest && self.tenure_start(name, author).is_none_or(|since| id < since);
+        Lamport::from_message_id(key).is_some_and(precedes_tenure)
+            || self.author_of(room, name, key).is_some_and(|other| other != author)
+    }
+
+    /// Returns the key to store instead of `key`, if that one is not safe for this author.
+    pub fn qualify(&self, room: RoomId, name: &Name, author: KeyId, key: &str, newest: Lamport) -> Option<String> {
+        let hash = Sha256::new().chain_update(author.0).chain_update(key).finalize();
+        let tag = format!("~{:016x}", u64::from_be_bytes(std::array::from_fn(|n| hash[n])));
+        let qualified = key[..key.floor_char_boundary(limits::NOTICE_KEY_BYTES_MAX - tag.len())].to_string() + &tag;
+        let is_reused = self.tenures.get(&name.folded).is_some_and(|tenure| tenure.is_reused);
+        let is_needed = self.is_foreign(room, name, author, key, newest)
+            || (is_reused && Lamport::from_message_id(key).is_none())
+            || self.author_of(room, name, &qualified) == Some(author);
+        is_needed.then_some(qualified)
+    }
+
+    fn author_of(&self, room: RoomId, name: &Name, key: &str) -> Option<KeyId> {
+        let seq = self.in_slot(room, Slot::of(&name.shown, key)).next()?;
+        self.messages.get(&(room, seq)).map(|version| version.author)
+    }
+
+    /// Returns the tracked messages of a slot, newest first.
+    pub fn in_slot(&self, room: RoomId, slot: Slot) -> impl Iterator<Item = Seq> {
+        self.by_slot.range((room, slot, Seq(0))..=(room, slot, Seq(u64::MAX))).rev().map(|(.., seq)| *seq)
+    }
+
+    /// Returns a message and its other tracked versions.
+    pub fn linked(&self, room: RoomId, seq: Seq) -> BTreeSet<Seq> {
+        let author = |seq| self.messages.get(&(room, seq)).map(|version| version.author);
+        let (mut found, mut visited, mut pending) = (BTreeSet::from([seq]), BTreeSet::new(), vec![seq]);
+        while let Some(version) = pending.pop().and_then(|seq| self.messages.get(&(room, seq))) {
+            for slot in [version.key, version.id].into_iter().filter(|slot| visited.insert(*slot)) {
+                let others = self.in_slot(room, slot).take(limits::LINKED_VERSIONS_MAX - found.len());
+                pending.extend(others.filter(|other| author(*other) == Some(version.author) && found.insert(*other)));
+            }
+        }
+        found
+    }
+
+    pub fn insert(&mut self, (room, seq): (RoomId, Seq), entry: Entry<Version>) {
+        self.remove((room, seq));
+        self.by_slot.extend([(room, entry.value.key, seq), (room, entry.value.id, seq)]);
+        self.messages.insert((room, seq), entry);
+        if let Some(victim) = self.messages.victim(limits::VERSIONS_MAX) {
+            self.remove(victim);
+        }
+    }
+
+    pub fn mark_quoted(&mut self, message: (RoomId, Seq)) {
+        if let Some(version) = self.messages.get_mut(&message) {
+            version.is_quoted = true;
+        }
+    }
+
+    /// Stops tracking an old version of a key if the slot alone is enough to hide it.
+    pub fn compact(&mut self, room: RoomId, key: Slot) {
+        let Some(old) = self.in_slot(room, key).nth(limits::VERSIONS_PER_KEY) else { return };
+        let Some(version) = self.messages.get(&(room, old)) else { return };
+        if version.key == key && !version.is_quoted && self.in_slot(room, version.id).nth(1).is_none() {
+            self.remove((room, old));
+        }
+    }
+
+    pub fn remove(&mut self, (room, seq): (RoomId, Seq)) {
+        if let Some(version) = self.messages.remove(&(room, seq)) {
+            self.by_slot.remove(&(room, version.key, seq));
+            self.by_slot.remove(&(room, version.id, seq));
+        }
+    }
+}

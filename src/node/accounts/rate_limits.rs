@@ -1,0 +1,77 @@
+//! Rate limits of password attempts and account changes. Each server allows its share of what the cluster allows.
+
+use std::sync::Arc;
+
+use crate::limits;
+use crate::node::pace::Pace;
+use crate::talk::{Code, Name};
+use crate::types::{AccountId, Origin, Span, Tick};
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Attempts {
+    NameFrom(Arc<str>, Origin),
+    Name(Arc<str>),
+    From(Origin),
+    RegistrationsFrom(Origin),
+}
+
+/// The budgets for account changes. They are separate so that, for example, a leaked token cannot delay its revocation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Budget {
+    Logins(AccountId),
+    LoginKeys(AccountId),
+    Tokens(AccountId),
+    Registrations { origin: Origin, is_invited: bool },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct RateLimits {
+    attempts: Pace<Attempts>,
+    changes: Pace<Budget>,
+}
+
+impl RateLimits {
+    pub fn new() -> RateLimits {
+        RateLimits { attempts: Pace::new(limits::LOGIN_TRIES_AHEAD), changes: Pace::new(limits::ACCOUNT_CHANGES_AHEAD) }
+    }
+
+    /// Counts an attempt at an account's password or, without a name, at registering.
+    pub fn attempt(&mut self, now: Tick, servers: usize, name: Option<&Name>, origin: Origin) -> Result<(), Code> {
+        let cost = limits::LOGIN_TRY_TIME.times(servers as u64);
+        // Other networks that try a name, and other names from a network, get in the way only if there are many.
+        let shared = Span(cost.0 / limits::LOGIN_TRIES_SHARED);
+        let costs = match name {
+            Some(Name { folded, .. }) => vec![
+                (Attempts::NameFrom(folded.clone(), origin), cost),
+                (Attempts::Name(folded.clone()), shared),
+                (Attempts::From(origin), shared),
+            ],
+            None => vec![(Attempts::RegistrationsFrom(origin), shared)],
+        };
+        if costs.iter().any(|(key, _)| self.attempts.wait(now, key).is_some()) {
+            return Err(Code::TooManyTries);
+        }
+        costs.into_iter().for_each(|(key, cost)| self.attempts.spend(now, key, cost));
+        Ok(())
+    }
+
+    /// Resets the attempts of a client that knows the password.
+    pub fn reset(&mut self, verified: &super::passwords::VerifiedPassword, origin: Origin) {
+        self.attempts.forgive(&Attempts::NameFrom(verified.name().folded.clone(), origin));
+    }
+
+    pub fn change(&mut self, now: Tick, servers: usize, budget: Budget) -> Result<(), Code> {
+        if self.changes.wait(now, &budget).is_some() {
+            return Err(Code::TooFast);
+        }
+        let cost = match budget {
+            Budget::LoginKeys(_) | Budget::Tokens(_) => limits::ACCOUNT_CHANGE_TIME,
+            Budget::Registrations { origin, is_invited: false } if origin != Origin(0) => {
+                limits::REGISTER_TIME.times(servers as u64)
+            }
+            Budget::Logins(_) | Budget::Registrations { .. } => limits::ACCOUNT_CHANGE_TIME.times(servers as u64),
+        };
+        self.changes.spend(now, budget, cost);
+        Ok(())
+    }
+}

@@ -1,0 +1,127 @@
+//! Rejects new names that look like existing ones (UTS #39). This happens at admission, against a local index, because
+//! apply must not depend on the Unicode tables of one program version.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::chat::State;
+use crate::chat::command::{Change, Command};
+use crate::doors::web::hooks::Sender;
+use crate::talk::{Act, Code, Name, Numbered, Privacy, RoomChange};
+use crate::types::{AccountId, RoomId};
+
+/// Returns the forms in which a name is compared: as it is shown, and without case.
+fn skeletons(name: &Name) -> BTreeSet<String> {
+    let skeleton = |text: &str| {
+        let skeleton = unicode_security::skeleton(text).collect::<String>().to_lowercase();
+        // Clients put these around names, and the server appends `+` to a name of its own that is taken.
+        skeleton.trim_matches([':', '@', '*', '+', '<', '>', '.', ',']).to_string()
+    };
+    BTreeSet::from([skeleton(&name.shown), skeleton(&name.folded)])
+}
+
+/// Names by their skeletons. Ids are log indexes, so new entries are those above `newest`.
+#[derive(Clone, Debug, Default)]
+struct Index {
+    names: BTreeMap<u64, Name>,
+    by_skeleton: BTreeSet<(String, u64)>,
+    newest: u64,
+}
+
+impl Index {
+    fn set(&mut self, id: u64, name: Option<&Name>) {
+        for skeleton in self.names.remove(&id).iter().flat_map(skeletons) {
+            self.by_skeleton.remove(&(skeleton, id));
+        }
+        if let Some(name) = name {
+            self.by_skeleton.extend(skeletons(name).into_iter().map(|skeleton| (skeleton, id)));
+            self.names.insert(id, name.clone());
+        }
+        self.newest = self.newest.max(id);
+    }
+
+    fn similar(&self, name: &Name) -> impl Iterator<Item = (u64, &Name)> {
+        let with = |skeleton: String| self.by_skeleton.range((skeleton.clone(), 0)..=(skeleton, u64::MAX));
+        skeletons(name).into_iter().flat_map(with).filter_map(|(_, id)| Some((*id, self.names.get(id)?)))
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Confusables {
+    accounts: Index,
+    /// Public rooms only: a rejection must not reveal a private one.
+    rooms: Index,
+}
+
+impl Confusables {
+    pub fn of(state: &State) -> Confusables {
+        let mut index = Confusables::default();
+        index.add_new(state);
+        index
+    }
+
+    /// Follows a command that was just applied.
+    pub fn applied(&mut self, state: &State, command: &Command<'_>) {
+        match command {
+            Command::Account(command) => match command.change {
+                Change::Delete { account } if state.accounts().get(account).is_none() => {
+                    self.accounts.set(account.0, None)
+                }
+                _ => self.add_new(state),
+            },
+            Command::Act(Numbered { act: Act::Create { .. }, .. }) => self.add_new(state),
+            Command::Act(Numbered { act: Act::Change { room, .. }, .. }) if self.rooms.names.contains_key(&room.0) => {
+                self.rooms.set(room.0, state.room(*room).map(|room| &room.name));
+            }
+            _ => {}
+        }
+    }
+
+    fn add_new(&mut self, state: &State) {
+        for account in state.accounts().newer_than(AccountId(self.accounts.newest)) {
+            self.accounts.set(account.id.0, Some(&account.name));
+        }
+        for room in state.rooms_after(RoomId(self.rooms.newest)) {
+            self.rooms.set(room.id.0, (room.privacy() == Privacy::Everybody).then_some(&room.name));
+        }
+    }
+
+    /// Checks a name for a session or an account. An account's exact name is left to apply, which knows who may use it.
+    pub fn check_user(&self, state: &State, name: &Name) -> Result<(), Code> {
+        let is_allowed = self.accounts.names.is_empty()
+            || state.accounts().named(&name.folded).is_some()
+            || self.accounts.similar(name).next().is_none();
+        if is_allowed { Ok(()) } else { Err(Code::ConfusableName) }
+    }
+
+    /// Checks the name of a new account. Only an administrator may give an account the name of an integration.
+    pub fn check_account(&self, state: &State, name: &Name, by_administrator: bool) -> Result<(), Code> {
+        let own = skeletons(name);
+        let mut reserved = Sender::ALL.map(Sender::name).into_iter().chain([crate::doors::web::AUTHOR]);
+        let is_reserved = reserved.any(|reserved| !skeletons(&reserved.into()).is_disjoint(&own));
+        // `*` starts the lines of events, and a colon ends a name.
+        let is_misleading = own.contains("") || name.folded.ends_with(':');
+        if state.accounts().named(&name.folded).is_none() && (is_misleading || (is_reserved && !by_administrator)) {
+            return Err(Code::ConfusableName);
+        }
+        self.check_user(state, name)
+    }
+
+    /// Checks the name that an operation would give to a session or a room.
+    pub fn check(&self, state: &State, account: impl Fn() -> Option<AccountId>, act: &Act<'_>) -> Result<(), Code> {
+        match act {
+            Act::Rename { name } => self.check_user(state, name),
+            Act::Create { room, .. } if state.room_named(account(), &room.folded).is_some() => Ok(()),
+            Act::Create { room: name, .. } | Act::Gather { name: Some(name), .. } => self.check_room(name, None),
+            Act::Change { room, change: RoomChange::Name(name) } => self.check_room(name, Some(*room)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks a new name for a room. Scripts create rooms such as `db1` and `dbl`, so two ASCII names never conflict.
+    fn check_room(&self, name: &Name, renamed: Option<RoomId>) -> Result<(), Code> {
+        let mut others = self.rooms.similar(name).filter(|(id, _)| Some(RoomId(*id)) != renamed);
+        let conflicts =
+            |other: &Name| other.folded != name.folded && !(other.shown.is_ascii() && name.shown.is_ascii());
+        if others.any(|(_, other)| conflicts(other)) { Err(Code::ConfusableName) } else { Ok(()) }
+    }
+}
