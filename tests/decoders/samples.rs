@@ -55,7 +55,7 @@ pub fn of(decoder: &str) -> Vec<Vec<u8>> {
         "record" => vec![records()],
         "payload" => payloads(),
         "members" => vec![encode_members(&members())],
-        "portable_checkpoint" => vec![portable_checkpoint()],
+        "portable_checkpoint" => vec![portable_checkpoint(FeatureLevel::RELEASED), portable_checkpoint(FeatureLevel::HARDENED)],
         "checkpoint_file" => vec![checkpoint_file()],
         "index_file" => vec![index_file()],
         "identity" => vec![identity()],
@@ -433,8 +433,11 @@ fn register() -> Change {
 }
 
 /// A state in which something has happened.
-fn portable_checkpoint() -> Vec<u8> {
+fn portable_checkpoint(level: FeatureLevel) -> Vec<u8> {
     let mut state = State::new();
+    if level > state.level() {
+        state.command(&Stamp::default(), &Command::Leader(LeaderCommand::Raise { level }));
+    }
     let head =
         |seq| Head { session: SessionId(1), seq: ClientSeq(seq), unacknowledged: ClientSeq(1), lamport: Lamport(0) };
     let (user, room) = (Cow::Borrowed("Ann"), RoomId(2));
@@ -493,7 +496,7 @@ fn checkpoint_file() -> Vec<u8> {
     let disk = SimDisk::new();
     let mut checkpoints = Checkpoints::open(disk.clone(), DIRECTORY).expect("a disk in memory");
     let mut writer = checkpoints.create(CHECKPOINT).expect("a disk in memory");
-    writer.write(&portable_checkpoint()).expect("a disk in memory");
+    writer.write(&portable_checkpoint(FeatureLevel::RELEASED)).expect("a disk in memory");
     let ending = CheckpointSummary {
         at: position(3, CHECKPOINT.0),
         chain: 8,
