@@ -130,7 +130,13 @@ fn a_token_speaks_for_its_account_over_http_until_it_is_revoked() {
     users(&["restore", "ann"]);
     ann.does(&["send", "ops", "me again"]).code(0);
     let audit = operator(&cluster, &["audit", "--json"]).code(0);
-    assert_eq!(audit.texts("text"), ["made the account ann (member)", "suspended ann", "let ann in again"]);
+    let entries = audit.texts("text");
+    let id = syncnet::wire::auth::key_id(&syncnet::talk::KeySecret::of_token(&token).expect("a token").0).short();
+    let (created, revoked) = (format!("created the token \"ci\" ({id}, scope write)"), format!("revoked 1 key ({id})"));
+    assert_eq!(entries[0], "made the account ann (member)");
+    // The label of a login key is the host name.
+    assert!(entries[1].starts_with("logged in with the key "), "{entries:?}");
+    assert_eq!(entries[2..], [&created, &revoked, "suspended ann", "let ann in again"]);
     for secret in ["ann's password", token.trim()] {
         assert_eq!(holding(&cluster.path(""), secret.as_bytes()), Vec::<PathBuf>::new(), "{secret}");
     }

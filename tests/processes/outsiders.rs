@@ -182,7 +182,7 @@ fn a_private_room_outlasts_all_servers_and_is_there_for_its_people_alone() {
 }
 
 #[test]
-fn a_post_over_http_goes_to_the_room_that_has_the_name_for_its_account_now() {
+fn a_post_for_a_private_room_never_reaches_a_public_room_of_the_same_name() {
     let cluster = Cluster::start(Options { alone: true, ..Options::default() });
     syncnet(&cluster, "ann", &["login", "--new", "ann"]);
     let token = syncnet(&cluster, "ann", &["token", "new", "--scope", "all", "test"]);
@@ -190,9 +190,34 @@ fn a_post_over_http_goes_to_the_room_that_has_the_name_for_its_account_now() {
     let made = ann.act(Act::Gather { name: Some("ops".into()), people: Vec::new() });
     let Outcome::Room { room, .. } = made else { panic!("{made:?}") };
     cluster.syncnet(&["send", "-u", "eve", "ops", "a public namesake"], "").code(0);
+    let bound = syncnet(&cluster, "ann", &["token", "new", "--room", "ops", "bound"]);
+    syncnet(&cluster, "ann", &["send", "--no-create", "ops", "native"]);
     cluster.ask("server1", &get("/ops/publish?message=before", &token));
     ann.act(Act::Change { room, change: RoomChange::Name("old".into()) });
-    cluster.ask("server1", &get("/ops/publish?message=after", &token));
+    for (token, code) in [(&token, "room_moved"), (&bound, "not_permitted")] {
+        let response = cluster.ask("server1", &get("/ops/publish?message=after", token));
+        assert!(response.contains(code), "{response}");
+    }
     assert!(syncnet(&cluster, "ann", &["tail", "--no-follow", "old"]).ends_with("ann: before"));
-    assert_eq!(cluster.messages("server1", "ops").texts("text"), ["a public namesake", "after"]);
+    assert_eq!(cluster.messages("server1", "ops").texts("text"), ["a public namesake"]);
+}
+
+#[test]
+fn history_shows_no_replacement_by_another_author_and_no_version_of_a_deleted_message() {
+    let cluster = Cluster::start(Options { alone: true, ..Options::default() });
+    let history = || cluster.messages("server1", "lobby").texts("text");
+    syncnet(&cluster, "ann", &["login", "--new", "ann"]);
+    for text in ["secret one", "secret two"] {
+        syncnet(&cluster, "ann", &["send", "--replace", "k", "lobby", text]);
+    }
+    let token = syncnet(&cluster, "ann", &["token", "new", "test"]);
+    let delete = Act::Amend { room: RoomId::LOBBY, seq: Seq(2), amendment: Amendment::Deleted };
+    assert_eq!(Raw::open(&cluster, "server1", "ann", &token).act(delete), Outcome::Done);
+    assert_eq!(history(), [""; 0]);
+    assert!(!cluster.ask("server1", &get("/lobby/json?poll=1", &token)).contains("secret"));
+
+    for (key_file, text) in [("first", "rejected"), ("second", "draft"), ("second", "approved")] {
+        syncnet(&cluster, key_file, &["send", "-u", "reviewer", "--replace", "k", "lobby", text]);
+    }
+    assert_eq!(history(), ["rejected", "approved"]);
 }
