@@ -1,6 +1,7 @@
 //! The configuration: one TOML file for the whole cluster. `written` has its syntax and checks; the rest of the program sees only the checked
 //! [`Config`]. [`parse`] is pure; [`load`] reads the files.
 
+mod http;
 mod quantity;
 mod secret;
 mod tls;
@@ -16,6 +17,7 @@ use crate::limits;
 use crate::talk::Auth;
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
+pub use http::HttpTrust;
 use quantity::show_duration;
 pub(crate) use secret::load as load_secret;
 pub use secret::{hex, secrets as decode_secrets};
@@ -138,6 +140,8 @@ pub enum Retention {
 pub struct ChatConfig {
     /// Who may talk without an account.
     pub auth: Auth,
+    /// How long a server keeps serving reads after it lost the quorum. `None`: without limit.
+    pub read_without_quorum: Option<Span>,
     /// In bytes.
     pub message_size_max: usize,
     /// What clients of one network may write, on average. 0: as much as they can.
@@ -158,6 +162,7 @@ pub struct HttpConfig {
     pub tokens: Vec<Secret>,
     /// Whether browsers of other machines may use the page.
     pub remote_page: bool,
+    pub trust: HttpTrust,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -179,7 +184,12 @@ impl Config {
     /// What is accepted, but can hardly be meant.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        self.timing.warnings().into_iter().chain(self.tls.warning(&self.servers)).collect()
+        self.timing
+            .warnings()
+            .into_iter()
+            .chain(self.tls.warning(&self.servers))
+            .chain(http::missing_secret_warning(self))
+            .collect()
     }
 
     #[must_use]

@@ -1,8 +1,10 @@
 //! Every limit, with its cost and the reason for its value. Anything that a stranger can make grow has its limit here.
 
+mod access;
 mod people;
 
 use crate::tick::Span;
+pub(crate) use access::*;
 pub use people::*;
 
 /// Servers in a cluster. More voters make every commit wait for more disks; five survive two failures already.

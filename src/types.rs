@@ -148,6 +148,19 @@ impl GroupId {
 }
 
 impl Origin {
+    /// A client behind a loopback connection that is not trusted as local. Limits apply to it; no ban can name it.
+    pub(crate) const UNTRUSTED_LOOPBACK: Origin = Origin(0x7F00_0001);
+
+    /// Returns the origin under which a cluster token has its shares. It lies in the IPv6 multicast range, where no
+    /// client can be.
+    pub(crate) fn of_cluster_token(hash: u64) -> Origin {
+        Origin(hash | 0xFF << 56)
+    }
+
+    pub(crate) fn is_cluster_token(self) -> bool {
+        self.0 >> 56 == 0xFF
+    }
+
     /// That of an address.
     #[must_use]
     pub fn of(address: IpAddr) -> Origin {

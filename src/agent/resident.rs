@@ -21,6 +21,7 @@ pub struct Posting {
     /// The key of the account for which the client speaks, under whose name the message stands then. Zeros: the server let it in.
     pub key: KeySecret,
     /// From where the client comes: the rooms that an account makes are counted there.
+    /// With a cluster token it is the token's synthetic origin.
     pub origin: Origin,
 }
 
@@ -71,6 +72,7 @@ pub struct Resident {
     conn: Option<ConnId>,
     last_ticket: u64,
     waiting: BTreeMap<Ticket, Waiting>,
+    waiting_bytes: usize,
     /// Rooms that were found, under the names that clients gave.
     pub(super) rooms: BTreeMap<String, RoomId>,
     /// Somebody else has the name: another is to be taken.
@@ -116,11 +118,11 @@ impl Resident {
             conn: None,
             last_ticket: 0,
             waiting: BTreeMap::new(),
+            waiting_bytes: 0,
             rooms: BTreeMap::new(),
             needs_name: false,
             used: Tick(0),
-            // Those that the server let in have no account to answer for them.
-            origin: if key.is_none() { Origin(0) } else { origin },
+            origin,
             has_lost_name: false,
             is_refused: false,
             wishes: VecDeque::new(),
@@ -130,7 +132,19 @@ impl Resident {
     /// Whether the message is one of those that it is for.
     #[must_use]
     pub fn is_for(&self, posting: &Posting) -> bool {
-        self.author == posting.author && self.options.key == posting.key.0
+        // Cluster tokens share one key, and with it their idempotency keys, but each has its own sessions.
+        self.author == posting.author
+            && self.options.key == posting.key.0
+            && (!posting.key.is_none() || self.origin == posting.origin)
+    }
+
+    /// Returns the number of waiting messages and their bytes.
+    pub(super) fn queued(&self) -> (usize, usize) {
+        (self.waiting.len(), self.waiting_bytes)
+    }
+
+    fn take_waiting(&mut self, ticket: Ticket) -> Option<Waiting> {
+        self.waiting.remove(&ticket).inspect(|waiting| self.waiting_bytes -= waiting.posting.notice.len())
     }
 
     /// Since when nobody waits for it; `None` if somebody does.
@@ -207,6 +221,7 @@ impl Resident {
     fn ticket(&mut self, waiting: Waiting) -> Ticket {
         self.last_ticket += 1;
         let ticket = Ticket(self.last_ticket);
+        self.waiting_bytes += waiting.posting.notice.len();
         self.waiting.insert(ticket, waiting);
         ticket
     }
@@ -292,14 +307,14 @@ impl Resident {
     }
 
     fn create(&mut self, now: Tick, ticket: Ticket) {
-        if let Some(waiting) = self.waiting.remove(&ticket) {
+        if let Some(waiting) = self.take_waiting(ticket) {
             let act = Act::Create { room: room_name(&waiting.posting.room), or_find: true };
             self.submit(now, waiting, act);
         }
     }
 
     fn say(&mut self, now: Tick, ticket: Ticket, room: RoomId, is_plain: bool) {
-        if let Some(mut waiting) = self.waiting.remove(&ticket) {
+        if let Some(mut waiting) = self.take_waiting(ticket) {
             waiting.sent = Some(room).filter(|_| !is_plain);
             let act = waiting.posting.act(room, is_plain);
             self.submit(now, waiting, act);
@@ -318,6 +333,7 @@ impl Resident {
         self.seed = self.seed.wrapping_add(1);
         self.core = Core::new(self.options.clone(), self.seed);
         self.has_lost_name = false;
+        self.waiting_bytes = 0;
         for waiting in std::mem::take(&mut self.waiting).into_values() {
             self.look(now, waiting);
         }
@@ -332,7 +348,7 @@ impl Resident {
     }
 
     fn tell(&mut self, ticket: Ticket, seq: ClientSeq, outcome: Outcome) {
-        if let Some(Waiting { asker, posting, .. }) = self.waiting.remove(&ticket) {
+        if let Some(Waiting { asker, posting, .. }) = self.take_waiting(ticket) {
             if outcome == Outcome::Refused(Code::NoSuchRoom) {
                 self.rooms.remove(&posting.room);
             }
@@ -341,7 +357,7 @@ impl Resident {
     }
 
     fn give_up(&mut self, ticket: Ticket, text: &str) {
-        if let Some(Waiting { asker, .. }) = self.waiting.remove(&ticket) {
+        if let Some(Waiting { asker, .. }) = self.take_waiting(ticket) {
             self.put_off(asker, text);
         }
     }

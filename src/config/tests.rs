@@ -243,3 +243,26 @@ fn a_server_finds_itself() {
     assert_eq!(data_dir(Path::new(SYSTEM_CONFIG), Some(Path::new("x")), id), Path::new("x"));
     assert_eq!(config.servers[1].address(80), "127.0.0.1:80");
 }
+
+#[test]
+fn trust_settings_are_checked() {
+    let with = |settings: &str| {
+        let server = "id = 's'\nring_position = 0\nhost = '::1'\nclient_port = 1\npeer_port = 2\nheartbeat_port = 3";
+        let text = format!("[cluster]\nname = 'c'\n{settings}\n[[server]]\n{server}");
+        parse(&text, Path::new("c.toml")).map(|parsed| parsed.config)
+    };
+    let proxies = |list: &str| with(&format!("[http]\ntrusted_proxies = [{list}]"));
+    assert_eq!(proxies("'10.0.0.5', '::1', 'fd00::/8'").unwrap().http.trust.proxies.unwrap().len(), 3);
+    for bad in ["'proxy'", "'10.0.0.0/33'", "'0.0.0.0/0'"] {
+        assert_eq!(proxies(bad).unwrap_err().line, Some(4), "{bad}");
+    }
+    assert_eq!(with("").unwrap().chat.read_without_quorum, Some(Span::from_ms(86_400_000)));
+    assert_eq!(with("[chat]\nread_without_quorum = 'forever'").unwrap().chat.read_without_quorum, None);
+    assert_eq!(with("[chat]\nread_without_quorum = 'long'").unwrap_err().line, Some(4));
+    assert!(with("").unwrap().warnings().is_empty());
+    for settings in ["[chat]\nauth = 'closed'", "[http]\nremote_page = true"] {
+        let config = with(settings).unwrap();
+        assert!(config.warnings()[0].contains("secret_file"), "{settings}");
+        assert!(Config { secrets: vec![Secret(vec![1; 32])], ..config }.warnings().is_empty());
+    }
+}

@@ -6,12 +6,12 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use toml::Spanned;
 
+use super::http::WrittenHttp;
 use super::quantity::{self, Duration, Size, show_duration, show_size};
 use super::secret::HOW_TO_MAKE;
 use super::tls::WrittenTls;
 use super::{
-    ChatConfig, Config, ConfigError, Election, HttpConfig, LeaderMode, LogConfig, Retention, Routing, ServerConfig,
-    Timing,
+    ChatConfig, Config, ConfigError, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing,
 };
 use crate::limits;
 use crate::talk::Auth;
@@ -116,18 +116,9 @@ struct WrittenChat {
     message_size_max: Option<Spanned<Size>>,
     session_expiry: Option<Spanned<Duration>>,
     messages_per_second: Option<u32>,
+    read_without_quorum: Option<Spanned<String>>,
     #[serde(default)]
     auth: Auth,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct WrittenHttp {
-    #[serde(default)]
-    names: Vec<Spanned<String>>,
-    token_file: Option<PathBuf>,
-    #[serde(default)]
-    remote_page: bool,
 }
 
 #[derive(Deserialize)]
@@ -191,11 +182,7 @@ impl Checker<'_> {
             interface: self.interface(written.heartbeat.interface.as_ref())?,
             log,
             chat: self.chat(&written.chat)?,
-            http: HttpConfig {
-                names: self.http_names(&written.http.names)?,
-                tokens: Vec::new(),
-                remote_page: written.http.remote_page,
-            },
+            http: written.http.check().or_else(|(at, text)| self.error(Some(at), text))?,
             tls,
             servers: servers.into_iter().map(|(server, _)| server).collect(),
         };
@@ -283,16 +270,15 @@ impl Checker<'_> {
         }
     }
 
-    fn http_names(&self, written: &[Spanned<String>]) -> Result<Vec<String>, ConfigError> {
-        let is_odd = |name: &str| name.is_empty() || name.contains(['/', ':', ' ', '*']);
-        if let Some(bad) = written.iter().find(|name| is_odd(name.get_ref())) {
-            let text = format!(
-                "names: {:?} isn't a host name such as \"chat.example.org\", without http://, port and `*`",
-                bad.get_ref()
-            );
-            return self.error(Some(bad.span()), text);
+    fn read_without_quorum(&self, written: Option<&Spanned<String>>) -> Result<Option<Span>, ConfigError> {
+        let Some(written) = written else { return Ok(Some(limits::READ_WITHOUT_QUORUM_DEFAULT)) };
+        match written.get_ref().as_str() {
+            "forever" => Ok(None),
+            text => quantity::duration(text).map(Some).or_else(|_| {
+                let text = format!("read_without_quorum = {text:?} must be \"forever\" or a duration such as \"24h\"");
+                self.error(Some(written.span()), text)
+            }),
         }
-        Ok(written.iter().map(|name| name.get_ref().to_lowercase()).collect())
     }
 
     fn log(&self, written: &WrittenLog) -> Result<LogConfig, ConfigError> {
@@ -371,6 +357,7 @@ impl Checker<'_> {
         }
         Ok(ChatConfig {
             auth: written.auth,
+            read_without_quorum: self.read_without_quorum(written.read_without_quorum.as_ref())?,
             message_size_max,
             messages_per_second: written.messages_per_second.unwrap_or(limits::MESSAGES_PER_SECOND_DEFAULT),
             session_expiry,

@@ -1,11 +1,86 @@
 //! Whether this server is in contact with a quorum, and what clients are told about it.
+//!
+//! A server without a quorum does not learn of revocations, so it serves reads only for `read_without_quorum`. After
+//! a restart that time counts from the last timestamp in its log, which an idle cluster therefore keeps current.
 
-use super::{APPLIES_STUCK, Node};
+use super::{APPLIES_STUCK, Level, Node};
+use crate::chat::command::{Command, ServerCommand};
 use crate::chat::rights::Wish;
 use crate::limits;
-use crate::talk::Answer;
+use crate::talk::{Answer, Code};
+use crate::types::{ConnId, Span, Tick};
+
+const STALE: &str =
+    "this server has had no quorum for longer than read_without_quorum allows: use another server, or retry later";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct QuorumContact {
+    /// When this process last served with a quorum.
+    last: Option<Tick>,
+    /// No timestamp is requested before this.
+    next_stamp: Tick,
+    /// Whether the streams were already ended in this outage.
+    is_stale: bool,
+}
 
 impl Node {
+    /// Returns the age of the last applied command, if there is one.
+    fn last_command_age_ms(&self) -> Option<u64> {
+        let time_ms = self.state.clock().time_ms;
+        (time_ms > 0).then(|| self.now.wall_ms.saturating_sub(time_ms))
+    }
+
+    /// Returns `read_without_quorum`, unless this is the only server and so cannot miss anything.
+    fn read_limit(&self) -> Option<Span> {
+        self.config.chat.read_without_quorum.filter(|_| self.config.servers.len() > 1)
+    }
+
+    fn is_stale(&self) -> bool {
+        let Some(limit) = self.read_limit().filter(|_| !self.serves()) else { return false };
+        let cut_off_ms = match self.access.contact.last {
+            Some(last) => self.now.tick.since(last).as_ms(),
+            None => self.now.tick.since(self.started).as_ms().max(self.last_command_age_ms().unwrap_or(0)),
+        };
+        cut_off_ms >= limit.as_ms()
+    }
+
+    /// Refuses a read if this server has been cut off for too long. Returns whether it did.
+    pub(super) fn refuse_if_stale(&mut self, conn: ConnId, id: u64) -> bool {
+        // A proxy session looks rooms up only to post in them.
+        if !self.is_stale() || self.connections.get(conn).is_none_or(|connection| connection.codec.is_none()) {
+            return false;
+        }
+        self.reply(conn, Answer::Refused { id, code: Code::Busy, text: STALE.to_string() });
+        // Clients retry `busy` at the same server, but fail over when the connection closes.
+        if self.is_quorum_lost() {
+            self.end_streams(conn, STALE);
+        }
+        true
+    }
+
+    /// Records contact with the quorum, or ends all streams if there has been none for too long.
+    pub(super) fn track_quorum_contact(&mut self) {
+        let Some(limit) = self.read_limit() else { return };
+        if self.serves() {
+            self.access.contact.last = Some(self.now.tick);
+            let interval = Span(limit.0 / limits::CONTACT_STAMPS_PER_PERIOD).max(limits::CONTACT_STAMP_INTERVAL_MIN);
+            let is_idle = self.last_command_age_ms().is_some_and(|age_ms| age_ms >= interval.as_ms());
+            if is_idle && self.now.tick >= self.access.contact.next_stamp {
+                self.access.contact.next_stamp = self.now.tick.after(interval);
+                self.push_command(&Command::Server(ServerCommand::Touch { server: self.me, sessions: Vec::new() }));
+            }
+        }
+        let is_stale = self.is_stale() && self.is_quorum_lost();
+        let was_stale = std::mem::replace(&mut self.access.contact.is_stale, is_stale);
+        if is_stale && !was_stale {
+            let text = "no quorum for longer than read_without_quorum: reads are refused until it is back";
+            self.event(Level::Warn, text.to_string());
+            let mut readers = self.fanout.subscriptions();
+            readers.dedup_by_key(|(conn, _)| *conn);
+            readers.into_iter().for_each(|(conn, _)| self.end_streams(conn, STALE));
+        }
+    }
+
     /// Whether clients are well served here: a leader is known, and what it commits is applied.
     pub(super) fn serves(&self) -> bool {
         let stuck = self.applying.stuck_since().is_some_and(|since| self.now.tick.since(since) >= APPLIES_STUCK);

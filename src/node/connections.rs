@@ -150,7 +150,7 @@ impl Connections {
         match self.conns.get_mut(&conn) {
             // Over HTTP one connection may ask for rooms in one form after the other.
             // Whoever spoke before isn't who speaks now.
-            Some(entry) => (entry.codec, entry.caller) = (codec, None),
+            Some(entry) => (entry.codec, entry.caller, entry.origin) = (codec, None, origin),
             None => drop(self.conns.insert(conn, Connection { codec, bound: None, caller: None, origin, waits: None })),
         }
     }

@@ -116,6 +116,7 @@ impl Node {
         let help = "Messages, and whatever else happens in a room, that were sent to readers of it.";
         page.counter("syncnet_items_delivered_total", help, self.fanout.delivered());
         page.each("counter", "syncnet_refusals_total", "Refused requests.", "reason", &counted.refused);
+        self.access.rejections.write_metrics(page);
     }
 
     /// What fills up, and how far, as parts of one.

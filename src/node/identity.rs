@@ -2,7 +2,9 @@
 
 use super::Node;
 use super::auth_mode::AuthMode;
+use super::availability::QuorumContact;
 use super::connections::Caller;
+use super::rejections::Rejections;
 use super::revocation::StreamKeys;
 use crate::chat::Room;
 use crate::chat::command::KeyId;
@@ -21,12 +23,15 @@ pub const KEPT_OUT: &str = "nobody may connect from your network; ask an adminis
 pub(super) struct AccessControl {
     pub mode: AuthMode,
     pub streams: StreamKeys,
+    pub rejections: Rejections,
+    pub contact: QuorumContact,
 }
 
 impl Node {
     /// Applies to open connections what has changed without a request. Runs before anything is delivered.
     pub(super) fn enforce_access(&mut self) {
         self.enforce_auth();
+        self.track_quorum_contact();
         if self.access.streams.is_due(self.now) {
             self.end_revoked_streams();
         }
@@ -80,7 +85,7 @@ impl Node {
     /// Whether nobody may connect from there.
     #[must_use]
     pub fn keeps_out(&self, origin: Origin) -> bool {
-        self.state.bans().keep_out(origin, self.now.wall_ms)
+        !origin.is_cluster_token() && self.state.bans().keep_out(origin, self.now.wall_ms)
     }
 
     /// The account that speaks on a connection. Most clusters have none.

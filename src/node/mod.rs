@@ -23,6 +23,7 @@ pub mod pace;
 mod past;
 mod presence;
 mod proposer;
+mod rejections;
 mod requests;
 mod revocation;
 mod rooms;
@@ -33,6 +34,7 @@ mod status;
 pub use crate::types::Level;
 pub use accounts::{HashJob, Hashed};
 pub use identity::KEPT_OUT;
+pub(crate) use rejections::CredentialKind;
 pub use seam::{Effect, Event, Input, Setup};
 
 use std::collections::{BTreeMap, VecDeque};
@@ -504,6 +506,7 @@ impl Node {
 
     fn reply(&mut self, conn: ConnId, response: Answer) {
         self.counted.told(&response);
+        self.trace_refusal(conn, &response);
         self.effects.push_back(Effect::Reply(conn, response));
     }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::accounts::Deferred;
 use super::connections::Caller;
 use super::identity::ACCOUNTS;
-use super::{Effect, Node};
+use super::{CredentialKind, Effect, Node};
 use crate::chat::command::{Command, KeyId, Open, ServerCommand};
 use crate::chat::rights::{Person, RECORD, Wish, may};
 use crate::chat::{Room, admission};
@@ -16,7 +16,7 @@ use crate::config::Routing;
 use crate::doors::Codec;
 use crate::limits;
 use crate::log::ReadFrom;
-use crate::talk::{Answer, Ask, Auth, Begin, Code, KeySecret, Name, RoomInfo, Until};
+use crate::talk::{AccountAsk, Answer, Ask, Auth, Begin, Code, KeySecret, Name, RoomInfo, Until};
 use crate::types::{ConnId, Lamport, LogIndex, Origin, RoomId, Seq, ServerId, SessionId, Span, Tick};
 use crate::wire::{auth, command};
 
@@ -87,8 +87,23 @@ impl Questions {
     }
 }
 
+/// Returns the id of a request that reads replicated data at once. Lookups and subscriptions may wait for an election
+/// first, and are checked when they are answered.
+fn immediate_read(ask: &Ask) -> Option<u64> {
+    match ask {
+        Ask::Rooms { id, .. } | Ask::OwnRooms { id } | Ask::Who { id, .. } | Ask::Search { id, .. } => Some(*id),
+        Ask::Account { id, ask, .. } if matches!(**ask, AccountAsk::Keys { .. } | AccountAsk::Administer(_)) => {
+            Some(*id)
+        }
+        _ => None,
+    }
+}
+
 impl Node {
     pub(super) fn take_ask(&mut self, conn: ConnId, ask: Ask) {
+        if immediate_read(&ask).is_some_and(|id| self.refuse_if_stale(conn, id)) {
+            return;
+        }
         match ask {
             // The door knows how the client is written to: `Input::ClientCame`.
             Ask::Hello { .. } => {}
@@ -258,7 +273,9 @@ impl Node {
 
     /// Somebody shows a key without opening a session.
     fn identify(&mut self, conn: ConnId, key: &KeySecret) {
-        if auth::is_operator(&self.config.name, &self.config.secrets, &key.0) {
+        // Without a secret anybody can compute the operator key, so only a direct local connection may use it.
+        let is_trusted = !self.config.secrets.is_empty() || self.origin_of(conn) == Origin(0);
+        if is_trusted && auth::is_operator(&self.config.name, &self.config.secrets, &key.0) {
             self.connections.identify(conn, Caller::Operator);
             return self.welcome(conn);
         }
@@ -361,6 +378,10 @@ impl Node {
             self.push_command(&Command::Server(ServerCommand::Touch { server: self.me, sessions: vec![session] }));
         } else {
             let is_known = self.may(conn, Wish::Look).is_ok();
+            if !is_known {
+                // The code that this client gets hides the cause.
+                self.record_rejection(CredentialKind::SessionSecret, Some(self.origin_of(conn)));
+            }
             self.refuse_session(conn, if is_known { Code::WrongSecret } else { Code::NoSuchSession });
         }
         true
@@ -482,6 +503,7 @@ impl Node {
             return;
         }
         match question {
+            Question::Lookup { id, .. } if self.refuse_if_stale(conn, id) => {}
             Question::Lookup { id, name } => match self.room_named_for(conn, &name) {
                 Ok(found) => {
                     let room = found.map(|room| self.info(conn, room));
@@ -521,6 +543,9 @@ impl Node {
     }
 
     fn subscribe(&mut self, conn: ConnId, id: u64, room: RoomId, from: Begin, ends: bool, fresh: bool) {
+        if self.refuse_if_stale(conn, id) {
+            return;
+        }
         let known = match self.room_for(conn, room) {
             Ok(found) => found.map(|room| (room.position, room.seq, Arc::clone(&room.name.shown))),
             Err(code) => return self.refuse(conn, id, code),

@@ -41,6 +41,7 @@ pub(super) fn config(retention: Retention) -> Config {
         tls: Default::default(),
         log: LogConfig { segment_size: 1 << 20, checkpoint_every: 1000, digest_every: limits::DIGEST_EVERY, retention },
         chat: ChatConfig {
+            read_without_quorum: None,
             message_size_max: 1 << 16,
             messages_per_second: 0,
             session_expiry: span(60_000),

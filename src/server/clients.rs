@@ -4,6 +4,7 @@
 mod allowance;
 mod hearing;
 mod pacing;
+mod proxied;
 
 use std::net::{IpAddr, Shutdown, SocketAddr};
 use std::sync::Arc;
@@ -31,6 +32,7 @@ pub use allowance::SendBudget;
 use allowance::{Allowance, Budget};
 use hearing::{Next, next};
 use pacing::Pacing;
+use proxied::{Proxied, RequestGate};
 
 /// A client that says nothing is asked by the system after a minute, and given up two minutes later.
 const KEEPALIVE: TcpKeepalive =
@@ -65,6 +67,7 @@ pub struct Clients {
     /// Left unread because the node takes no more now; asked again when something else has happened.
     held: Ready,
     pacing: Pacing,
+    proxied: Proxied,
     /// Bytes of answers that wait for all together.
     output: usize,
     /// Bytes that came from all together and can't be used yet.
@@ -108,6 +111,7 @@ impl Clients {
             unsent: Ready::default(),
             held: Ready::default(),
             pacing: Pacing::new(messages_per_second),
+            proxied: Proxied::default(),
             output: 0,
             input: 0,
             input_looked: 0,
@@ -232,7 +236,8 @@ impl Clients {
             let may_ask = all.questions > 0;
             let (came, waited) = (conn.input.len(), conn.waiting());
             let next = if serving {
-                next(id, conn, node, context.now, may_ask, &allowance, &mut self.pacing)
+                let gate = RequestGate { conn: id, node, proxied: &mut self.proxied };
+                next(conn, gate, context.now, may_ask, &allowance, &mut self.pacing)
             } else {
                 Next::Incomplete
             };
@@ -403,6 +408,13 @@ impl Clients {
         }
     }
 
+    /// Closes proxied connections that a ban has come to cover.
+    pub(super) fn close_banned(&mut self, node: &Node, context: &mut Context<'_>) {
+        for id in self.proxied.banned(node) {
+            self.end(id, KEPT_OUT.to_string(), context);
+        }
+    }
+
     /// Applies new settings to all HTTP connections, and closes the streams that lose their access.
     pub(super) fn reconfigure_http(&mut self, access: &Arc<web::Access>, auth: Auth, context: &mut Context<'_>) {
         for id in self.table.keys().copied().collect::<Vec<_>>() {
@@ -501,6 +513,7 @@ impl Clients {
         context.timers.cancel(Alarm::Hello(id));
         context.timers.cancel(Alarm::Linger(id));
         self.census.leave(conn.address);
+        self.proxied.leave(id);
         if conn.state != State::New {
             node.step(context.now, Input::ClientGone(id));
         }

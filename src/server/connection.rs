@@ -7,6 +7,7 @@ use std::net::IpAddr;
 
 use super::buffer::Buffer;
 use super::stream::Stream;
+use crate::doors::web::Gate;
 use crate::doors::{Conversation, Next};
 use crate::limits;
 use crate::talk::Answer;
@@ -142,6 +143,15 @@ impl<S: Read + Write> Connection<S> {
         let mut told = Vec::new();
         let next = self.conversation.next(self.input.pending(), now.wall_ms, &mut told);
         self.output.extend(&told);
+        next
+    }
+
+    /// Like [`Connection::hear`], but HTTP requests have to pass the gate.
+    pub(super) fn hear_gated(&mut self, now: Now, gate: &mut dyn Gate) -> Next<'_> {
+        let Conversation::Web(http) = &mut self.conversation else { return self.hear(now) };
+        let mut response = Vec::new();
+        let next = http.next_gated(self.input.pending(), now.wall_ms, gate, &mut response);
+        self.output.extend(&response);
         next
     }
 

@@ -32,6 +32,7 @@ use crate::machine;
 use crate::node::{Effect, Input, Node};
 use crate::talk::{Answer, Auth};
 use crate::types::{AppendId, ConnId, Level, Now, ServerId, Tick, Usage};
+use crate::wire::auth::key_id;
 
 /// Under these the fixed sources are told of; connections come after them.
 pub const CLIENT_DOOR: Token = Token(0);
@@ -418,6 +419,7 @@ impl Server {
             Alarm::Pace => self.clients.go_on(),
             Alarm::Pulse => {
                 self.clients.pulse(self.now);
+                self.clients.close_banned(&self.node, context!(self));
                 self.timers.set(Alarm::Pulse, self.now.tick.after(limits::PULSE));
             }
             Alarm::Accept(door) => self.door(door).map_or((), |door| door.resting = false),
@@ -462,7 +464,8 @@ impl Server {
             match errand {
                 Errand::Post(posting) => {
                     self.agents.forget_rooms_before(self.node.rooms_changed());
-                    self.agents.post(now, asker, *posting);
+                    let key = self.node.state().accounts().key(&key_id(&posting.key.0));
+                    self.agents.post_as(now, asker, *posting, key.map(|key| key.account));
                 }
                 Errand::Figures => {
                     let figures = self.figures();

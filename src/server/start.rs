@@ -150,6 +150,7 @@ impl Server {
             message_bytes_max: config.chat.message_size_max,
             servers: pages,
             has_remote_page: config.http.remote_page,
+            trust: config.http.trust.clone(),
         };
         Ok(Some(Server::new(Parts {
             poll,

@@ -19,6 +19,11 @@ pub struct Network {
 }
 
 impl Network {
+    /// Returns the network that consists of one origin.
+    pub(crate) fn of(origin: Origin) -> Network {
+        Network { first: origin, last: origin }
+    }
+
     /// Whether clients from there belong to it. Those of the server's own machine belong to none.
     #[must_use]
     pub fn contains(&self, origin: Origin) -> bool {

@@ -213,6 +213,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
             retention: Retention::Forever,
         },
         chat: ChatConfig {
+            read_without_quorum: None,
             messages_per_second: 0,
             message_size_max: limits::MESSAGE_BYTES_DEFAULT,
             session_expiry: limits::SESSION_EXPIRY_DEFAULT,

@@ -199,6 +199,7 @@ pub fn config(servers: usize, election: Election, leader: LeaderMode) -> Config 
             retention: Retention::Forever,
         },
         chat: ChatConfig {
+            read_without_quorum: None,
             message_size_max: 1 << 16,
             messages_per_second: 0,
             session_expiry: Span::from_ms(1000),

@@ -17,11 +17,14 @@ mod request;
 mod results;
 mod routes;
 mod socket;
+mod source;
 mod stream;
 mod tokens;
 
 pub use names::Names;
 pub(crate) use publish::AUTHOR;
+pub(crate) use refusal::Refusal;
+pub(crate) use source::{Gate, Source};
 pub use stream::Form;
 pub use tokens::Tokens;
 
@@ -30,6 +33,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::agent::resident::Posting;
+use crate::config::HttpTrust;
 use crate::doors::{Codec, Late, Next, Said};
 use crate::limits;
 use crate::talk::{AccountAsk, AccountInfo, AccountTold, Answer, Ask, Auth, Code, KeySecret};
@@ -37,7 +41,6 @@ use crate::types::{Origin, ServerId};
 use authorizing::Authorizing;
 use follow::Follower;
 use page::Speaker;
-use refusal::Refusal;
 use reply::Manner;
 use request::{Parsed, Parser, Request};
 use results::{monitor, posted};
@@ -55,6 +58,7 @@ pub struct Access {
     pub servers: Vec<(ServerId, String)>,
     /// Whether the page is for other machines, too.
     pub has_remote_page: bool,
+    pub trust: HttpTrust,
 }
 
 impl Default for Access {
@@ -66,19 +70,18 @@ impl Default for Access {
             message_bytes_max,
             servers: Vec::new(),
             has_remote_page: false,
+            trust: HttpTrust::default(),
         }
     }
 }
-
-/// What a proxy says of whom it speaks for.
-const FORWARDED: [&str; 3] = ["Forwarded", "X-Forwarded-For", "X-Real-IP"];
 
 /// A server's side of an HTTP connection.
 #[derive(Clone, Debug)]
 pub struct Conversation {
     access: Arc<Access>,
-    /// Whether it comes from this machine.
-    is_near: bool,
+    /// The other end of the socket, which may be a proxy.
+    peer: (IpAddr, Origin),
+    /// The client of the current request.
     origin: Origin,
     auth: Auth,
     /// What admitted the current request.
@@ -149,10 +152,9 @@ impl Conversation {
     #[must_use]
     pub fn new(access: Arc<Access>, (from, origin): (IpAddr, Origin), auth: Auth) -> Conversation {
         let (parser, stage, wishes) = (Parser::default(), Stage::Idle, VecDeque::new());
-        let is_near = from.to_canonical().is_loopback();
         Conversation {
             access,
-            is_near,
+            peer: (from, origin),
             origin,
             auth,
             credential: Credential::None,
@@ -162,6 +164,12 @@ impl Conversation {
             wishes,
             was_late: false,
         }
+    }
+
+    /// Returns the origin of the current request, which behind a trusted proxy differs from that of the socket.
+    #[must_use]
+    pub fn origin(&self) -> Origin {
+        self.origin
     }
 
     /// Applies new settings. Call it whenever the cluster tokens or the node's effective `auth` change.
@@ -236,6 +244,17 @@ impl Conversation {
     }
 
     pub fn next<'a>(&mut self, bytes: &'a [u8], now_ms: u64, out: &mut Vec<u8>) -> Next<'a> {
+        self.next_gated(bytes, now_ms, &mut source::NoGate, out)
+    }
+
+    /// Like [`Conversation::next`], but each request has to pass the gate first.
+    pub(crate) fn next_gated<'a>(
+        &mut self,
+        bytes: &'a [u8],
+        now_ms: u64,
+        gate: &mut dyn Gate,
+        out: &mut Vec<u8>,
+    ) -> Next<'a> {
         if let Some(said) = self.wishes.pop_front() {
             if self.wishes.is_empty() {
                 // Thousands may follow rooms for days.
@@ -253,7 +272,7 @@ impl Conversation {
                 Ok(Parsed::Complete(request, used)) => {
                     self.was_late = false;
                     let manner = Manner::of(&request);
-                    self.stage = self.take(&request, manner, now_ms, out).unwrap_or_else(|refusal| {
+                    self.stage = self.take(&request, manner, now_ms, gate, out).unwrap_or_else(|refusal| {
                         manner.refuse(&refusal, out);
                         after(manner)
                     });
@@ -320,13 +339,23 @@ impl Conversation {
     }
 
     /// Does what a request wants, or has the server asked for it.
-    fn take(&mut self, request: &Request, manner: Manner, now_ms: u64, out: &mut Vec<u8>) -> Result<Stage, Refusal> {
+    fn take(
+        &mut self,
+        request: &Request,
+        manner: Manner,
+        now_ms: u64,
+        gate: &mut dyn Gate,
+        out: &mut Vec<u8>,
+    ) -> Result<Stage, Refusal> {
+        let source = Source::of(request, self.peer, &self.access.trust);
+        gate.admit(&source)?;
+        self.origin = source.origin;
         self.access.names.check(request)?;
         if request.header("Content-Encoding").is_some_and(|encoding| !matches!(&*encoding, "" | "identity")) {
             return Err(Refusal::new(415, "compressed", "the body is compressed: send it as it is"));
         }
         let route = route(request)?;
-        let is_near = self.is_near && FORWARDED.iter().all(|name| request.header(name).is_none());
+        let is_near = source.is_local;
         // The policy that comes with each file names all servers.
         if matches!(route, Route::Page | Route::File(_) | Route::Talk) && !is_near && !self.access.has_remote_page {
             let text = "this page is for browsers on the server's own machine: for those of others, write `remote_page = true` below [http] in the \
@@ -346,7 +375,12 @@ impl Conversation {
         self.credential = match uses_credentials.then(|| self.access.tokens.find(request)).flatten() {
             Some(id) => Credential::ClusterToken(id),
             None if is_open => Credential::None,
-            None => return Err(self.access.tokens.refusal()),
+            None => {
+                if tokens::is_presented(request) {
+                    gate.token_rejected(self.origin);
+                }
+                return Err(self.access.tokens.refusal());
+            }
         };
         let stage = self.serve(request, route, (KeySecret::default(), ""), manner, now_ms, out)?;
         // A hello also resets the identity: a proxy sends the requests of different users over one connection.
@@ -367,6 +401,8 @@ impl Conversation {
         now_ms: u64,
         out: &mut Vec<u8>,
     ) -> Result<Stage, Refusal> {
+        // A cluster token has one share, wherever it is used from.
+        let origin = if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin };
         match route {
             Route::Text(text) => manner.text(200, text, out),
             Route::Page => manner.file(page::files::document(), &page::files::policy(&self.access.servers), out),
@@ -389,11 +425,11 @@ impl Conversation {
             }
             Route::Login(rooms) => return Ok(self.authorize(Authorizing::probe(manner, rooms)?)),
             Route::Publish(room, of) => {
-                let posting = Posting { key, origin: self.origin, ..publish::read(request, room, of)? };
+                let posting = Posting { key, origin, ..publish::read(request, room, of)? };
                 return Ok(self.post(manner, posting, account));
             }
             Route::PublishJson => {
-                let posting = Posting { key, origin: self.origin, ..publish::read_json(request)? };
+                let posting = Posting { key, origin, ..publish::read_json(request)? };
                 return Ok(self.post(manner, posting, account));
             }
             Route::Hook(sender, room) => {
@@ -405,14 +441,7 @@ impl Conversation {
                     return Ok(after(manner));
                 };
                 let dedup = hooked.once.map(|once| publish::once(&[sender.name(), room, &once]));
-                let posting = Posting {
-                    author: sender.name(),
-                    room: publish::room(room)?,
-                    notice,
-                    dedup,
-                    key,
-                    origin: self.origin,
-                };
+                let posting = Posting { author: sender.name(), room: publish::room(room)?, notice, dedup, key, origin };
                 self.wishes.push_back(Said::Post(posting.into()));
                 return Ok(Stage::Asked(manner, Page::Hooked));
             }

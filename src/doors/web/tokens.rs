@@ -10,6 +10,7 @@ use super::refusal::Refusal;
 use super::request::Request;
 use crate::config::{Secret, hex};
 use crate::talk::KeySecret;
+use crate::types::Origin;
 
 /// The cluster's tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,6 +23,10 @@ pub(super) struct TokenId([u8; 32]);
 impl TokenId {
     fn of(token: &[u8]) -> TokenId {
         TokenId(Sha256::new().chain_update(b"syncnet cluster token").chain_update(token).finalize().into())
+    }
+
+    pub fn origin(self) -> Origin {
+        Origin::of_cluster_token(u64::from_le_bytes(std::array::from_fn(|n| self.0[n])))
     }
 }
 
@@ -60,6 +65,11 @@ impl Tokens {
 #[must_use]
 pub fn key(request: &Request) -> Option<KeySecret> {
     shown(request).iter().find_map(|token| KeySecret::of_token(token))
+}
+
+/// Returns whether the request carries a token or signature, valid or not.
+pub(super) fn is_presented(request: &Request) -> bool {
+    shown(request).iter().any(|token| !token.is_empty()) || request.header("X-Hub-Signature-256").is_some()
 }
 
 /// Whatever may be a token in a request.

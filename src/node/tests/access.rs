@@ -177,3 +177,80 @@ fn operators_are_disconnected_when_a_secret_is_removed() {
     server.step(Input::Secrets(vec![new]));
     assert!(server.effects.contains(&Effect::Close(ANN)));
 }
+
+fn is_served(server: &mut Alone, ask: Ask) -> bool {
+    server.hello(READER);
+    server.step(Input::Client(READER, ask));
+    server.step(Input::ClientGone(READER));
+    !replies(server, READER).iter().any(|answer| matches!(answer, Answer::Refused { code: Code::Busy, .. }))
+}
+
+#[test]
+fn a_server_without_a_quorum_stops_serving_reads_after_the_limit_even_if_restarted() {
+    let mut pair = Pair::new([Auth::Open; 2], ANNOUNCES_AUTH);
+    Arc::make_mut(&mut pair.0[0].node.config).chat.read_without_quorum = Some(Span::from_ms(60_000));
+    // Idle time with a quorum does not count.
+    pair.run(100_000);
+    let server = &mut pair.0[0];
+    server.hello(ANN);
+    server.step(Input::Client(ANN, SUBSCRIBE));
+    let reads = [
+        SUBSCRIBE,
+        Ask::Lookup { id: 1, name: "lobby".into(), fresh: false },
+        Ask::Rooms { id: 1, after: RoomId(0) },
+        Ask::Who { id: 1, room: RoomId::LOBBY },
+    ];
+    for (wait_ms, expected) in [(45_000, true), (20_000, false)] {
+        server.run(wait_ms);
+        assert_eq!(server.effects.contains(&Effect::Close(ANN)), !expected);
+        let mut restarted = Alone::started((*server.node.config).clone());
+        restarted.node.state = server.node.state.clone();
+        (restarted.ms, restarted.node.started) = (server.ms, server.now().tick);
+        for ask in &reads {
+            assert_eq!(is_served(server, ask.clone()), expected, "{ask:?}");
+            assert_eq!(is_served(&mut restarted, ask.clone()), expected, "restarted: {ask:?}");
+        }
+    }
+    assert!(!is_served(server, Ask::Search { id: 1, search: Default::default(), before: None }));
+    assert!(is_served(server, Ask::Status { id: 1 }));
+    pair.0[1].run(65_000);
+    pair.link(ANNOUNCES_AUTH);
+    assert!(is_served(&mut pair.0[0], SUBSCRIBE), "the quorum is back");
+}
+
+#[test]
+fn rejected_credentials_are_all_counted_but_logged_at_a_limited_rate() {
+    let mut server = Alone::new(Retention::Forever);
+    server.hello(ANN);
+    server.step(Input::Client(ANN, open(LOGIN)));
+    let Some(Answer::Opened { session, .. }) = replies(&mut server, ANN).pop() else { panic!("no session") };
+    for n in 0..200 {
+        // Here the cause is hidden from the client.
+        if n == 100 {
+            Arc::make_mut(&mut server.node.config).chat.auth = Auth::Closed;
+        }
+        server.step(Input::ClientCame(ConnId(10 + n), Codec::Native(2), Origin(0xC000_0200 + n / 2)));
+        server.step(Input::Client(ConnId(10 + n), Ask::Attach { session, secret: [9; 16] }));
+    }
+    let lines = server.effects.iter().filter_map(|effect| match effect {
+        Effect::Event(event) => event.text.strip_prefix("credential rejected: "),
+        _ => None,
+    });
+    let lines: Vec<&str> = lines.collect();
+    assert_eq!(lines.len() as u64, limits::REJECTION_LOG_LINES + 1);
+    assert_eq!(lines[1], "kind=session_secret source=192.0.2.1 suppressed=1");
+    let mut page = crate::figures::Page::default();
+    server.node.figures(&mut page);
+    assert!(page.into_text().contains("syncnet_credentials_rejected_total{kind=\"session_secret\"} 200"));
+}
+
+#[test]
+fn no_ban_matches_a_cluster_token() {
+    let mut server = Alone::new(Retention::Forever);
+    server.hello(ANN);
+    server.step(Input::Client(ANN, Ask::Identify { key: KeySecret(crate::wire::auth::operator_key("test", None)) }));
+    let ban = crate::talk::AdminAsk::Ban { network: "ff00::/8".parse().unwrap(), expires_ms: 0 };
+    change_account(&mut server, AccountAsk::Administer(ban));
+    assert_eq!(server.node.state().bans().all().count(), 1);
+    assert!(!server.node.keeps_out(Origin::of_cluster_token(7)));
+}

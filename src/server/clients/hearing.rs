@@ -5,12 +5,13 @@ use mio::net::TcpStream;
 use super::Errand;
 use super::allowance::Allowance;
 use super::pacing::{Pacing, weight, weight_of_text};
-use crate::doors::{self, Said};
+use super::proxied::RequestGate;
+use crate::doors::{self, Conversation, Said};
 use crate::limits;
-use crate::node::{Input, Node};
+use crate::node::Input;
 use crate::server::connection::Connection;
 use crate::talk::{Answer, Ask, Code};
-use crate::types::{ConnId, Now, Tick};
+use crate::types::{Now, Tick};
 
 /// What looking for the next request came to.
 pub enum Next {
@@ -30,10 +31,9 @@ pub enum Next {
 }
 
 /// Looks for the next thing that a client said, and hands it to the node.
-pub fn next(
-    id: ConnId,
+pub(super) fn next(
     conn: &mut Connection<TcpStream>,
-    node: &mut Node,
+    mut gate: RequestGate<'_>,
     now: Now,
     may_ask: bool,
     allowance: &Allowance,
@@ -53,8 +53,9 @@ pub fn next(
     if conn.conversation.has_wishes() && !may_ask {
         return Next::Later;
     }
-    let from = conn.origin;
-    let (said, consumed) = match conn.hear(now) {
+    // The call that parses an HTTP request returns nothing for the node, so this origin is never out of date.
+    let from = if let Conversation::Web(http) = &conn.conversation { http.origin() } else { conn.origin };
+    let (said, consumed) = match conn.hear_gated(now, &mut gate) {
         doors::Next::Incomplete => return Next::Incomplete,
         doors::Next::Busy => return Next::Choked,
         doors::Next::Invalid(text) => return Next::Bad(text),
@@ -64,6 +65,7 @@ pub fn next(
             return Next::Taken { cost: 1 };
         }
     };
+    let RequestGate { conn: id, node, .. } = gate;
     // Only acts wait for room: whoever asks how the server is, or whether it lives, is answered.
     let cost = match said {
         Said::Act(..) if !node.accepts_commands(id, allowance.commands) => return Next::Held,

@@ -1,0 +1,86 @@
+//! The `[http]` section: host names, tokens, and which peers are trusted.
+
+use std::net::IpAddr;
+use std::ops::Range;
+use std::path::PathBuf;
+
+use ipnet::IpNet;
+use serde::Deserialize;
+use toml::Spanned;
+
+use super::{Config, HttpConfig};
+use crate::talk::Auth;
+
+/// Which HTTP peers are trusted as proxies or as local users.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct HttpTrust {
+    /// `None`: any proxy on the server's own machine.
+    pub(crate) proxies: Option<Vec<IpNet>>,
+    /// Whether a loopback request without forwarding headers comes from a local user.
+    pub(crate) loopback: bool,
+}
+
+impl Default for HttpTrust {
+    fn default() -> HttpTrust {
+        HttpTrust { proxies: None, loopback: true }
+    }
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct WrittenHttp {
+    #[serde(default)]
+    names: Vec<Spanned<String>>,
+    pub token_file: Option<PathBuf>,
+    #[serde(default)]
+    remote_page: bool,
+    trusted_proxies: Option<Vec<Spanned<String>>>,
+    trust_loopback: Option<bool>,
+}
+
+/// A position in the file and an error message.
+type Invalid = (Range<usize>, String);
+
+impl WrittenHttp {
+    pub fn check(&self) -> Result<HttpConfig, Invalid> {
+        let proxies = self.trusted_proxies.as_ref().map(|all| all.iter().map(proxy_range).collect()).transpose()?;
+        Ok(HttpConfig {
+            names: self.names.iter().map(host_name).collect::<Result<_, _>>()?,
+            tokens: Vec::new(),
+            remote_page: self.remote_page,
+            trust: HttpTrust { proxies, loopback: self.trust_loopback.unwrap_or(true) },
+        })
+    }
+}
+
+fn host_name(written: &Spanned<String>) -> Result<String, Invalid> {
+    let name = written.get_ref();
+    if name.is_empty() || name.contains(['/', ':', ' ', '*']) {
+        let text =
+            format!("names: {name:?} isn't a host name such as \"chat.example.org\", without http://, port and `*`");
+        return Err((written.span(), text));
+    }
+    Ok(name.to_lowercase())
+}
+
+fn proxy_range(written: &Spanned<String>) -> Result<IpNet, Invalid> {
+    let text = written.get_ref();
+    let range = text.parse().or_else(|_| text.parse().map(|address: IpAddr| IpNet::from(address.to_canonical())));
+    let problem = match range {
+        Ok(range) if range.prefix_len() > 0 => return Ok(range),
+        Ok(_) => "would let every client choose its address; list only the proxies",
+        Err(_) => "is not an address or range such as \"10.0.0.5\" or \"10.0.0.0/24\"",
+    };
+    Err((written.span(), format!("trusted_proxies: {text:?} {problem}")))
+}
+
+/// Warns if the operator key is public although the configuration restricts access or expects remote clients.
+pub(super) fn missing_secret_warning(config: &Config) -> Option<String> {
+    let is_local_and_open = config.chat.auth == Auth::Open && config.http == HttpConfig::default();
+    (config.secrets.is_empty() && !is_local_and_open).then(|| {
+        "the cluster has no secret, so any local user can administer it, and so can the clients of a tunnel or of a \
+         proxy that does not set X-Forwarded-For: set secret_file in [cluster]"
+            .to_string()
+    })
+}

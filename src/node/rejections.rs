@@ -1,0 +1,93 @@
+//! Counts and logs rejected credentials. Only the kind and the source are recorded: even a user name may be a
+//! mistyped password.
+
+use super::pace::Pace;
+use super::{Level, Node};
+use crate::figures::Page;
+use crate::limits;
+use crate::talk::{Answer, Auth, Code};
+use crate::types::{ConnId, Network, Origin, Span};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum CredentialKind {
+    Password,
+    Invitation,
+    /// An account's token or login key, or an operator key.
+    Token,
+    ClusterToken,
+    SessionSecret,
+}
+
+/// The labels of the kinds, in their order.
+const LABELS: [&str; 5] = ["password", "invitation", "token", "cluster_token", "session_secret"];
+
+#[derive(Clone, Debug)]
+pub(super) struct Rejections {
+    counts: [u64; LABELS.len()],
+    /// Gains an entry only with a log line, so `all_lines` bounds its size.
+    lines_by_source: Pace<(CredentialKind, Option<Origin>)>,
+    all_lines: Pace<()>,
+    /// Rejections since the last log line.
+    suppressed: u64,
+}
+
+impl Default for Rejections {
+    fn default() -> Rejections {
+        Rejections {
+            counts: Default::default(),
+            lines_by_source: Pace::new(Span(0)),
+            all_lines: Pace::new(limits::REJECTION_LOG_INTERVAL),
+            suppressed: 0,
+        }
+    }
+}
+
+impl Rejections {
+    pub fn write_metrics(&self, page: &mut Page) {
+        let counts = LABELS.into_iter().zip(self.counts);
+        page.each("counter", "syncnet_credentials_rejected_total", "Rejected credentials.", "kind", counts);
+    }
+}
+
+impl Node {
+    /// Records a rejection if the answer reports one.
+    pub(super) fn trace_refusal(&mut self, conn: ConnId, answer: &Answer) {
+        let (Answer::Refused { code, .. } | Answer::OpenRefused { code, .. }) = answer else { return };
+        let kind = match code {
+            Code::WrongPassword => CredentialKind::Password,
+            Code::BadInvitation => CredentialKind::Invitation,
+            Code::WrongSecret => CredentialKind::SessionSecret,
+            Code::LoginNeeded if matches!(answer, Answer::OpenRefused { .. }) || self.has_bad_key(conn) => {
+                CredentialKind::Token
+            }
+            _ => return,
+        };
+        self.record_rejection(kind, self.connections.get(conn).map(|connection| connection.origin));
+    }
+
+    fn has_bad_key(&self, conn: ConnId) -> bool {
+        // On an open cluster an unknown key is an ordinary guest's, except over HTTP.
+        let is_guest = |key| self.auth() == Auth::Open && self.state.accounts().key(&key).is_none();
+        self.is_http(conn) || self.key_of(conn).is_some_and(|key| !self.is_valid_key(&key) && !is_guest(key))
+    }
+
+    /// Counts a rejection, and logs it within the rate limit. `origin` is `None` if the client has disconnected.
+    pub(crate) fn record_rejection(&mut self, kind: CredentialKind, origin: Option<Origin>) {
+        let (now, interval) = (self.now.tick, limits::REJECTION_LOG_INTERVAL);
+        let Rejections { counts, lines_by_source, all_lines, suppressed } = &mut self.access.rejections;
+        counts[kind as usize] += 1;
+        if lines_by_source.wait(now, &(kind, origin)).or(all_lines.wait(now, &())).is_some() {
+            *suppressed += 1;
+            return;
+        }
+        lines_by_source.spend(now, (kind, origin), interval);
+        all_lines.spend(now, (), Span(interval.0 / limits::REJECTION_LOG_LINES));
+        let source = match origin {
+            None => "disconnected".to_string(),
+            Some(Origin(0)) => "local".to_string(),
+            Some(origin) => Network::of(origin).to_string(),
+        };
+        let (kind, suppressed) = (LABELS[kind as usize], std::mem::take(suppressed));
+        self.event(Level::Warn, format!("credential rejected: kind={kind} source={source} suppressed={suppressed}"));
+    }
+}

@@ -1,0 +1,97 @@
+//! Bans and connection limits for the clients of trusted proxies, whose addresses are not known at accept.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use crate::doors::web::{Gate, Refusal, Source};
+use crate::node::{CredentialKind, KEPT_OUT, Node};
+use crate::server::listener::Census;
+use crate::types::{ConnId, Origin};
+
+/// The connections whose latest request was forwarded.
+#[derive(Debug)]
+pub(super) struct Proxied {
+    sources: BTreeMap<ConnId, Source>,
+    census: Census,
+}
+
+impl Default for Proxied {
+    fn default() -> Proxied {
+        // The total is limited at accept.
+        Proxied { sources: BTreeMap::new(), census: Census::new(usize::MAX) }
+    }
+}
+
+impl Proxied {
+    fn enter(&mut self, conn: ConnId, source: &Source) -> Result<(), String> {
+        self.leave(conn);
+        if !source.forwarded.is_empty() {
+            self.census.enter(counted_as(source))?;
+            self.sources.insert(conn, source.clone());
+        }
+        Ok(())
+    }
+
+    pub fn leave(&mut self, conn: ConnId) {
+        if let Some(source) = self.sources.remove(&conn) {
+            self.census.leave(counted_as(&source));
+        }
+    }
+
+    /// Returns the banned connections that the node cannot find, because their headers disagree on the address.
+    pub fn banned(&self, node: &Node) -> Vec<ConnId> {
+        let ambiguous = self.sources.iter().filter(|(_, source)| counted_as(source).is_unspecified());
+        ambiguous.filter(|(_, source)| is_banned(source, node)).map(|(conn, _)| *conn).collect()
+    }
+}
+
+/// Clients with conflicting headers share one limit, so that they cannot use up that of an address they made up.
+fn counted_as(source: &Source) -> IpAddr {
+    match source.forwarded[..] {
+        [address] if Origin::of(address) == source.origin => address,
+        _ => IpAddr::from([0; 4]),
+    }
+}
+
+fn is_banned(source: &Source, node: &Node) -> bool {
+    source.forwarded.iter().any(|address| node.keeps_out(Origin::of(*address)))
+}
+
+/// The gate for the requests of one connection.
+pub(super) struct RequestGate<'a> {
+    pub conn: ConnId,
+    pub node: &'a mut Node,
+    pub proxied: &'a mut Proxied,
+}
+
+impl Gate for RequestGate<'_> {
+    fn admit(&mut self, source: &Source) -> Result<(), Refusal> {
+        // This also covers a direct keep-alive connection that is older than its ban.
+        if self.node.keeps_out(source.origin) || is_banned(source, self.node) {
+            return Err(Refusal::new(403, "banned", KEPT_OUT));
+        }
+        self.proxied.enter(self.conn, source).map_err(|text| Refusal::new(503, "busy", &text))
+    }
+
+    fn token_rejected(&mut self, origin: Origin) {
+        self.node.record_rejection(CredentialKind::ClusterToken, Some(origin));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_proxied_client_has_its_own_connection_limit() {
+        let [one, other] = [[192, 0, 2, 7], [198, 51, 100, 1]].map(IpAddr::from).map(|address| Source {
+            origin: Origin::of(address),
+            is_local: false,
+            forwarded: vec![address],
+        });
+        let mut proxied = Proxied::default();
+        let refused = (0..100_000).map(ConnId).find(|conn| proxied.enter(*conn, &one).is_err()).unwrap();
+        assert_eq!(proxied.enter(ConnId(0), &other), Ok(()));
+        assert_eq!(proxied.enter(refused, &one), Ok(()), "the proxy reused a connection for the other client");
+    }
+}
