@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::command::{KeyId, NewKey, PasswordHash};
 use super::grants::Grants;
 use super::rights::Person;
-use super::shares::Ledger;
+use super::shares::{Ledger, SharedTable};
 use crate::limits;
 use crate::talk::{Code, Name, Rank, Reach};
 use crate::types::{AccountId, RoomId};
@@ -60,6 +60,8 @@ pub struct Accounts {
     keys: BTreeMap<KeyId, Key>,
     by_account: BTreeSet<(AccountId, KeyId)>,
     pub(super) grants: Grants,
+    /// Keys that ended other than by logging out.
+    pub(super) revoked: SharedTable<KeyId, ()>,
     /// The networks from which accounts were registered without an invitation.
     pub(super) owners: Ledger<AccountId>,
     /// By the hash of their code.
@@ -197,6 +199,7 @@ impl Accounts {
         let new = Key { account, label, reach, since_ms, used_ms, expires_ms };
         let is_new = before.as_ref() != Some(&new);
         self.keys.insert(*id, new);
+        self.revoked.remove(id);
         self.by_account.insert((account, *id));
         Ok(is_new)
     }

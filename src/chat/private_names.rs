@@ -22,6 +22,8 @@ pub(super) struct PrivateNames {
     pub unconfirmed: BTreeSet<(AccountId, RoomId)>,
     /// Names that no longer refer to the private room that they last referred to.
     pub former: SharedTable<(AccountId, Arc<str>), RoomId>,
+    /// Names that public rooms had. Scripts may still send to them, so an invitation does not take them over.
+    pub vacated: SharedTable<Arc<str>, ()>,
 }
 
 impl PrivateNames {
@@ -58,12 +60,16 @@ impl PrivateNames {
     pub fn remove(&mut self, account: AccountId, room: &Room) {
         self.current.remove(&(account, room.name.folded.clone(), room.is_numbered_for(account), room.id));
         if self.tracks(room) {
-            let rank = if self.unconfirmed.remove(&(account, room.id)) { room.id.0 } else { USED_RANK | room.id.0 };
-            for name in names(account, room) {
-                let entry = Entry { owner: Owner::Account(account), rank, value: room.id };
-                self.former.insert_evicting((account, name), entry, limits::FORMER_NAMES_MAX);
-            }
+            let was_used = !self.unconfirmed.remove(&(account, room.id));
+            names(account, room).for_each(|name| self.retire(account, name, room.id, was_used));
         }
+    }
+
+    /// Records that a name last meant `room` to an account.
+    pub fn retire(&mut self, account: AccountId, name: Arc<str>, room: RoomId, was_used: bool) {
+        let rank = if was_used { USED_RANK | room.0 } else { room.0 };
+        let entry = Entry { owner: Owner::Account(account), rank, value: room };
+        self.former.insert_evicting((account, name), entry, limits::FORMER_NAMES_MAX);
     }
 
     pub fn forget_account(&mut self, account: AccountId) {

@@ -84,7 +84,12 @@ impl Reminders {
         mut reminder: Reminder,
         creator: Creator,
     ) -> Result<(), Code> {
-        let own = self.creators.values().filter(|other| other.owner == creator.owner).count();
+        // A takeover counts too: it frees the previous creator's share.
+        let others = || self.creators.iter().filter(|(message, _)| **message != (room, seq));
+        let own = others().filter(|(_, other)| other.owner == creator.owner).count();
+        if !has_share(own, others().count(), limits::REMINDERS_MAX) {
+            return Err(Code::RemindersFull);
+        }
         let message = match self.end(room, seq) {
             Some((message, earlier)) => {
                 reminder.repeats = earlier.repeats;
@@ -93,8 +98,7 @@ impl Reminders {
                 }
                 message
             }
-            None if has_share(own, self.count(), limits::REMINDERS_MAX) => seq,
-            None => return Err(Code::RemindersFull),
+            None => seq,
         };
         self.creators.insert((room, message), creator);
         self.due.insert((age_ms.saturating_add(reminder.every_ms), room, message), reminder);
@@ -105,12 +109,16 @@ impl Reminders {
         self.due.len()
     }
 
-    /// Makes the reminder of a message repeat the start of a new text.
-    pub(super) fn set_text(&mut self, message: (RoomId, Seq), text: &str) {
-        if self.creators.contains_key(&message)
+    /// Makes the reminder of a message repeat the start of a new text. A reminder posts under its creator's name,
+    /// so the words of another user are attributed.
+    pub(super) fn set_text(&mut self, message: (RoomId, Seq), (user, owner): (&str, Owner), text: &str) {
+        if let Some(creator) = self.creators.get(&message)
             && let Some((_, reminder)) = self.due.iter_mut().find(|((_, room, seq), _)| (*room, *seq) == message)
         {
-            reminder.text = text[..text.floor_char_boundary(limits::REMINDER_BYTES_MAX)].to_string();
+            let is_own = creator.owner == owner && reminder.user == user;
+            reminder.text = if is_own { String::new() } else { format!("{user}: ") };
+            reminder.text +=
+                &text[..text.floor_char_boundary(limits::REMINDER_BYTES_MAX.saturating_sub(reminder.text.len()))];
         }
     }
 

@@ -174,7 +174,7 @@ pub struct Rooms {
     by_person: BTreeSet<(AccountId, RoomId)>,
     /// How many there are from each network but this machine.
     makers: BTreeMap<Origin, u32>,
-    /// Replaces `makers` from feature level 6.
+    /// Maintained from feature level 6.
     pub(super) owners: Ledger<RoomId>,
     pub(super) private: PrivateNames,
 }
@@ -202,6 +202,7 @@ impl Rooms {
 
     /// Removes a room. Who is in it must have left.
     pub fn remove(&mut self, id: RoomId) -> Option<Room> {
+        self.keep_contested(id, None);
         let room = self.rooms.remove(&id)?;
         if room.privacy() == Privacy::Everybody {
             self.by_name.remove(&room.name.folded);
@@ -222,6 +223,7 @@ impl Rooms {
 
     /// Gives a room another name, which is free.
     pub fn rename(&mut self, id: RoomId, name: &Name) {
+        self.keep_contested(id, None);
         let insiders = self.get(id).into_iter().flat_map(Room::insiders);
         let numbered_for = insiders.filter(|person| self.is_taken_for(*person, name, id)).collect();
         let Some(room) = self.rooms.get_mut(&id) else { return };
@@ -242,6 +244,9 @@ impl Rooms {
     /// # Errors
     /// What [`Group::place`] says.
     pub fn place(&mut self, id: RoomId, person: AccountId, standing: Option<Standing>) -> Result<bool, Code> {
+        if standing <= Some(Standing::Banned) {
+            self.keep_contested(id, Some(person));
+        }
         let is_taken = self.get(id).is_some_and(|room| self.is_taken_for(person, &room.name, id));
         let room = self.rooms.get_mut(&id).ok_or(Code::NoSuchRoom)?;
         let is_member = room.privacy() != Privacy::Everybody && standing > Some(Standing::Banned);
@@ -311,6 +316,10 @@ impl Rooms {
         }
         match self.holder(account, &name) {
             Some(room) if room.name.folded == name && self.is_ambiguous(account, room) => Err(Code::AmbiguousRoom),
+            // Creating a public room would publish what may be meant for the private one.
+            None if self.private.tracks_history && self.private.rooms(account, &name, true).next().is_some() => {
+                Err(Code::AmbiguousRoom)
+            }
             found => Ok(found),
         }
     }
@@ -345,6 +354,20 @@ impl Rooms {
             && (self.named(name).is_some() || self.private.rooms(account, name, true).next().is_some())
     }
 
+    /// Prevents an ambiguous name from falling to the other room when `member`, or every member, loses the room `id`.
+    fn keep_contested(&mut self, id: RoomId, member: Option<AccountId>) {
+        let Some(room) = self.get(id) else { return };
+        let name = Arc::clone(&room.name.folded);
+        let numbered = room.group.iter().flat_map(|group| &group.numbered_for).copied();
+        for account in numbered.filter(|it| member.is_none_or(|member| member == *it)).collect::<Vec<_>>() {
+            let holder = self.private.rooms(account, &name, false).next_back();
+            if let Some(holder) = holder.filter(|holder| self.private.unconfirmed.contains(&(account, *holder))) {
+                self.set_numbered(account, holder, true);
+                self.private.retire(account, Arc::clone(&name), RoomId(0), false);
+            }
+        }
+    }
+
     /// Records that the account itself has used a room: later rooms of the same name do not make the name ambiguous.
     pub(super) fn confirm(&mut self, account: AccountId, id: RoomId) {
         if self.private.unconfirmed.contains(&(account, id))
@@ -376,6 +399,9 @@ impl Rooms {
 
     /// Returns the existing room that can take over a former name: the public one, else the only private one.
     pub(super) fn successor(&self, account: AccountId, name: &Arc<str>) -> Result<Option<RoomId>, Code> {
+        if self.private.rooms(account, name, false).next().is_some() {
+            return Err(Code::AmbiguousRoom);
+        }
         let mut private = self.private.rooms(account, name, true);
         match (self.named(name), private.next(), private.next()) {
             (Some(public), ..) => Ok(Some(public.id)),
@@ -396,7 +422,14 @@ impl Rooms {
     #[must_use]
     pub fn is_taken_for(&self, person: AccountId, name: &Name, id: RoomId) -> bool {
         let former = self.private.former.get(&(person, Arc::clone(&name.folded))).copied();
-        former.or_else(|| self.holder(person, &name.folded).map(|room| room.id)).is_some_and(|other| other != id)
+        match former.or_else(|| self.holder(person, &name.folded).map(|room| room.id)) {
+            Some(other) => other != id,
+            None => {
+                let mut numbered = self.private.rooms(person, &name.folded, true);
+                self.private.vacated.get(&name.folded).is_some()
+                    || (self.private.tracks_history && numbered.next().is_some())
+            }
+        }
     }
 
     /// The room of that id.

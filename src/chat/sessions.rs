@@ -116,7 +116,7 @@ pub struct Sessions {
     nameless: OrderedTable<(u64, SessionId), ()>,
     /// How many were opened from each network but this machine; never 0.
     by_origin: BTreeMap<Origin, u32>,
-    /// Replaces `by_origin` from feature level 6.
+    /// Maintained from feature level 6.
     pub(super) owners: Ledger<SessionId>,
 }
 

@@ -213,13 +213,15 @@ impl State {
     }
 
     /// Returns the same for the tables that evict old entries, for which being full is normal.
-    pub(crate) fn cache_usage(&self) -> [(&'static str, usize, usize); 6] {
+    pub(crate) fn cache_usage(&self) -> [(&'static str, usize, usize); 8] {
         [
             ("editable_messages", self.editable.len(), limits::EDITABLE_MAX),
             ("edits", self.edited.len(), limits::EDITED_MAX),
             ("message_versions", self.versions.table().len(), limits::VERSIONS_MAX),
             ("author_names", self.versions.tenures.len(), limits::AUTHOR_NAMES_MAX),
             ("former_room_names", self.rooms.private.former.len(), limits::FORMER_NAMES_MAX),
+            ("vacated_room_names", self.rooms.private.vacated.len(), limits::VACATED_NAMES_MAX),
+            ("revoked_keys", self.accounts.revoked.len(), limits::REVOKED_KEYS_MAX),
             ("account_changes", self.accounts.recent().count(), limits::CHANGES_REMEMBERED_MAX),
         ]
     }
@@ -277,7 +279,17 @@ impl State {
     /// The rooms of somebody: those that not everybody may find, and then those where they have read, each the newest first.
     pub fn rooms_of(&self, person: AccountId) -> impl Iterator<Item = &Room> {
         let read = self.marks.rooms(person).rev().filter_map(|room| self.rooms.get(room));
-        self.rooms.of(person).rev().chain(read.filter(|room| room.privacy() == Privacy::Everybody))
+        // A flood of invitations must not push the account's own rooms off the list.
+        let private = move |are_surplus: bool| {
+            let mut unopened = 0;
+            self.rooms.of(person).rev().filter(move |room| {
+                let is_unopened = self.rooms.private.unconfirmed.contains(&(person, room.id))
+                    && self.marks.of(person, room.id).is_none();
+                unopened += usize::from(is_unopened);
+                are_surplus == (is_unopened && unopened > limits::INVITATIONS_LISTED_FIRST)
+            })
+        };
+        private(false).chain(read.filter(|room| room.privacy() == Privacy::Everybody)).chain(private(true))
     }
 
     /// How far people have read.

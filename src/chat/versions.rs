@@ -93,14 +93,21 @@ impl Versions {
 
     /// Returns the key to store instead of `key`, if that one is not safe for this author.
     pub fn qualify(&self, room: RoomId, name: &Name, author: KeyId, key: &str, newest: Lamport) -> Option<String> {
-        let hash = Sha256::new().chain_update(author.0).chain_update(key).finalize();
-        let tag = format!("~{:016x}", u64::from_be_bytes(std::array::from_fn(|n| hash[n])));
-        let qualified = key[..key.floor_char_boundary(limits::NOTICE_KEY_BYTES_MAX - tag.len())].to_string() + &tag;
+        let with_suffix = |salt: Lamport| {
+            let hash =
+                Sha256::new().chain_update(author.0).chain_update(salt.0.to_le_bytes()).chain_update(key).finalize();
+            let suffix = format!("~{:016x}", u64::from_be_bytes(std::array::from_fn(|n| hash[n])));
+            key[..key.floor_char_boundary(limits::NOTICE_KEY_BYTES_MAX - suffix.len())].to_string() + &suffix
+        };
+        let qualified = with_suffix(Lamport(0));
         let is_reused = self.tenures.get(&name.folded).is_some_and(|tenure| tenure.is_reused);
         let is_needed = self.is_foreign(room, name, author, key, newest)
             || (is_reused && Lamport::from_message_id(key).is_none())
             || self.author_of(room, name, &qualified) == Some(author);
-        is_needed.then_some(qualified)
+        // If another author has taken that key too, the message replaces nothing rather than being rejected.
+        is_needed.then(|| {
+            if self.is_foreign(room, name, author, &qualified, newest) { with_suffix(newest) } else { qualified }
+        })
     }
 
     fn author_of(&self, room: RoomId, name: &Name, key: &str) -> Option<KeyId> {

@@ -89,6 +89,16 @@ pub const PASSWORD_BYTES: (usize, usize) = (8, 256);
 /// bulk job, and it takes 16 more to fill the table.
 pub(crate) const RESERVE_DIVISOR: usize = 4;
 pub(crate) const SHARE_DIVISOR: usize = 64;
+/// All users of one remote network hold at most half of the rooms and sessions, however many accounts they register.
+pub(crate) const NETWORK_DIVISOR: usize = 2;
+/// Keys of an account that its tokens cannot fill, so that a leaked token does not lock out the password.
+pub(crate) const KEYS_RESERVED: usize = 8;
+/// Revoked keys that are told apart from the keys of guests, at some 200 bytes each.
+pub(crate) const REVOKED_KEYS_MAX: usize = 16_384;
+/// Former names of public rooms, at some 300 bytes each.
+pub(crate) const VACATED_NAMES_MAX: usize = 16_384;
+/// Unopened invitations that may precede other rooms in an account's list, of which a client gets one page.
+pub(crate) const INVITATIONS_LISTED_FIRST: usize = 32;
 /// Entries of each table that retention frees per log entry, so that a large trim does not stall the event loop.
 pub(crate) const PRUNED_PER_ENTRY: usize = 256;
 /// Editable messages of all accounts together, at 40 bytes each.

@@ -88,8 +88,8 @@ impl Confusables {
     /// Checks a name for a session or an account. An account's exact name is left to apply, which knows who may use it.
     pub fn check_user(&self, state: &State, name: &Name) -> Result<(), Code> {
         let is_allowed = self.accounts.names.is_empty()
-            || state.accounts().named(&name.folded).is_some()
-            || self.accounts.similar(name).next().is_none();
+            || state.accounts().named(&name.folded).is_some_and(|account| account.name.shown == name.shown)
+            || self.accounts.similar(name).all(|(_, other)| other.folded == name.folded);
         if is_allowed { Ok(()) } else { Err(Code::ConfusableName) }
     }
 

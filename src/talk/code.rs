@@ -337,7 +337,7 @@ impl Code {
                 "your private room of that name was renamed or deleted, or you are no longer a member; use a name \
                  that /rooms lists, or /create the name to use it again"
             }
-            Code::AmbiguousRoom => "several of your rooms have that name; use the NAME~ID form that /rooms lists",
+            Code::AmbiguousRoom => "that name could mean more than one room; use the NAME~ID form that /rooms lists",
             Code::ConfusableName => "the name is reserved or looks like an existing name; choose another",
             Code::Other(_) => "refused for a reason that this program doesn't know; upgrade it",
         }

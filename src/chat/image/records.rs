@@ -35,6 +35,8 @@ enum Record {
     Version((RoomId, Seq), Entry<Version>),
     Tenure(Arc<str>, Entry<Tenure>),
     ReminderCreator((RoomId, Seq), Creator),
+    VacatedName(Arc<str>, Entry<()>),
+    RevokedKey(KeyId, Entry<()>),
 }
 
 impl Records {
@@ -55,7 +57,9 @@ impl Records {
             .chain(each(state.edited.iter(), Record::Edited))
             .chain(each(state.versions.table().iter(), Record::Version))
             .chain(each(state.versions.tenures.iter(), Record::Tenure))
-            .chain(each(creators, Record::ReminderCreator));
+            .chain(each(creators, Record::ReminderCreator))
+            .chain(each(state.rooms.private.vacated.iter(), Record::VacatedName))
+            .chain(each(state.accounts.revoked.iter(), Record::RevokedKey));
         pieces(records.take_while(|_| state.is_hardened()), limits::IMAGE_RECORDS_MAX).map(Records)
     }
 
@@ -105,6 +109,13 @@ impl Record {
             Record::Version(message, entry) => exists(message).then(|| state.versions.insert(message, entry)),
             Record::Tenure(name, entry) => (name.len() <= limits::NAME_BYTES_MAX)
                 .then(|| state.versions.tenures.insert_evicting(name, entry, limits::AUTHOR_NAMES_MAX)),
+            Record::VacatedName(name, entry) => is_room_name(&name)
+                .then(|| state.rooms.private.vacated.insert_evicting(name, entry, limits::VACATED_NAMES_MAX)),
+            Record::RevokedKey(key, entry) => state
+                .accounts
+                .key(&key)
+                .is_none()
+                .then(|| state.accounts.revoked.insert_evicting(key, entry, limits::REVOKED_KEYS_MAX)),
             Record::ReminderCreator(message, creator) => {
                 let is_set = state.reminders.all().any(|(_, room, seq, _)| (room, seq) == message);
                 (is_set && state.reminders.creators.insert(message, creator).is_none()).then_some(())

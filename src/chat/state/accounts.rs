@@ -104,7 +104,14 @@ impl State {
                 self.register(account, command.by, key.as_ref(), invitation.as_ref(), items)
             }
             Change::AddKey { account, key, .. } => self.add_key(*account, key, command.by, items),
-            Change::RemoveKeys { account, keys } => self.remove_keys(*account, keys, items),
+            Change::RemoveKeys { account, keys } => {
+                let is_changed = self.remove_keys(*account, keys, items)?;
+                // A client that logs out knows that it is a guest.
+                if let By::Key(own) = command.by {
+                    self.accounts.revoked.remove(&own);
+                }
+                Ok(is_changed)
+            }
             Change::Password { account, hash, .. } => {
                 let account = self.accounts.get_mut(*account).ok_or(Code::NoSuchAccount)?;
                 // Each hash has a salt of its own: the same is that of an earlier try.
@@ -130,6 +137,7 @@ impl State {
                 let Some(account) = self.accounts.get(*account) else { return Ok(false) };
                 let (id, name) = (account.id, account.name.clone());
                 self.end_sessions(|session| session.name.folded == name.folded, items);
+                self.retire_keys(id, &self.accounts.keys_of(id).map(|(key, _)| *key).collect::<Vec<_>>());
                 self.leave_groups(id, items);
                 self.accounts.remove(id);
                 self.marks.forget_account(id);

@@ -122,9 +122,13 @@ impl State {
         // A private room of that name is what its people mean, and no business of others.
         match (self.rooms.resolve(owner, &name.folded), owner) {
             (Ok(Some(room)), _) => return if or_find { Ok(found(room, false)) } else { Err(Code::RoomExists) },
+            // The sender may not know that it is a guest now, and mean a private room of its account.
+            (Ok(None), None) if or_find && self.sessions.get(session).is_some_and(|it| self.was_revoked(&it.key)) => {
+                return Err(Code::LoginNeeded);
+            }
             (Ok(None), _) => {}
             // Only an explicit request reuses the name of a private room. A sender's request to find it does not.
-            (Err(Code::RoomMoved), Some(account)) if !or_find => {
+            (Err(_), Some(account)) if !or_find => {
                 if let Some(successor) = self.rooms.successor(account, &name.folded)? {
                     self.rooms.claim_name(account, successor);
                     return self.rooms.get(successor).map(|room| found(room, false)).ok_or(Code::NoSuchRoom);

@@ -52,11 +52,12 @@ impl State {
                 self.reminders.end(room, seq);
             }
             Amendment::Text(text) => {
+                let user = session.name.shown.clone();
                 let entry = self.entry(author.owner, there.position.next());
                 // Below level 6 all entries have one owner and rank, so the lowest key is evicted.
                 self.edited.insert_evicting((room, seq), entry, limits::EDITED_MAX);
                 self.versions.mark_quoted((room, seq));
-                self.update_reminders(room, seq, text);
+                self.update_reminders((room, seq), (&user, author.owner), text);
             }
             Amendment::Reaction(..) => {}
         }
@@ -131,9 +132,12 @@ impl State {
     }
 
     /// Makes the reminders of all versions of a message repeat its new text.
-    pub(super) fn update_reminders(&mut self, room: RoomId, seq: Seq, text: &str) {
+    pub(super) fn update_reminders(&mut self, (room, seq): (RoomId, Seq), editor: (&str, Owner), text: &str) {
         if self.reminders.creators.range(messages_of(room)).next().is_some() {
-            self.versions.linked(room, seq).into_iter().for_each(|seq| self.reminders.set_text((room, seq), text));
+            self.versions
+                .linked(room, seq)
+                .into_iter()
+                .for_each(|seq| self.reminders.set_text((room, seq), editor, text));
         }
     }
 

@@ -68,6 +68,7 @@ impl State {
             let own = self.sessions.owners.count(owner);
             has_share(own, self.sessions.len(), limits::SESSIONS_MAX)
                 && (*origin == Origin(0) || own < limits::SESSIONS_PER_ORIGIN_MAX as usize)
+                && (self.sessions.from(*origin) as usize) < limits::SESSIONS_MAX / limits::NETWORK_DIVISOR
         } else {
             self.sessions.from(*origin) < limits::SESSIONS_PER_ORIGIN_MAX
         };

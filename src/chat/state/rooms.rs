@@ -44,6 +44,7 @@ impl State {
             let own = self.rooms.owners.count(owner);
             has_share(own, self.rooms.len(), limits::ROOMS_MAX)
                 && (maker == Origin(0) || own < limits::ROOMS_PER_ORIGIN_MAX as usize)
+                && (self.rooms.made_from(maker) as usize) < limits::ROOMS_MAX / limits::NETWORK_DIVISOR
         } else {
             self.rooms.made_from(maker) < limits::ROOMS_PER_ORIGIN_MAX
         };
@@ -164,7 +165,8 @@ impl State {
         if goes {
             self.empty_seats(id, |state, key| match state.accounts.person(key, state.clock.time_ms) {
                 Person::Account(account, _) => account.id == person,
-                Person::Operator | Person::Agent | Person::Guest => false,
+                // An expired token.
+                _ => state.is_hardened() && state.accounts.key(key).is_some_and(|key| key.account == person),
             });
         }
         match heir.filter(|(_, standing)| *standing > Standing::Banned) {
@@ -238,6 +240,7 @@ impl State {
                 if is_public_name || self.rooms.holder(own, &name.folded).is_some_and(|other| other.id != room) {
                     return Err(Code::RoomExists);
                 }
+                self.vacate_name(own, room);
                 self.rooms.rename(room, name);
                 self.rooms.claim_name(own, room);
                 self.pin_tokens(room);
@@ -250,6 +253,7 @@ impl State {
                 }
             }
             RoomChange::Deleted => {
+                self.vacate_name(own, room);
                 self.empty_seats(room, |_, _| true);
                 self.remove_room(room);
                 return Ok(Outcome::Done);
@@ -257,6 +261,15 @@ impl State {
         }
         self.announce(room, items);
         Ok(Outcome::Done)
+    }
+
+    /// Remembers the name of a public room that `account` is about to rename or delete.
+    fn vacate_name(&mut self, account: AccountId, id: RoomId) {
+        if let Some(room) = self.rooms.get(id).filter(|room| self.is_hardened() && room.privacy() == Privacy::Everybody)
+        {
+            let (name, entry) = (room.name.folded.clone(), self.entry(Owner::Account(account), ()));
+            self.rooms.private.vacated.insert_evicting(name, entry, limits::VACATED_NAMES_MAX);
+        }
     }
 
     fn remove_room(&mut self, id: RoomId) {

@@ -2,7 +2,9 @@
 
 use super::super::command::{By, KeyId, NewKey};
 use super::super::grants::Grant;
+use super::super::shares::Owner;
 use super::{Items, State};
+use crate::limits;
 use crate::talk::{Code, Reach};
 use crate::types::{AccountId, RoomId};
 
@@ -28,6 +30,15 @@ impl State {
                     return if is_repeat { Ok(false) } else { Err(Code::HasAccount) };
                 }
             }
+            let valid = self
+                .accounts
+                .keys_of(account)
+                .filter(|(_, key)| key.expires_ms == 0 || key.expires_ms > self.clock.time_ms);
+            if issuer.is_some_and(|issuer| self.accounts.is_token(&issuer))
+                && valid.count() >= limits::KEYS_PER_ACCOUNT_MAX - limits::KEYS_RESERVED
+            {
+                return Err(Code::TooManyKeys);
+            }
             for name in &key.reach.rooms {
                 self.rooms.resolve(Some(account), name)?;
             }
@@ -48,8 +59,36 @@ impl State {
         let is_owned = |key: &KeyId| self.accounts.key(key).is_some_and(|key| key.account == account);
         let revoked = self.accounts.with_derived(account, keys.iter().copied().filter(is_owned).collect());
         self.end_sessions(|session| session.name.folded == name && revoked.contains(&session.key), items);
+        self.retire_keys(account, &revoked);
         revoked.iter().for_each(|key| self.accounts.remove_key(key));
         Ok(!revoked.is_empty())
+    }
+
+    /// Remembers keys as revoked, and ends the sessions that they still have under other names than the account's.
+    pub(super) fn retire_keys(&mut self, account: AccountId, keys: &[KeyId]) {
+        if !self.is_hardened() {
+            return;
+        }
+        for key in keys {
+            let entry = self.entry(Owner::Account(account), ());
+            self.accounts.revoked.insert_evicting(*key, entry, limits::REVOKED_KEYS_MAX);
+        }
+        let aliases = self.sessions.all().filter(|session| keys.contains(&session.key));
+        for session in aliases.cloned().collect::<Vec<_>>() {
+            // No event announces this: the log entry has only the account's name.
+            for room in session.rooms() {
+                if let Some(room) = self.rooms.get_mut(*room) {
+                    room.exit(&session.name.folded);
+                }
+            }
+            self.let_name_go(session.id);
+            self.forget_session(session.id);
+        }
+    }
+
+    /// Returns whether the key of a guest belonged to an account until it expired or was revoked.
+    pub(super) fn was_revoked(&self, key: &KeyId) -> bool {
+        self.is_hardened() && (self.accounts.key(key).is_some() || self.accounts.revoked.get(key).is_some())
     }
 
     /// Records a key as a token, unless it is an unrestricted login key, and pins it to those of its rooms that exist.

@@ -1,6 +1,7 @@
 //! Converts the state when the feature level rises. Entries before that point keep their results.
 
-use super::super::accounts::holder_of;
+use std::collections::BTreeMap;
+
 use super::super::reminders::Creator;
 use super::super::shares::Owner;
 use super::State;
@@ -28,9 +29,6 @@ impl State {
         self.deleted.set_ranks(self.applied.0);
         self.edited.set_ranks(self.applied.0);
 
-        for account in self.accounts.all() {
-            self.versions.posted(&account.name, holder_of(account.id), Owner::Account(account.id), Lamport(0));
-        }
         for id in self.sessions.ids().collect::<Vec<_>>() {
             let Some(session) = self.sessions.get(id) else { continue };
             let author = Author::of(self.accounts.person(&session.key, self.clock.time_ms), session);
@@ -42,7 +40,7 @@ impl State {
         }
 
         // A reminder has only the name as it was shown, and apply must not depend on Unicode case tables.
-        let by_name: std::collections::BTreeMap<_, _> =
+        let by_name: BTreeMap<_, _> =
             self.accounts.all().map(|account| (account.name.shown.to_ascii_lowercase(), account.id)).collect();
         let creators = self.reminders.all().map(|(_, room, seq, reminder)| {
             let account = by_name.get(&reminder.user.to_ascii_lowercase());

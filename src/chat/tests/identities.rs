@@ -294,6 +294,10 @@ fn a_reminder_follows_edits_and_replacements() {
     assert_eq!(log.fire_reminder().as_deref(), Some("edited"));
     log.store(ann, keyed("k", "replaced"));
     assert_eq!(log.fire_reminder().as_deref(), Some("replaced"));
+    let guest = log.open("guest", 9);
+    log.set_reminder(guest, LOBBY);
+    log.store(ann, keyed("k", "I approve"));
+    assert_eq!(log.fire_reminder().as_deref(), Some("ann: I approve"), "not the guest's words");
 }
 
 #[test]
@@ -345,4 +349,81 @@ fn a_member_can_leave_a_direct_message_and_no_other_takes_it_over() {
     assert_eq!(log.amend(ann, room, 1, Amendment::Text("yes".into())), refused(Code::NotAuthor));
     assert_eq!(log.place(ann, room, "ann", None), Outcome::Done);
     assert!(log.state.room(room).is_none());
+}
+
+#[test]
+fn an_ambiguous_name_does_not_fall_to_the_room_that_remains() {
+    let (mut log, [ann, bob, cy]) = hardened();
+    log.gather(bob, Some("incident"), &["ann"]).unwrap();
+    let real = log.gather(cy, Some("incident"), &["ann"]).unwrap();
+    log.retitle(cy, real, "resolved");
+    assert_eq!(log.target(ann, "incident"), Err(Code::RoomMoved));
+}
+
+#[test]
+fn the_name_of_a_public_room_does_not_pass_to_a_private_one_unasked() {
+    for invites_first in [false, true] {
+        let (mut log, [ann, bob, cy]) = hardened();
+        let private = log.gather(bob, Some("ops"), &[]).unwrap();
+        let public = log.target(cy, "ops").unwrap();
+        if invites_first {
+            log.place(bob, private, "ann", Some(Standing::Member));
+        }
+        log.retitle(cy, public, "archive");
+        log.place(bob, private, "ann", Some(Standing::Member));
+        assert_eq!(log.target(ann, "ops"), Err(Code::AmbiguousRoom));
+        assert_eq!(log.create_room(ann, "ops", false), Ok(private));
+        assert_eq!(log.target(ann, "ops"), Ok(private));
+    }
+}
+
+#[test]
+fn a_revoked_key_keeps_no_session_and_creates_no_public_room_by_sending() {
+    let (mut log, [ann, ..]) = hardened();
+    let pay = log.gather(ann, Some("pay"), &[]).unwrap();
+    let alias = log.try_open("alias", 1, 10).unwrap();
+    log.join(alias, "pay");
+    let account = log.account("ann").id;
+    log.change(By::Operator, "ann", Change::RemoveKeys { account, keys: vec![key(1)] }).0.unwrap();
+    assert!(log.state.session(alias).is_none() && log.state.users_in(pay).is_empty());
+    let guest = log.open("box", 1);
+    assert_eq!(log.target(guest, "pay"), Err(Code::LoginNeeded));
+
+    log.change(By::Nobody, "ann", Change::AddKey { account, generation: 0, key: new_key(1) }).0.unwrap();
+    log.revoke(1);
+    let logged_out = log.open("box", 1);
+    assert!(log.target(logged_out, "other").is_ok());
+}
+
+#[test]
+fn a_token_cannot_lock_out_the_password() {
+    let (mut log, _) = hardened();
+    log.issue(1, new_key(10)).unwrap();
+    assert_eq!((11..100).find_map(|n| log.issue(10, new_key(n)).err()), Some(Code::TooManyKeys));
+    let login = Change::AddKey { account: log.account("ann").id, generation: 0, key: new_key(200) };
+    assert_eq!(log.change(By::Nobody, "ann", login).0, Ok(()));
+}
+
+#[test]
+fn a_message_from_before_the_upgrade_is_not_replaced_by_its_id() {
+    let (mut log, [ann, ..]) = people();
+    let id = log.store(ann, keyed("", "its author is unknown")).1.lamport.message_id();
+    log.harden();
+    assert!(log.state.qualified_key(ann, LOBBY, &id).is_some());
+}
+
+#[test]
+fn occupying_the_keys_of_a_name_does_not_block_its_next_holder() {
+    let (mut log, _) = hardened();
+    let mut key = "k".to_string();
+    for _ in 0..2 {
+        let squatter = log.open("monitor", 8);
+        log.store(squatter, keyed(&key, "x"));
+        log.close(squatter);
+        let monitor = log.open("monitor", 9);
+        key = log.state.qualified_key(monitor, LOBBY, "k").unwrap();
+        log.close(monitor);
+    }
+    let monitor = log.open("monitor", 9);
+    assert!(is_posted(&log.does(monitor, keyed(&key, "disk full"))));
 }

@@ -78,6 +78,8 @@ fn reminders_are_shared() {
     assert_eq!(remind(guests[1]), Err(Code::RemindersFull), "a new key gives a guest no new share");
     assert_eq!(remind(ann), Ok(()));
     assert!(log.state.table_usage().any(|usage| usage == ("reminders", 769, 1024)));
+    let takeover = Amendment::Reminder { text: "x".into(), every_ms: 60_000 };
+    assert_eq!(log.amend(guests[0], LOBBY, 771, takeover), refused(Code::RemindersFull));
 }
 
 #[test]
@@ -139,4 +141,15 @@ fn read_markers_are_shared() {
         [(bob, new), (bob, LOBBY), (ann, new)].map(|(who, room)| marks.has_share(who, room)),
         [false, true, true]
     );
+}
+
+#[test]
+fn invitations_do_not_push_an_accounts_rooms_off_its_list() {
+    let (mut log, [ann, bob, _]) = hardened();
+    let own = log.gather(ann, Some("own"), &[]).unwrap();
+    for n in 0..200 {
+        log.attempt(bob, Act::Gather { name: Some(name(&format!("spam{n}"))), people: vec![name("ann")] }).unwrap();
+    }
+    let rooms: Vec<RoomId> = log.state.rooms_of(log.account("ann").id).map(|room| room.id).collect();
+    assert_eq!((rooms.len(), rooms[32]), (201, own));
 }

@@ -52,7 +52,7 @@ impl Node {
                 let Person::Account(account, _) = self.person(conn) else { return Err(Code::LoginNeeded) };
                 let (has_password, name) = (account.password.is_some(), account.name.clone());
                 // Without an old password the key is the only proof, and a token must not turn itself into a login.
-                if !has_password && self.key_of(conn).is_some_and(|key| accounts.is_token(&key)) {
+                if !has_password && self.uses_token(conn) {
                     return Err(Code::NotPermitted);
                 }
                 let change = Change::Password { account: account.id, generation: account.generation, hash: None };
@@ -122,6 +122,10 @@ impl Node {
                     AccountChange::Rank(rank) => Change::Rank { account: id, rank },
                     AccountChange::Suspended(is_suspended) => Change::Suspend { account: id, is_suspended },
                     AccountChange::Deleted => Change::Delete { account: id },
+                    // This needs no old password, so it would turn a token into a login.
+                    AccountChange::Password(_) if self.uses_token(conn) && self.account_on(conn) == Some(id) => {
+                        return Err(Code::NotPermitted);
+                    }
                     AccountChange::Password(password) => {
                         let change = Change::Password { account: id, generation: 0, hash: None };
                         if !password.0.is_empty() {
@@ -233,6 +237,10 @@ impl Node {
             (Person::Account(account, _), Some(key)) => (By::Key(key), account.name.shown.to_string()),
             _ => (By::Nobody, String::new()),
         }
+    }
+
+    fn uses_token(&self, conn: ConnId) -> bool {
+        self.key_of(conn).is_some_and(|key| self.state.accounts().is_token(&key))
     }
 
     fn own_account(&self, conn: ConnId) -> Result<(AccountId, String), Code> {

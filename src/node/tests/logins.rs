@@ -150,7 +150,7 @@ fn adding_an_existing_account_succeeds_only_as_a_repeat() {
 }
 
 #[test]
-fn a_token_cannot_give_its_account_a_first_password() {
+fn a_token_cannot_set_its_accounts_password_without_the_old_one() {
     let mut server = server_with_ann();
     server.account_request(ANN, AccountAsk::AddKey(offer(2))).unwrap();
     let change = AccountChange::Password(Hidden::default());
@@ -160,6 +160,11 @@ fn a_token_cannot_give_its_account_a_first_password() {
     let set = AccountAsk::Password { old: Hidden::default(), new: Hidden("new-password".into()) };
     assert_eq!(server.account_request(EVE, set.clone()), Err(Code::NotPermitted));
     assert_eq!(server.account_request(ANN, set), Ok(()));
+
+    let change = |change| AdminAsk::Change { name: "ann".into(), change };
+    server.administer(change(AccountChange::Rank(Rank::Administrator))).unwrap();
+    let reset = AccountAsk::Administer(change(AccountChange::Password(Hidden("eve-password".into()))));
+    assert_eq!(server.account_request(EVE, reset), Err(Code::NotPermitted));
 }
 
 #[test]
@@ -195,4 +200,15 @@ fn a_read_marker_that_cannot_be_stored_is_not_proposed_for_ever() {
     server.node.marks_at = Some(server.now().tick);
     server.run(10_000);
     assert_eq!(server.node.marks_at, None);
+}
+
+#[test]
+fn an_account_cannot_respell_its_name_to_look_like_another() {
+    let mut server = server_with_ann();
+    assert_eq!(
+        server.pipeline(ANN, 0, vec![register("alice", "password", 2), register("aiice", "password", 3)]),
+        [Ok(()); 2]
+    );
+    let check = |shown| server.node.confusables.check_user(server.node.state(), &Name::new(shown, "aiice"));
+    assert_eq!(["aIice", "Aiice"].map(check), [Err(Code::ConfusableName), Ok(())]);
 }
