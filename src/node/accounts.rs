@@ -198,7 +198,10 @@ impl Node {
                 self.send_change(asker, command)
             }
         };
-        if let Err(code) = result {
+        if result == Err(Code::WrongPassword) && self.connections.get(asker.conn).is_none() {
+            // Disconnecting early must not keep the address out of the log.
+            self.record_rejection(super::CredentialKind::Password, Some(asker.origin));
+        } else if let Err(code) = result {
             self.refuse(asker.conn, asker.id, code);
         }
     }

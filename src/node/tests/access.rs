@@ -1,6 +1,7 @@
 //! Access control outside the replicated state.
 
 use super::*;
+use crate::chat::command::PasswordHash;
 use crate::talk::{AccountAsk, Hidden, KeyOffer, KeySecret};
 use crate::wire::peer::ANNOUNCES_AUTH;
 
@@ -84,9 +85,10 @@ fn with_token(expires_ms: u64) -> Alone {
     change_account(&mut server, AccountAsk::Register { name: "ann".into(), password, key, invitation });
     let job =
         server.effects.iter().find_map(|effect| if let Effect::Hash(job, _) = effect { Some(*job) } else { None });
-    server.step(Input::Hashed(job.unwrap(), Hashed { is_right: true, made: None }));
+    server.step(Input::Hashed(job.unwrap(), Hashed { is_right: true, made: Some(PasswordHash("hash".into())) }));
     let token = KeyOffer { secret: TOKEN, label: "token".into(), expires_ms, ..KeyOffer::default() };
     change_account(&mut server, AccountAsk::AddKey(token));
+    assert!(server.node.is_valid_key(&crate::wire::auth::key_id(&TOKEN.0)));
     server
 }
 
@@ -253,4 +255,18 @@ fn no_ban_matches_a_cluster_token() {
     change_account(&mut server, AccountAsk::Administer(ban));
     assert_eq!(server.node.state().bans().all().count(), 1);
     assert!(!server.node.keeps_out(Origin::of_cluster_token(7)));
+}
+
+#[test]
+fn a_wrong_password_is_logged_with_its_source_after_the_client_has_left() {
+    let mut server = with_token(0);
+    server.effects.clear();
+    server.step(Input::ClientCame(READER, Codec::Native(2), Origin(0xC000_0207)));
+    let key = KeyOffer { secret: KeySecret([3; 32]), label: "x".into(), ..KeyOffer::default() };
+    let ask = AccountAsk::Login { name: "ann".into(), password: Hidden("wrong horse".into()), key }.into();
+    server.step(Input::Client(READER, Ask::Account { id: 1, once: 0, ask }));
+    let Some(Effect::Hash(job, _)) = server.effects.pop() else { panic!("no hash job") };
+    server.step(Input::ClientGone(READER));
+    server.step(Input::Hashed(job, Hashed::default()));
+    assert!(format!("{:?}", server.effects).contains("kind=password source=192.0.2.7"));
 }
