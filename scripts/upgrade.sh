@@ -1,17 +1,18 @@
 #!/usr/bin/env bash
 #
-# Upgrades a cluster of the release to the programs of this tree, server by server, while clients of the release write and read. Fails if a
+# Upgrades a cluster of each release to the programs of this tree, server by server, while clients of the release write and read. Fails if a
 # message was lost, doubled or reordered, or if a writer had to wait for longer than a restart of a server takes.
 #
 #     scripts/upgrade.sh [--from COMMIT]
 #
-# Builds the release from the git history, once, into target/upgrade. Ends with 77 if it can't: then nothing was tried.
+# Builds each release (or only COMMIT) from the git history, once, into target/upgrade. Exits with 77 if one is missing.
 
 set -euo pipefail
 script=$(readlink -f "${BASH_SOURCE[0]}")
 cd "$(dirname "$script")/.."
 
-from=655b252
+releases=(655b252 30973f4)
+from=
 while (($# > 0)); do
     case $1 in
     --from)
@@ -30,6 +31,15 @@ while (($# > 0)); do
     shift
 done
 
+if [[ -z $from ]]; then
+    status=0
+    for from in "${releases[@]}"; do
+        "$script" --from "$from" || status=$?
+        ((status == 0 || status == 77)) || break
+    done
+    exit "$status"
+fi
+
 if ! commit=$(git rev-parse --quiet --verify --end-of-options "$from^{commit}"); then
     echo "commit $from isn't in the history here: git fetch --unshallow gets it" >&2
     exit 77
@@ -43,4 +53,4 @@ if [[ ! -x $release/debug/syncnetd ]]; then
     CARGO_BUILD_BUILD_DIR=$PWD/target cargo build --locked --bins --profile test --config 'profile.test.lto="off"' \
         --config profile.test.package.syncnet.opt-level=0 --manifest-path "$release/source/Cargo.toml" --target-dir "$release"
 fi
-SYNCNET_RELEASE=$release/debug cargo test --locked --test release upgrade:: -- --nocapture
+SYNCNET_RELEASE=$release/debug SYNCNET_RELEASE_COMMIT=$commit cargo test --locked --test release upgrade:: -- --nocapture

@@ -1,20 +1,33 @@
 //! What was written against the release works with this build: its data directories, what its clients say, and a cluster that is half
 //! upgraded. `tests/release` holds what the programs of the release, commit 655b252, wrote and answered.
+//! [`level5`] does the same for release 30973f4.
 
 mod support;
 
+#[path = "release/accounts.rs"]
+mod accounts;
 #[path = "torture/checker.rs"]
 mod checker;
+#[path = "release/client.rs"]
+mod client;
 #[path = "release/conversation.rs"]
 mod conversation;
+#[path = "release/history.rs"]
+mod history;
+#[path = "release/level5.rs"]
+mod level5;
 #[allow(dead_code, reason = "nobody passes by during an upgrade")]
 #[path = "torture/load.rs"]
 mod load;
+#[path = "release/transcript.rs"]
+mod transcript;
 #[path = "release/upgrade.rs"]
 mod upgrade;
 #[allow(dead_code, reason = "no disk is damaged during an upgrade")]
 #[path = "torture/watch.rs"]
 mod watch;
+#[path = "release/web.rs"]
+mod web;
 
 use std::fmt::Write as _;
 use std::fs;
@@ -26,9 +39,25 @@ use support::cluster::{Cluster, Options};
 use support::package;
 use support::run::run;
 use support::terminal::Terminal;
+use syncnet::talk::{Answer, Ask};
+use syncnet::types::FeatureLevel;
 
 fn recorded(name: &str) -> PathBuf {
     package().join("tests/release").join(name)
+}
+
+/// Returns the cluster's feature level at a server, and the highest that its program supports.
+fn levels(cluster: &Cluster, id: &str) -> (FeatureLevel, FeatureLevel) {
+    match client::Client::connect(&cluster.address(id)).request(Ask::Status { id: 1 }) {
+        Answer::Status { row, .. } => (row.level, row.supports),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn await_highest_level(cluster: &Cluster) {
+    support::wait_until("the feature level is raised", || {
+        cluster.servers.iter().map(|server| levels(cluster, &server.id)).all(|(level, supported)| level == supported)
+    });
 }
 
 /// A client program of a person who has a key of their own.

@@ -1,4 +1,4 @@
-//! A client of protocol version 1 that knows bytes and no types: it plays a recorded conversation, and asks for rooms and people.
+//! A native client that knows bytes and no types: it plays a recorded conversation, and asks for rooms and people.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -21,7 +21,11 @@ impl Connection {
 
     pub fn send(&mut self, body: &[u8]) {
         let length = u32::try_from(body.len()).expect("a short frame");
-        self.0.write_all(&[&length.to_le_bytes(), body].concat()).expect("the server reads");
+        self.send_frames(&[&length.to_le_bytes(), body].concat());
+    }
+
+    pub fn send_frames(&mut self, frames: &[u8]) {
+        self.0.write_all(frames).expect("the server reads");
     }
 
     /// The body of the next frame; empty at the end of the connection.
@@ -133,8 +137,17 @@ fn is_name(word: &str) -> bool {
 
 /// Compares an answer with its record, and learns the numbers that have names; `None` if it has another form.
 fn agrees<'t>(words: &[&'t str], mut found: &[u8], known: &mut BTreeMap<&'t str, u64>) -> Option<()> {
+    let mut after_records = Vec::new();
     for word in words {
         match *word {
+            "{" => {
+                let length = usize::try_from(number(&mut found)?).ok()?;
+                let (record, rest) = found.split_at_checked(length)?;
+                after_records.push(rest);
+                found = record;
+            }
+            "}" => found = after_records.pop()?,
+            "..." => found = &[],
             "NUMBER" => drop(number(&mut found)?),
             "NUMBERS" => (0..number(&mut found)?).try_for_each(|_| number(&mut found).map(drop))?,
             "TEXT" => drop(text(&mut found)?),
@@ -189,4 +202,11 @@ fn an_answer_of_another_form_is_noticed() {
         other[at] += 1;
         assert!(!agrees(&other), "byte {at}");
     }
+}
+
+#[test]
+fn records_and_frames_may_grow_but_not_shrink() {
+    let agrees = |answer: &[u8]| agrees(&["{", "0708", "}", "09", "..."], answer, &mut BTreeMap::new()).is_some();
+    assert!(agrees(&[2, 7, 8, 9]) && agrees(&[3, 7, 8, 0, 9, 0]));
+    assert!(!agrees(&[1, 7, 8, 9]) && !agrees(&[3, 7, 8, 9]));
 }

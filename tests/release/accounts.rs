@@ -1,0 +1,106 @@
+//! Accounts, a private room and a room-bound token during a rolling upgrade from feature level 5.
+
+use syncnet::talk::{AccountAsk, Act, Answer, Ask, Code, RoomChange};
+use syncnet::types::{FeatureLevel, RoomId};
+
+use crate::client::{Client, key, offer, password, registration, room_token};
+use crate::support::cluster::Cluster;
+use crate::support::wait_until;
+use crate::web::{Response, http};
+
+const OWNER: u8 = 0xA1;
+const MEMBER: u8 = 0xB1;
+const TOKEN: u8 = 0xA2;
+const LOGIN: u8 = 0xA3;
+const OUTSIDER: u8 = 0xE1;
+const FORGED: u8 = 0xE2;
+
+pub struct Team {
+    room: RoomId,
+    /// The acknowledged messages of the room.
+    messages: Vec<String>,
+}
+
+fn request(cluster: &Cluster, server: &str, token: u8, line: &str, body: &str) -> Response {
+    let authorization = format!("Authorization: Bearer {}", key(token).token());
+    let send = || http(&cluster.http(server), line, &[&authorization, "Idempotency-Key: upgrade"], body);
+    let mut response = None;
+    wait_until("the server is available", || response.insert(send()).status != 503);
+    response.expect("a request was sent")
+}
+
+impl Team {
+    pub fn create(cluster: &Cluster) -> Team {
+        let address = cluster.address("server3");
+        Client::register(&address, "member", MEMBER);
+        let mut owner = Client::register(&address, "owner", OWNER);
+        let room = owner.gather(Some("pay"), &["member"]);
+        assert_eq!(owner.account(room_token(TOKEN, "pay")), Ok(()));
+        Team { room, messages: Vec::new() }
+    }
+
+    /// Checks that the token writes and the member reads at every server, and that guests see no such room.
+    pub fn check_access(&mut self, cluster: &Cluster, name: &str) {
+        for server in &cluster.servers {
+            let text = format!("message {}", self.messages.len());
+            let posted = request(cluster, &server.id, TOKEN, &format!("POST /{name}"), &text);
+            assert_eq!(posted.status, 200, "at {}: {}", server.id, posted.body);
+            self.messages.push(text);
+            let read = request(cluster, &server.id, MEMBER, &format!("GET /{name}/raw?poll=1"), "");
+            assert_eq!(read.body.lines().collect::<Vec<_>>(), self.messages, "at {}", server.id);
+            assert_no_public_room(&cluster.address(&server.id), name);
+        }
+    }
+
+    /// Checks that the token follows its room through a rename, and reaches no other room of the old name.
+    pub fn check_token_is_pinned(&mut self, cluster: &Cluster) {
+        let address = cluster.address("server3");
+        let mut owner = Client::open(&address, "owner", OWNER);
+        owner.perform(Act::Change { room: self.room, change: RoomChange::Name("salaries".into()) });
+        let assert_rejected = || {
+            let response = request(cluster, "server3", TOKEN, "POST /pay", "confidential");
+            assert!((400..500).contains(&response.status), "{} {}", response.status, response.body);
+        };
+        assert_rejected();
+        assert_no_public_room(&address, "pay");
+        owner.perform(Act::Create { room: "pay".into(), or_find: false });
+        assert_rejected();
+        self.check_access(cluster, "salaries");
+    }
+}
+
+fn assert_no_public_room(address: &str, name: &str) {
+    let found = Client::connect(address).request(Ask::Lookup { id: 1, name: name.into(), fresh: true });
+    assert!(matches!(found, Answer::Room { room: None, .. }), "{found:?}");
+}
+
+/// Checks that an upgraded server verifies the password of a login that shares its retry key with a registration,
+/// although the cluster is still at the level of the release.
+pub fn check_login(cluster: &Cluster, server: &str) {
+    assert_eq!(crate::levels(cluster, server).0, FeatureLevel(5));
+    let address = cluster.address(server);
+    let login = |password, key| AccountAsk::Login { name: "owner".into(), password, key: offer(key) };
+    let mut client = Client::connect(&address);
+    let mut code = None;
+    wait_until("the server decides on the login", || {
+        client.send(&[
+            Ask::Account { id: 1, once: 7, ask: registration("outsider", OUTSIDER).into() },
+            Ask::Account { id: 2, once: 7, ask: login(password("nobody"), FORGED).into() },
+        ]);
+        for _ in 0..2 {
+            match client.receive() {
+                Answer::Account { id: 2, .. } => panic!("a wrong password was accepted"),
+                Answer::Refused { id: 2, code: refusal, .. } => code = Some(refusal),
+                _ => {}
+            }
+        }
+        code != Some(Code::Busy)
+    });
+    assert_eq!(code, Some(Code::WrongPassword));
+    assert_eq!(Client::connect(&address).account(login(password("owner"), LOGIN)), Ok(()));
+    for server in &cluster.servers {
+        let whoami = |byte| Client::identified(&cluster.address(&server.id), key(byte)).account(AccountAsk::Whoami);
+        wait_until("the new key is known", || whoami(LOGIN).is_ok());
+        assert_eq!(whoami(FORGED), Err(Code::LoginNeeded), "at {}", server.id);
+    }
+}

@@ -1,0 +1,180 @@
+//! Compatibility with release 30973f4 (feature level 5), whose programs wrote the files in `30973f4/`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use syncnet::chat::State;
+use syncnet::cluster::message::EntryKind;
+use syncnet::keep::offline;
+use syncnet::log::checkpoint::{self, Checkpoints};
+use syncnet::log::recovery::dry_run::segments;
+use syncnet::log::segment::record::RecordKind;
+use syncnet::log::segment::visit::{Visited, visit_records};
+use syncnet::types::LogIndex;
+use syncnet::wire::checkpoint::Assembly;
+use syncnet::wire::entry;
+
+use crate::client::Client;
+use crate::support::cluster::{Cluster, Options, today};
+use crate::support::run::run;
+use crate::{conversation, history, recorded, transcript};
+
+/// Each round of the history has fewer commands than lie between two checkpoints.
+const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 120";
+
+fn fixture(name: &str) -> PathBuf {
+    recorded("30973f4").join(name)
+}
+
+fn configured() -> Cluster {
+    Cluster::configured(Options { cluster: LOG, alone: true, calm: true, ..Options::default() })
+}
+
+fn start(mut cluster: Cluster, programs: &Path) -> Cluster {
+    cluster.programs = programs.to_path_buf();
+    cluster.launch_all();
+    cluster.await_leader("server1");
+    crate::await_highest_level(&cluster);
+    cluster
+}
+
+/// Unpacks the data directory, which has a checkpoint after each of the history's two rounds.
+fn unpacked() -> Cluster {
+    let cluster = configured();
+    let tar = Command::new("tar").arg("-xzf").arg(fixture("data.tar.gz")).current_dir(cluster.path("")).status();
+    assert!(tar.expect("tar").success());
+    cluster
+}
+
+/// Unpacks it without the last checkpoint, so that a server loads the first round and replays the second.
+fn unpacked_with_tail() -> Cluster {
+    let cluster = unpacked();
+    let last = checkpoints(&cluster).pop().expect("a checkpoint").applied();
+    fs::remove_file(cluster.path("server1").join(checkpoint::file_name(last))).expect("a file of ours");
+    cluster
+}
+
+/// Loads all checkpoints, oldest first.
+fn checkpoints(cluster: &Cluster) -> Vec<State> {
+    let (directory, _) = offline::open(&cluster.path("server1")).expect("a data directory");
+    let checkpoints = Checkpoints::look(directory.disk, directory.identity.directory).expect("a readable folder");
+    let mut states = Vec::new();
+    for info in checkpoints.list() {
+        let blocks = checkpoints.open_stream(&info.id).expect("a readable file");
+        let mut assembly = Assembly::new();
+        assembly
+            .take(&blocks.flat_map(|block| block.expect("a valid block")).collect::<Vec<u8>>())
+            .expect("valid rows");
+        states.push(assembly.finish().expect("a complete checkpoint").1);
+    }
+    states.sort_by_key(State::applied);
+    states
+}
+
+/// Applies the log to a state, up to and including an entry.
+fn replay(cluster: &Cluster, mut state: State, end: LogIndex) -> State {
+    let (directory, _) = offline::open(&cluster.path("server1")).expect("a data directory");
+    let mut apply = |record: Visited<'_>| {
+        let Visited::Record(_, _, header, payload) = record else { panic!("a corrupt record") };
+        match header.kind {
+            _ if header.index != state.applied().next() || header.index > end => {}
+            RecordKind::Entry if header.entry_kind == EntryKind::Command => {
+                state.begin(header.index);
+                for command in entry::open(payload).expect("a valid entry") {
+                    let (stamp, command) = command.expect("a valid command");
+                    state.command(&stamp, &command);
+                }
+            }
+            RecordKind::Entry => state.skip(header.index),
+            _ => {}
+        }
+        true
+    };
+    for segment in segments(&directory.disk).expect("a log") {
+        visit_records(&directory.disk, directory.identity.directory, segment, &mut apply).expect("a readable segment");
+    }
+    state
+}
+
+/// The digest covers the result of every command. The whole state must be equal too, or servers that start from
+/// different checkpoints could diverge later.
+#[test]
+fn the_log_replays_to_the_checkpoints_of_the_release() {
+    let cluster = unpacked();
+    let [first, last] = &checkpoints(&cluster)[..] else { panic!("expected two checkpoints") };
+    for (from, to) in [(&State::new(), first), (first, last), (&State::new(), last)] {
+        let replayed = replay(&cluster, from.clone(), to.applied());
+        assert_eq!(replayed.digest(), to.digest(), "entries {} to {}", from.applied(), to.applied());
+        assert_eq!(replayed, *to);
+    }
+}
+
+#[test]
+fn a_data_directory_keeps_accounts_tokens_and_private_rooms() {
+    let mut cluster = start(unpacked_with_tail(), &today());
+    transcript::play(&fixture("data.txt"), &cluster);
+    assert_eq!(cluster.stop("server1").0.code(), Some(0));
+    run(cluster.command("syncnetctl", &["log", "verify", "server1"]), "").code(0);
+}
+
+fn play_native(programs: &Path) {
+    let script = fs::read_to_string(fixture("native.txt")).expect("a readable file");
+    conversation::play(&script, &start(configured(), programs).address("server1"));
+}
+
+#[test]
+fn native_clients_get_the_recorded_responses() {
+    play_native(&today());
+}
+
+#[test]
+fn http_clients_get_the_recorded_responses() {
+    transcript::play(&fixture("http.txt"), &start(configured(), &today()));
+}
+
+#[test]
+fn websocket_clients_get_the_recorded_responses() {
+    transcript::play(&fixture("websocket.txt"), &start(configured(), &today()));
+}
+
+/// Plays the recordings to the release itself, which fails if one was edited to suit a later build.
+pub fn verify_recordings(release: &Path) {
+    play_native(release);
+    transcript::play(&fixture("http.txt"), &start(configured(), release));
+    transcript::play(&fixture("websocket.txt"), &start(configured(), release));
+    transcript::play(&fixture("data.txt"), &start(unpacked_with_tail(), release));
+}
+
+fn release() -> PathBuf {
+    std::env::var_os("SYNCNET_RELEASE").expect("SYNCNET_RELEASE names the programs of 30973f4").into()
+}
+
+#[test]
+#[ignore = "writes tests/release/30973f4"]
+fn record_data_directory() {
+    let mut cluster = start(configured(), &release());
+    let address = cluster.address("server1");
+    let mut filler = Client::open(&address, "filler", 0xFF);
+    let room = filler.find_or_create("filler");
+    for round in 1..=2 {
+        history::write(&address, round);
+        assert_eq!(checkpoints(&cluster).len(), usize::from(round) - 1);
+        while checkpoints(&cluster).len() < usize::from(round) {
+            filler.post(room, "until the next checkpoint");
+            std::thread::sleep(std::time::Duration::from_millis(50));
+        }
+    }
+    assert_eq!(cluster.stop("server1").0.code(), Some(0));
+    let mut tar = Command::new("tar");
+    tar.args(["-I", "gzip -9", "-cf"]).arg(fixture("data.tar.gz")).arg("server1").current_dir(cluster.path(""));
+    assert!(tar.status().expect("tar").success());
+}
+
+#[test]
+#[ignore = "writes tests/release/30973f4"]
+fn record_responses() {
+    transcript::record(&fixture("http.txt"), &start(configured(), &release()));
+    transcript::record(&fixture("websocket.txt"), &start(configured(), &release()));
+    transcript::record(&fixture("data.txt"), &start(unpacked_with_tail(), &release()));
+}

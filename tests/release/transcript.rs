@@ -1,0 +1,197 @@
+//! Records and replays conversations in JSON with a single server.
+//!
+//! | line | meaning |
+//! |---|---|
+//! | `connect NAME PATH` | opens a WebSocket |
+//! | `send NAME JSON` | sends a message on it |
+//! | `http METHOD TARGET ¦ HEADER ¦ … ¦ BODY` | sends an HTTP request |
+//! | `run PROGRAM ARGUMENT…` | runs a program |
+//! | `< NAME JSON` | the next message on that WebSocket, or the result of the last `http` or `run` |
+//!
+//! `KEY(a1)` and `TOKEN(a1)` are the key of 32 such bytes, in hex and as a token. `"$room1"` and `"$session1"` are ids,
+//! numbered by first appearance. `"$number"` and `"$text"` stand for prose and for values that differ between runs.
+//! A response may have more fields than its recording.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use crate::client::key;
+use crate::support::PATIENCE;
+use crate::support::cluster::Cluster;
+use crate::support::run::run;
+use crate::web::{WebSocket, http};
+
+/// Fields of which only the type is compared.
+const VARIABLE: &str = "address applied clients commit error expires lamport last last_log level messages now_ms \
+                        since_ms supports term time uptime uptime_ms used";
+/// A recording takes this much silence as the end of the responses.
+const SILENCE: Duration = Duration::from_millis(250);
+
+struct Player<'a> {
+    cluster: &'a Cluster,
+    sockets: BTreeMap<String, WebSocket>,
+    /// Room and session ids, by field name, in order of appearance.
+    ids: BTreeMap<String, Vec<Value>>,
+}
+
+impl Player<'_> {
+    /// Performs a request. Returns the result of `http` and `run`.
+    fn perform(&mut self, line: &str) -> Option<Value> {
+        let (line, address) = (self.expand(line), self.cluster.http("server1"));
+        let (verb, rest) = line.split_once(' ').expect("a verb");
+        let (name, argument) = rest.split_once(' ').expect("two arguments");
+        match verb {
+            "connect" => drop(self.sockets.insert(name.to_string(), WebSocket::connect(&address, argument))),
+            "send" => self.sockets.get_mut(name).expect("an open WebSocket").send(argument),
+            "http" => {
+                let parts: Vec<&str> = rest.split('¦').map(str::trim).collect();
+                let (body, headers) = parts[1..].split_last().unwrap_or((&"", &[]));
+                let response = http(&address, parts[0], headers, body);
+                return Some(
+                    json!({"status": response.status, "type": response.content_type, "body": lines(&response.body)}),
+                );
+            }
+            "run" => {
+                let ran = run(self.cluster.command(name, &argument.split(' ').collect::<Vec<_>>()), "");
+                return Some(json!({"status": ran.status.code(), "output": lines(&ran.stdout)}));
+            }
+            _ => panic!("unknown verb in {line}"),
+        }
+        None
+    }
+
+    fn expand(&self, line: &str) -> String {
+        let mut line = line.to_string();
+        for byte in 0..=u8::MAX {
+            line = line.replace(&format!("KEY({byte:02x})"), &format!("{byte:02x}").repeat(32));
+            line = line.replace(&format!("TOKEN({byte:02x})"), &key(byte).token());
+        }
+        for (field, ids) in &self.ids {
+            for (n, id) in (1..).zip(ids) {
+                line = line.replace(&format!("\"${field}{n}\""), &id.to_string());
+            }
+        }
+        line
+    }
+
+    /// Replaces ids, prose and variable values by placeholders.
+    fn mask(&mut self, value: &mut Value) {
+        if let Value::Array(values) = value {
+            return values.iter_mut().for_each(|value| self.mask(value));
+        }
+        // A deliberate correction: 30973f4 dropped the key of a deleted notice, which brought earlier versions back.
+        if value["event"] == "notice" && value["text"] == "(deleted)" && value["key"] != "" {
+            value["event"] = "message".into();
+        }
+        let is_error = value["code"].is_string() || value["type"] == "fatal";
+        // Keys and invitations expire; their ids, like those of servers, are stable.
+        let is_message = value.get("expires").is_none() && value.get("address").is_none() && value["id"].is_string();
+        let is_reminder = value["event"] == "message" && value["n"] == 0;
+        for (field, value) in value.as_object_mut().into_iter().flatten() {
+            let is_variable = VARIABLE.split(' ').any(|name| name == field)
+                || ((is_error || is_reminder) && field == "text")
+                || (is_message && field == "id");
+            match value {
+                Value::Number(_) if field == "room" || field == "session" => {
+                    let ids = self.ids.entry(field.clone()).or_default();
+                    let at = ids.iter().position(|id| id == value).unwrap_or(ids.len());
+                    if at == ids.len() {
+                        ids.push(value.clone());
+                    }
+                    *value = format!("${field}{}", at + 1).into();
+                }
+                Value::Number(_) if is_variable => *value = "$number".into(),
+                Value::String(_) if is_variable => *value = "$text".into(),
+                _ => self.mask(value),
+            }
+        }
+    }
+}
+
+/// Parses each line as JSON, as a field of a server-sent event, or as plain text.
+fn lines(text: &str) -> Vec<Value> {
+    let parse = |text: &str| serde_json::from_str(text).unwrap_or_else(|_| json!(text));
+    let line = |line: &str| match line.split_once(": ") {
+        Some(("data", data)) => json!({"data": parse(data)}),
+        Some(("id", id)) => json!({"id": id}),
+        _ => parse(line),
+    };
+    text.lines().map(line).collect()
+}
+
+/// Checks that a response equals its recording, apart from added fields.
+fn extends(found: &Value, recorded: &Value) -> bool {
+    match (found, recorded) {
+        (Value::Object(found), Value::Object(recorded)) => {
+            recorded.iter().all(|(name, recorded)| found.get(name).is_some_and(|found| extends(found, recorded)))
+        }
+        (Value::Array(found), Value::Array(recorded)) => {
+            found.len() == recorded.len()
+                && found.iter().zip(recorded).all(|(found, recorded)| extends(found, recorded))
+        }
+        _ => found == recorded,
+    }
+}
+
+fn is_comment(line: &str) -> bool {
+    line.is_empty() || line.starts_with('#')
+}
+
+/// Sends the requests of a transcript and compares the responses.
+pub fn play(file: &Path, cluster: &Cluster) {
+    let mut player = Player { cluster, sockets: BTreeMap::new(), ids: BTreeMap::new() };
+    let script = fs::read_to_string(file).expect("a readable file");
+    let mut result = None;
+    for (number, line) in (1..).zip(script.lines()).filter(|(_, line)| !is_comment(line)) {
+        let Some((name, recorded)) = line.strip_prefix("< ").and_then(|line| line.split_once(' ')) else {
+            result = player.perform(line);
+            continue;
+        };
+        let found = player.sockets.get_mut(name).map_or_else(|| result.take(), |socket| socket.receive(PATIENCE));
+        let mut found = found.unwrap_or_default();
+        player.mask(&mut found);
+        let recorded = serde_json::from_str(recorded).expect("JSON");
+        assert!(extends(&found, &recorded), "{}:{number}\nrecorded {recorded}\nreceived {found}", file.display());
+    }
+}
+
+/// Sends the requests of a transcript and writes the responses into it.
+pub fn record(file: &Path, cluster: &Cluster) {
+    let mut player = Player { cluster, sockets: BTreeMap::new(), ids: BTreeMap::new() };
+    let mut text = String::new();
+    for line in fs::read_to_string(file).expect("a readable file").lines().filter(|line| !line.starts_with("< ")) {
+        let _ = writeln!(text, "{line}");
+        if is_comment(line) {
+            continue;
+        }
+        let mut responses = Vec::from_iter(player.perform(line).map(|result| ("result".to_string(), result)));
+        // The first response may have to wait for a password hash.
+        let sender = line.split(' ').nth(1).unwrap_or_default();
+        let first = player.sockets.get_mut(sender).and_then(|socket| socket.receive(20 * SILENCE));
+        responses.extend(first.map(|message| (sender.to_string(), message)));
+        std::thread::sleep(SILENCE);
+        for (name, socket) in &mut player.sockets {
+            let messages = std::iter::from_fn(|| socket.receive(Duration::from_millis(5)));
+            responses.extend(messages.map(|message| (name.clone(), message)));
+        }
+        for (name, mut response) in responses {
+            player.mask(&mut response);
+            let _ = writeln!(text, "< {name} {response}");
+        }
+    }
+    fs::write(file, text).expect("a writable directory");
+}
+
+#[test]
+fn only_added_fields_are_tolerated() {
+    let recorded = json!({"acks": [{"code": "muted", "room": null}]});
+    assert!(extends(&json!({"acks": [{"code": "muted", "room": null, "new": 1}], "new": 1}), &recorded));
+    for acks in [json!([]), json!([{"code": "muted"}]), json!([{"code": "busy", "room": null}]), json!({})] {
+        assert!(!extends(&json!({"acks": acks}), &recorded), "{acks}");
+    }
+}
