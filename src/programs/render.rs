@@ -45,8 +45,10 @@ pub fn padded(text: &str, columns: usize) -> String {
 #[must_use]
 pub fn clean_lines(text: &str) -> String {
     let lines: Vec<String> = text.trim_end_matches('\n').split('\n').map(clean).collect();
-    lines.join("\n         | ")
+    lines.join(CONTINUATION)
 }
+
+const CONTINUATION: &str = "\n         | ";
 
 fn harmful(c: char) -> bool {
     c.is_control()
@@ -147,17 +149,39 @@ impl Style {
     }
 }
 
-/// Text of others in Markdown: what would be a sign there is a letter.
+/// Escapes one line of user text, so that Markdown shows it literally, also at the start of a line.
 #[must_use]
 pub fn markdown(text: &str) -> String {
+    // Every block marker is punctuation at the start of a line or, for an ordered list, after digits.
+    let marker = text.bytes().take_while(u8::is_ascii_digit).count();
     let mut out = String::new();
-    for c in text.chars() {
-        if "\\`*_{}[]<>#|~&!".contains(c) {
+    for (at, c) in text.char_indices() {
+        // White space at either end would be dropped, or mean indentation, a line break or the end of the paragraph.
+        let is_edge = at == 0 || at + c.len_utf8() == text.len();
+        if matches!(c, '\n' | '\r') || (is_edge && c.is_whitespace()) {
+            let _ = write!(out, "&#{};", u32::from(c));
+            continue;
+        }
+        let is_marker = at == marker && if at == 0 { c.is_ascii_punctuation() } else { matches!(c, '.' | ')') };
+        if is_marker || "\\`*_{}[]<>#|~&!$^".contains(c) {
             out.push('\\');
         }
         out.push(c);
     }
     out
+}
+
+/// Formats the heading of a Markdown timeline.
+pub(crate) fn markdown_heading(room: &str) -> String {
+    format!("# {}", markdown(&clean(room)))
+}
+
+/// Formats an event as one list item of a Markdown timeline.
+pub(crate) fn markdown_item(time: &str, item: &Item, about: &str) -> String {
+    let text = Style { colour: false }.item_about(String::new(), item, about);
+    let text = text.strip_prefix(if item.what.is_message() { " " } else { " * " }).unwrap_or(&text);
+    let lines: Vec<String> = text.split(CONTINUATION).map(markdown).collect();
+    format!("- **{time}** {}", lines.join("\\\n  "))
 }
 
 /// Rows whose columns stand below each other, two blanks apart, and how wide that is.
@@ -173,7 +197,10 @@ pub fn columns<const N: usize>(rows: &[[String; N]]) -> (Vec<String>, usize) {
 
 #[cfg(test)]
 mod tests {
+    use pulldown_cmark::{Event, Options, Parser, Tag};
+
     use super::*;
+    use crate::rng::Rng;
     use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 
     const TIME: &str = "13:00:00";
@@ -234,6 +261,74 @@ mod tests {
         let plain = Style { colour: false };
         let line = plain.item(TIME.to_string(), &item(What::Message("hi\n13:00:01 bob: I quit".into())));
         assert_eq!(line, "13:00:00 ann: hi\n         | 13:00:01 bob: I quit");
+    }
+
+    /// Returns what a reader sees: the text, with a control character where a heading, list item or bold text starts.
+    fn rendered(markdown: &str, options: Options) -> String {
+        let show = |event| match event {
+            Event::Text(text) => text.to_string(),
+            Event::HardBreak => "\n".to_string(),
+            Event::Start(Tag::Heading { .. }) => "\x01".to_string(),
+            Event::Start(Tag::Item) => "\x02".to_string(),
+            Event::Start(Tag::Strong) => "\x03".to_string(),
+            Event::Start(Tag::List(None)) | Event::End(_) => String::new(),
+            markup => panic!("{markup:?} in {markdown:?}"),
+        };
+        Parser::new_ext(markdown, options).map(show).collect()
+    }
+
+    /// Returns random markup, with line breaks if `has_lines`.
+    fn markup(rng: &mut Rng, has_lines: bool) -> String {
+        let pieces = " ¦    ¦\u{A0}¦a¦é¦7¦- ¦+ ¦* ¦1. ¦1) ¦===¦---¦# ¦> ¦```¦~~~¦:-:¦: ¦a|b¦<div>¦<!--¦&amp;¦&#35;¦**a**¦\
+                      [a](b)¦[a]: b¦[^a]¦[ ] ¦$a$¦^a^¦<http://a>";
+        let pieces: Vec<&str> = pieces.split('¦').collect();
+        let mut text = String::new();
+        for _ in 0..rng.between(1, 8) {
+            while has_lines && rng.chance(35) {
+                text.push('\n');
+            }
+            if rng.chance(25) {
+                text.push(char::from(rng.between(32, 126) as u8));
+            } else {
+                text += rng.pick(&pieces).unwrap();
+            }
+        }
+        text
+    }
+
+    #[test]
+    fn user_text_never_becomes_markup_in_a_markdown_timeline() {
+        for seed in 0..2000 {
+            let mut rng = Rng::new(seed);
+            let [room, user, line, link, about] = [(); 5].map(|()| markup(&mut rng, false));
+            let text = markup(&mut rng, true);
+            let notice =
+                Notice { title: (&line).into(), text: (&text).into(), link: (&link).into(), ..Notice::default() };
+            let amended = |amendment| What::Amended(Seq(1), Box::new(amendment));
+            let events = [
+                (What::Message((&text).into()), format!(": {text}")),
+                (What::Notice(notice.into()), format!(": {line}: {text} <{link}>")),
+                (What::Topic((&text).into()), format!(" set the topic: {}", text.replace('\n', " "))),
+                (What::Renamed((&line).into()), format!(" is now {line}")),
+                (What::Titled((&line).into()), format!(" named the room {line}")),
+                (amended(Amendment::Text((&text).into())), format!(" changed {about} to: {text}")),
+                (amended(Amendment::Reaction((&line).into(), true)), format!(" {line} {about}")),
+            ];
+            let (mut timeline, mut expected) = (markdown_heading(&room) + "\n\n", format!("\x01{room}"));
+            for (what, shown) in events {
+                timeline += &(markdown_item(TIME, &Item { user: (&user).into(), ..item(what) }, &about) + "\n");
+                expected += &format!("\x02\x03{TIME} {user}{shown}");
+            }
+            for options in [Options::empty(), Options::all() - Options::ENABLE_SMART_PUNCTUATION] {
+                assert_eq!(rendered(&timeline, options), expected, "seed {seed}:\n{timeline}");
+            }
+        }
+    }
+
+    #[test]
+    fn ordinary_text_stays_readable_as_markdown() {
+        let text = "02:10 db-1 is full (95.5 %), see https://example.org/a?b=c";
+        assert_eq!(markdown(text), text);
     }
 
     #[test]

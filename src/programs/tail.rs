@@ -328,16 +328,13 @@ impl Reader {
     /// A line of a list, below its day.
     fn markdown(&mut self, item: &Item, about: &str) -> Result<(), End> {
         if !std::mem::replace(&mut self.has_heading, true) {
-            self.out.line(&format!("# {}", render::markdown(&render::clean(&self.tail.room))))?;
+            self.out.line(&render::markdown_heading(&self.tail.room))?;
         }
         let (day, time) = self.tail.clock.get_or_insert_with(Clock::of_reports).read(item.time_ms);
         if let Some(day) = day {
             self.out.line(&format!("\n## {}\n", day.trim_matches(['-', ' '])))?;
         }
-        let line = Style { colour: false }.item_about(String::new(), item, about);
-        let lines: Vec<String> =
-            line.trim_start().trim_start_matches("* ").split("\n         | ").map(render::markdown).collect();
-        self.out.line(&format!("- **{time}** {}", lines.join("\\\n  ")))?;
+        self.out.line(&render::markdown_item(&time, item, about))?;
         Ok(())
     }
 }
