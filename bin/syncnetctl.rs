@@ -175,17 +175,7 @@ fn administer(options: Options, trust: Trust, admin: Admin, json: bool, timeout:
             },
         ));
     }
-    let is_list = admin == Admin::Users;
-    let told = accounts::admin(admin).and_then(|asked| {
-        let Some((ask, said)) = asked else { return Ok(Vec::new()) };
-        let told = if is_list {
-            accounts::all(&options, &trust, Some(timeout))
-        } else {
-            accounts::ask(options, trust, ask, Some(timeout))
-        };
-        Ok(accounts::show(&told?, &said, json))
-    });
-    match told {
+    match accounts::administer(&options, &trust, admin, json, timeout) {
         Ok(lines) => ended(print(&lines.iter().map(|line| format!("{line}\n")).collect::<String>()), 0),
         Err((code, text)) => failed(&format!("syncnetctl: {text}"), code),
     }

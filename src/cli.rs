@@ -90,6 +90,7 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &accounts::BAN,
         &accounts::BAN_ADD,
         &accounts::KEYS,
+        &accounts::KEYS_LIST,
         &accounts::AUDIT,
         &syncnetctl::CERT,
         &bench::BENCH,

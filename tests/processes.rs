@@ -19,6 +19,8 @@ mod guessers;
 mod hostile;
 #[path = "processes/intruders.rs"]
 mod intruders;
+#[path = "processes/keys.rs"]
+mod keys;
 #[path = "processes/outsiders.rs"]
 mod outsiders;
 #[path = "processes/space.rs"]

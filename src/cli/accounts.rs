@@ -204,7 +204,7 @@ pub static USER: Table = Table {
 /// `syncnetctl user add`.
 pub static USER_ADD: Table = Table {
     name: "syncnetctl user add",
-    summary: "make an account; it is no error if there is one",
+    summary: "create an account; repeating this with the same password is no error",
     usage: &["[OPTIONS] NAME"],
     options: &[&[Opt::flag("admin", "an administrator"), PASSWORD_FILE, AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[],
@@ -215,9 +215,12 @@ pub static USER_ADD: Table = Table {
 /// `syncnetctl user password`.
 pub static USER_PASSWORD: Table = Table {
     name: "syncnetctl user password",
-    summary: "give an account another password; its keys go on",
+    summary: "set an account's password; its keys stay valid unless you revoke them",
     usage: &["[OPTIONS] NAME"],
-    options: &[&[PASSWORD_FILE, AS_JSON, CONFIG], bench::COMMON],
+    options: &[
+        &[Opt::flag("revoke-keys", "also revoke the account's logins and tokens"), PASSWORD_FILE, AS_JSON, CONFIG],
+        bench::COMMON,
+    ],
     subcommands: &[],
     notes: "",
     misuse: 2,
@@ -261,9 +264,23 @@ pub static INVITE_NEW: Table = Table {
 pub static KEYS: Table = Table {
     name: "syncnetctl token",
     summary: "see to the keys that speak for an account",
-    usage: &["list [OPTIONS] NAME", "revoke [OPTIONS] NAME ID|LABEL"],
+    usage: &["list [OPTIONS] NAME|--all", "revoke [OPTIONS] NAME ID|LABEL"],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[("list", "show them"), ("revoke", "end one, at once")],
+    notes: "",
+    misuse: 2,
+};
+
+/// `syncnetctl token list`.
+pub static KEYS_LIST: Table = Table {
+    name: "syncnetctl token list",
+    summary: "list the logins and tokens of one account, or of all",
+    usage: &["[OPTIONS] NAME", "[OPTIONS] --all"],
+    options: &[
+        &[Opt::flag("all", "list the keys of all accounts, with their creation time"), AS_JSON, CONFIG],
+        bench::COMMON,
+    ],
+    subcommands: &[],
     notes: "",
     misuse: 2,
 };
@@ -322,6 +339,8 @@ pub enum Admin {
     Keys { name: String },
     Revoke { name: String, which: String },
     Audit { last: Option<u32>, follow: bool },
+    AllKeys,
+    PasswordAndRevoke { name: String, password: Password },
 }
 
 /// Where a password comes from.
@@ -350,6 +369,7 @@ pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
         ("syncnetctl user", "add") => Some(&USER_ADD),
         ("syncnetctl user", "password") => Some(&USER_PASSWORD),
         ("syncnetctl invite", "new") => Some(&INVITE_NEW),
+        ("syncnetctl token", "list") => Some(&KEYS_LIST),
         ("syncnetctl ban", "add") => Some(&BAN_ADD),
         _ => None,
     }
@@ -358,7 +378,7 @@ pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
 /// What was asked for; `None` if the table is none of these.
 pub(super) fn admin(table: &Table, found: &mut Found) -> Result<Option<Admin>, Misuse> {
     let is_group = [&USER, &INVITE, &KEYS, &BAN].contains(&table);
-    if !is_group && ![&USER_ADD, &USER_PASSWORD, &INVITE_NEW, &BAN_ADD, &AUDIT].contains(&table) {
+    if !is_group && ![&USER_ADD, &USER_PASSWORD, &INVITE_NEW, &KEYS_LIST, &BAN_ADD, &AUDIT].contains(&table) {
         return Ok(None);
     }
     let mut rest = super::syncnet::words(table, found)?.into_iter();
@@ -380,6 +400,9 @@ pub(super) fn admin(table: &Table, found: &mut Found) -> Result<Option<Admin>, M
             let rank = if found.flag("admin") { Rank::Administrator } else { Rank::Member };
             Admin::Add { name: word("NAME")?, rank, password }
         }
+        ("syncnetctl user password", _) if found.flag("revoke-keys") => {
+            Admin::PasswordAndRevoke { name: word("NAME")?, password }
+        }
         ("syncnetctl user password", _) => Admin::Password { name: word("NAME")?, password },
         ("syncnetctl invite new", _) => Admin::Invite { uses: uses()?, days: days(table, found)?.unwrap_or(7) },
         ("syncnetctl audit", _) => {
@@ -397,7 +420,8 @@ pub(super) fn admin(table: &Table, found: &mut Found) -> Result<Option<Admin>, M
         ("syncnetctl ban add", _) => Admin::Ban { network: network(word("NETWORK")?)?, days: days(table, found)? },
         ("syncnetctl ban", "list") => Admin::Bans,
         ("syncnetctl ban", "remove") => Admin::Unban { network: network(word("NETWORK")?)? },
-        ("syncnetctl token", "list") => Admin::Keys { name: word("NAME")? },
+        ("syncnetctl token list", _) if found.flag("all") => Admin::AllKeys,
+        ("syncnetctl token list", _) | ("syncnetctl token", "list") => Admin::Keys { name: word("NAME or --all")? },
         ("syncnetctl token", "revoke") => Admin::Revoke { name: word("NAME")?, which: word("ID or LABEL")? },
         _ => {
             let verbs: Vec<&str> = table.subcommands.iter().map(|(name, _)| *name).collect();

@@ -1,5 +1,9 @@
 //! What `syncnet` and `syncnetctl` do about accounts: one question to the cluster, and its answer in words or JSON.
 
+mod administration;
+
+pub use administration::administer;
+
 use std::io::{self, Read};
 use std::path::Path;
 use std::time::Duration;
@@ -106,7 +110,9 @@ pub fn own(own: Own, key: KeySecret, user: Option<&str>, machine: &str) -> Resul
                 // The variable holds the one that is.
                 None => [secret(None, "Old password: ", false)?, typed("New password: ", true)?],
             };
-            (AccountAsk::Password { old, new }, "the password was changed".to_string())
+            let said = "the password was changed; existing logins and tokens stay valid: \
+                        see `syncnet token list` and `syncnet token revoke`";
+            (AccountAsk::Password { old, new }, said.to_string())
         }
         Own::NewToken { label, scope, rooms, days } => {
             let secret = KeySecret(key::random());
@@ -119,7 +125,8 @@ pub fn own(own: Own, key: KeySecret, user: Option<&str>, machine: &str) -> Resul
     })
 }
 
-/// The same of an administrator's. Of `Audit` there is none: it is read as a room.
+/// The same of an administrator's. Of `Audit` there is none: it is read as a room. Commands that take several
+/// requests have none either: see [`administer`].
 ///
 /// # Errors
 /// [`Failed`].
@@ -147,7 +154,8 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
         Admin::Rank { name, rank } => change(name, AccountChange::Rank(rank), &format!("is {} now", rank.name())),
         Admin::Password { name, password } => {
             let password = given(password, &name)?;
-            change(name, AccountChange::Password(password), "has another password")
+            let said = "has another password; existing logins and tokens stay valid (--revoke-keys revokes them)";
+            change(name, AccountChange::Password(password), said)
         }
         Admin::Delete { name } => change(name, AccountChange::Deleted, "has no account any more"),
         Admin::Invite { uses, days } => {
@@ -165,7 +173,7 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
         Admin::Revoke { name, which } => {
             return Ok(Some((AccountAsk::RemoveKey { name, which }, "revoked".to_string())));
         }
-        Admin::Audit { .. } => return Ok(None),
+        Admin::Audit { .. } | Admin::AllKeys | Admin::PasswordAndRevoke { .. } => return Ok(None),
     };
     Ok(Some((AccountAsk::Administer(ask), said)))
 }
@@ -283,8 +291,29 @@ fn accounts(infos: &[AccountInfo], json: bool) -> Vec<String> {
 }
 
 fn keys(infos: &[KeyInfo], json: bool) -> Vec<String> {
+    if json {
+        return infos.iter().map(|info| key_json(None, info)).collect();
+    }
+    table(["ID", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], infos.iter().map(key_row))
+}
+
+/// Formats keys with the name of their account and their creation time.
+fn keys_of_accounts(keys: &[(String, KeyInfo)], json: bool) -> Vec<String> {
+    if json {
+        return keys.iter().map(|(account, info)| key_json(Some(account), info)).collect();
+    }
+    let row = |(account, info): &(String, KeyInfo)| {
+        let [id, label, scope, rooms, used, expires] = key_row(info);
+        [clean(account), id, rfc3339(info.since_ms), label, scope, rooms, used, expires]
+    };
+    table(["ACCOUNT", "ID", "CREATED", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], keys.iter().map(row))
+}
+
+fn key_json(account: Option<&str>, info: &KeyInfo) -> String {
     #[derive(Serialize)]
     struct Key<'a> {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        account: Option<&'a str>,
         id: &'a str,
         label: &'a str,
         scope: &'static str,
@@ -294,34 +323,30 @@ fn keys(infos: &[KeyInfo], json: bool) -> Vec<String> {
         expires: Option<String>,
         own: bool,
     }
-    if json {
-        let key = |info: &KeyInfo| {
-            text(&Key {
-                id: &info.id,
-                label: &info.label,
-                scope: info.reach.scope.name(),
-                rooms: &info.reach.rooms,
-                since: time(info.since_ms),
-                used: time(info.used_ms),
-                expires: time(info.expires_ms),
-                own: info.is_own,
-            })
-        };
-        return infos.iter().map(key).collect();
-    }
-    let row = |info: &KeyInfo| {
-        let rooms = if info.reach.rooms.is_empty() { "all".to_string() } else { info.reach.rooms.join(",") };
-        let own = if info.is_own { " (this one)" } else { "" };
-        [
-            info.id.clone(),
-            clean(&info.label) + own,
-            info.reach.scope.name().to_string(),
-            clean(&rooms),
-            day(info.used_ms),
-            day(info.expires_ms),
-        ]
-    };
-    table(["ID", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], infos.iter().map(row))
+    text(&Key {
+        account,
+        id: &info.id,
+        label: &info.label,
+        scope: info.reach.scope.name(),
+        rooms: &info.reach.rooms,
+        since: time(info.since_ms),
+        used: time(info.used_ms),
+        expires: time(info.expires_ms),
+        own: info.is_own,
+    })
+}
+
+fn key_row(info: &KeyInfo) -> [String; 6] {
+    let rooms = if info.reach.rooms.is_empty() { "all".to_string() } else { info.reach.rooms.join(",") };
+    let own = if info.is_own { " (this one)" } else { "" };
+    [
+        info.id.clone(),
+        clean(&info.label) + own,
+        info.reach.scope.name().to_string(),
+        clean(&rooms),
+        day(info.used_ms),
+        day(info.expires_ms),
+    ]
 }
 
 fn invitations(infos: &[InvitationInfo], json: bool) -> Vec<String> {

@@ -8,6 +8,7 @@ use super::render::clean;
 use super::{Condition, REFUSED, refusal_code};
 use crate::agent::calls::{Event, Options, Question};
 use crate::client::link::Client;
+use crate::talk::Code;
 use crate::tls::trust::Trust;
 
 /// The exit code, and why, in words.
@@ -37,6 +38,16 @@ impl Asker {
     /// # Errors
     /// [`Failed`].
     pub fn ask(&mut self, question: Question) -> Result<Event, Failed> {
+        self.try_ask(question)?.map_err(|(code, text)| (refusal_code(code), text))
+    }
+
+    /// Starts the timeout again.
+    pub(crate) fn renew(&mut self, timeout: Duration) {
+        self.until = Some(Instant::now() + timeout);
+    }
+
+    /// Asks like [`Asker::ask`], but returns a rejection with its code.
+    pub(crate) fn try_ask(&mut self, question: Question) -> Result<Result<Event, (Code, String)>, Failed> {
         let asked = self.client.ask(question).map_err(|error| cannot_start(&error))?;
         loop {
             let event = match self.until {
@@ -46,9 +57,9 @@ impl Asker {
             let Ok(event) = event else { return Err(self.condition.give_up()) };
             self.condition.watch(&event)?;
             match event {
-                Event::Account { ticket, .. } | Event::Found { ticket, .. } if ticket == asked => return Ok(event),
+                Event::Account { ticket, .. } | Event::Found { ticket, .. } if ticket == asked => return Ok(Ok(event)),
                 Event::AskRefused { ticket, code, text } if ticket == asked => {
-                    return Err((refusal_code(code), clean(&text)));
+                    return Ok(Err((code, clean(&text))));
                 }
                 _ => {}
             }

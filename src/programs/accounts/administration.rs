@@ -1,0 +1,119 @@
+//! Runs the account commands of `syncnetctl`. They use only requests of feature level 5, so they work before an upgrade.
+
+use std::time::Duration;
+
+use super::{admin, all, keys_of_accounts, show};
+use crate::agent::calls::{Event, Options, Question};
+use crate::cli::accounts::Admin;
+use crate::limits;
+use crate::programs::asking::{Asker, Failed};
+use crate::programs::render::clean;
+use crate::programs::{REFUSED, refusal_code};
+use crate::talk::{AccountAsk, AccountTold, AdminAsk, Code, KeyInfo};
+use crate::tls::trust::Trust;
+
+/// Runs a command other than `Audit` and returns the lines to print. The timeout applies to each request.
+///
+/// # Errors
+/// [`Failed`].
+pub fn administer(
+    options: &Options,
+    trust: &Trust,
+    command: Admin,
+    json: bool,
+    timeout: Duration,
+) -> Result<Vec<String>, Failed> {
+    let connect = || Asker::start(options.clone(), trust.clone(), None).map(|asker| Connection { asker, timeout });
+    let (command, revoked) = match command {
+        Admin::Users => return Ok(show(&all(options, trust, Some(timeout))?, "", json)),
+        Admin::AllKeys => {
+            let AccountTold::Accounts(accounts, _) = all(options, trust, Some(timeout))? else {
+                return Err(unexpected());
+            };
+            let (mut connection, mut keys) = (connect()?, Vec::new());
+            for account in accounts.iter().filter(|account| account.keys > 0) {
+                keys.extend(connection.keys(&account.name)?.into_iter().map(|key| (account.name.clone(), key)));
+            }
+            return Ok(keys_of_accounts(&keys, json));
+        }
+        Admin::PasswordAndRevoke { name, password } => (Admin::Password { name: name.clone(), password }, Some(name)),
+        command => (command, None),
+    };
+    let Some((request, mut summary)) = admin(command)? else { return Ok(Vec::new()) };
+    let mut connection = connect()?;
+    let response = connection.request(request.clone())?.map_err(|rejection| explain(&request, rejection))?;
+    // The password changes first, or the old one could log in again.
+    if let Some(name) = revoked {
+        let incomplete = |(code, text)| (code, format!("the password was changed, but keys may remain valid: {text}"));
+        let keeps_own = connection.revoke_keys(&name).map_err(incomplete)?;
+        let exception = if keeps_own { ", except the one that ran this command" } else { "" };
+        summary = format!("{} has another password; all logins and tokens are revoked{exception}", clean(&name));
+    }
+    Ok(show(&response, &summary, json))
+}
+
+type Rejection = (Code, String);
+
+fn failure((code, text): Rejection) -> Failed {
+    (refusal_code(code), text)
+}
+
+/// Replaces the server's text where it is written for users and not for administrators.
+fn explain(request: &AccountAsk, (code, mut text): Rejection) -> Failed {
+    if let (AccountAsk::Administer(AdminAsk::Add { name, .. }), Code::NameOwned) = (request, code) {
+        let name = clean(name);
+        text = format!(
+            "the account {name} already exists and was not changed. Check who owns it: \
+             `syncnetctl user password --revoke-keys {name}` takes it over, and \
+             `syncnetctl user promote {name}` makes it an administrator"
+        );
+    }
+    failure((code, text))
+}
+
+fn unexpected() -> Failed {
+    (REFUSED, "unexpected response from the server".to_string())
+}
+
+struct Connection {
+    asker: Asker,
+    timeout: Duration,
+}
+
+impl Connection {
+    fn request(&mut self, request: AccountAsk) -> Result<Result<AccountTold, Rejection>, Failed> {
+        self.asker.renew(self.timeout);
+        match self.asker.try_ask(Question::Account(request))? {
+            Ok(Event::Account { told, .. }) => Ok(Ok(told)),
+            Ok(_) => Err(unexpected()),
+            Err(rejection) => Ok(Err(rejection)),
+        }
+    }
+
+    /// Returns an account's keys, oldest first. An account that was just deleted has none.
+    fn keys(&mut self, name: &str) -> Result<Vec<KeyInfo>, Failed> {
+        match self.request(AccountAsk::Keys { name: name.to_string() })? {
+            Ok(AccountTold::Keys(mut keys)) => {
+                keys.sort_by_key(|key| key.since_ms);
+                Ok(keys)
+            }
+            Ok(_) => Err(unexpected()),
+            Err((Code::NoSuchAccount, _)) => Ok(Vec::new()),
+            Err(rejection) => Err(failure(rejection)),
+        }
+    }
+
+    /// Revokes all keys of an account except the caller's. Returns whether that one belongs to the account.
+    fn revoke_keys(&mut self, name: &str) -> Result<bool, Failed> {
+        // A key can add others until it is revoked, so the list is read again each time.
+        for _ in 0..2 * limits::KEYS_PER_ACCOUNT_MAX {
+            let keys = self.keys(name)?;
+            let Some(key) = keys.iter().find(|key| !key.is_own) else { return Ok(!keys.is_empty()) };
+            match self.request(AccountAsk::RemoveKey { name: name.to_string(), which: key.id.clone() })? {
+                Ok(_) | Err((Code::NoSuchKey, _)) => {}
+                Err(rejection) => return Err(failure(rejection)),
+            }
+        }
+        Err((REFUSED, format!("new keys keep appearing: run `syncnetctl user suspend {}` and try again", clean(name))))
+    }
+}
