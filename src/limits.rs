@@ -2,10 +2,12 @@
 
 mod access;
 mod people;
+mod requests;
 
 use crate::tick::Span;
 pub(crate) use access::*;
 pub use people::*;
+pub(crate) use requests::*;
 
 /// Servers in a cluster. More voters make every commit wait for more disks; five survive two failures already.
 pub const SERVERS_MAX: usize = 9;

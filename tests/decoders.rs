@@ -4,6 +4,8 @@
 
 #[path = "decoders/mod.rs"]
 mod decoders;
+#[path = "decoders/json.rs"]
+mod json;
 #[path = "decoders/samples.rs"]
 mod samples;
 

@@ -48,6 +48,8 @@ pub fn of(decoder: &str) -> Vec<Vec<u8>> {
             b"POST /hooks/slack/ops HTTP/1.1\r\nContent-Length: 46\r\n\r\npayload=%7B%22text%22%3A+%22a+%26lt%3B+b%22%7D".to_vec(),
             b"GET /ops/auth HTTP/1.1\r\nForwarded: for=\"[2001:db8::1]:80\";proto=http, for=127.0.0.1\r\n\
               X-Forwarded-For: 192.0.2.7, ::1\r\nX-Real-IP: 192.0.2.7\r\n\r\n".to_vec(),
+            b"POST / HTTP/1.1\r\nContent-Length: 66\r\n\r\n\
+              {\"topic\":\"ops\",\"tags\":[\"a\",1.5],\"message\":{\"b\":null,\"a\":\"\\u00e9\"}}".to_vec(),
         ],
         "command" => commands().iter().map(|command| command::encode(command).to_vec()).collect(),
         "entry" => commands().iter().map(entry).chain([several()]).collect(),

@@ -7,6 +7,7 @@
 mod authorizing;
 mod follow;
 pub mod hooks;
+mod json;
 mod monitoring;
 mod names;
 pub mod page;
@@ -200,6 +201,11 @@ impl Conversation {
             Stage::Following(follower) => follower.is_poll(),
             Stage::Idle | Stage::Talking(_) | Stage::Over => false,
         }
+    }
+
+    /// Returns the size of a body that is parsed as soon as the node has accepted the request's token.
+    pub(crate) fn deferred_bytes(&self) -> usize {
+        if let Stage::Admitting(admitting) = &self.stage { admitting.request.body.len() } else { 0 }
     }
 
     /// Whether it waits for a request.

@@ -4,9 +4,9 @@ use std::borrow::Cow;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use serde_json::Value;
 use sha2::{Digest, Sha256};
 
+use super::json::{Document, Json};
 use super::refusal::Refusal;
 use super::request::Request;
 use crate::agent::resident::Posting;
@@ -28,6 +28,7 @@ pub(super) const PRIORITY: &[&str] = &["x-priority", "priority", "prio", "p"];
 pub(super) const TAGS: &[&str] = &["x-tags", "tags", "tag", "ta"];
 const CLICK: &[&str] = &["x-click", "click"];
 const FILE: &[&str] = &["x-filename", "filename", "file", "f"];
+const CACHE: &[&str] = &["x-cache", "cache"];
 const SEQUENCE: &[&str] = &["x-sequence-id", "sequence-id", "sequence_id", "sid"];
 
 /// What would be lost if it were passed over: it is refused. An icon, and how a text is set, are only looks.
@@ -53,7 +54,7 @@ pub fn read(request: &Request, room: &str, key: Option<&str>) -> Result<Posting,
             return Err(unknown(what));
         }
     }
-    if matches!(&*get(&["x-cache", "cache"]).to_lowercase(), "0" | "no" | "false") {
+    if matches!(&*get(CACHE).to_lowercase(), "0" | "no" | "false") {
         return Err(unknown("messages that aren't kept"));
     }
     // Long texts are sent as files.
@@ -82,24 +83,43 @@ pub fn read(request: &Request, room: &str, key: Option<&str>) -> Result<Posting,
 pub fn read_json(request: &Request) -> Result<Posting, Refusal> {
     let bad = |text: &str| Refusal::new(400, "bad_json", text);
     let form = r#"{"topic": "ROOM", "message": "TEXT"}"#;
-    let fields: serde_json::Map<String, Value> = serde_json::from_slice(&request.body)
+    let document = Document::parse(&request.body, limits::JSON_VALUES_MAX)
         .map_err(|error| bad(&format!("post to /ROOM, or here with a body like {form}: {error}")))?;
-    let word = |name: &str| fields.get(name).map(word).unwrap_or_default();
-    let (room, body) = (word("topic"), word("message").into());
+    let fields = document.root();
+    let (room, body) = (word(fields.get("topic")), word(fields.get("message")).into());
     if room.is_empty() {
         return Err(bad(&format!("`topic` is missing, the name of the room: {form}")));
     }
-    let query = fields.keys().map(|name| (name.clone(), word(name))).collect();
+    let parameters = fields.members().filter(|(name, _)| is_parameter(name));
+    let query = parameters.map(|(name, value)| (name.to_string(), word(value))).collect();
     read(&Request { headers: request.headers.clone(), query, body, ..Request::default() }, &room, None)
 }
 
+/// Checks whether [`read`] uses a parameter of this name.
+fn is_parameter(name: &str) -> bool {
+    let supported = [TITLE, MESSAGE, PRIORITY, TAGS, CLICK, FILE, CACHE, SEQUENCE];
+    let mut names = supported.into_iter().chain(UNKNOWN.iter().map(|(names, _)| *names)).flatten();
+    names.any(|known| known.eq_ignore_ascii_case(name))
+}
+
 /// A value as it would stand in a header.
-fn word(value: &Value) -> String {
-    match value {
-        Value::Null | Value::Bool(false) => String::new(),
-        Value::String(text) => text.clone(),
-        Value::Array(values) => values.iter().map(word).collect::<Vec<_>>().join(","),
-        other => other.to_string(),
+fn word(value: Json<'_>) -> String {
+    let mut word = Vec::new();
+    append_word(value, &mut word);
+    String::from_utf8(word).unwrap_or_default()
+}
+
+fn append_word(value: Json<'_>, out: &mut Vec<u8>) {
+    if let Some(text) = value.as_str() {
+        out.extend_from_slice(text.as_bytes());
+    } else if value.is_array() {
+        for (n, element) in value.elements().enumerate() {
+            out.extend((n > 0).then_some(b','));
+            append_word(element, out);
+        }
+    } else if !value.is_null() && value != false {
+        // Writing to a vector cannot fail.
+        let _ = serde_json::to_writer(out, &value);
     }
 }
 

@@ -77,7 +77,10 @@ pub fn hear(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
 /// The bytes of the frame with which the connection ends.
 pub fn hear_whole(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
     let (mut text, mut at) = (Vec::new(), 0);
-    while let Some(frame) = read(&bytes[at..], limits::CLIENT_FRAME_BYTES_MAX - text.len())? {
+    for _ in 0..limits::WEBSOCKET_FRAGMENTS_MAX {
+        let Some(frame) = read(&bytes[at..], limits::CLIENT_FRAME_BYTES_MAX - text.len())? else {
+            return Ok(Heard::Incomplete);
+        };
         let Frame { kind, is_last, mut payload, used } = frame;
         at += used;
         match kind {
@@ -94,7 +97,7 @@ pub fn hear_whole(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
             }
         }
     }
-    Ok(Heard::Incomplete)
+    Err(closing(TOO_LONG))
 }
 
 /// A frame of a client.
@@ -187,6 +190,13 @@ mod tests {
         let mut frame = vec![first, 0x80 | payload.len() as u8, 1, 2, 3, 4];
         frame.extend(payload.iter().enumerate().map(|(n, byte)| byte ^ (n % 4 + 1) as u8));
         frame
+    }
+
+    #[test]
+    fn endless_empty_fragments_close_the_connection() {
+        let fragments = |count| [&[0x01, 0x81, 0, 0, 0, 0, b'{'], &[0, 0x80, 0, 0, 0, 0].repeat(count)[..]].concat();
+        assert_eq!(hear_whole(&fragments(100)), Ok(Heard::Incomplete));
+        assert_eq!(hear_whole(&fragments(limits::WEBSOCKET_FRAGMENTS_MAX)), Err(closing(TOO_LONG)));
     }
 
     #[test]

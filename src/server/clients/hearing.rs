@@ -53,6 +53,12 @@ pub(super) fn next(
     if conn.conversation.has_wishes() && !may_ask {
         return Next::Later;
     }
+    // HTTP and WebSocket requests are parsed before their kind is known, so large ones are charged by size.
+    let deferred = if let Conversation::Web(http) = &conn.conversation { Some(http.deferred_bytes()) } else { None };
+    let parsing = |bytes: usize| deferred.map_or(0, |deferred| (deferred + bytes) / limits::BYTES_PER_QUERY);
+    if !may_ask && parsing(conn.input.len()) > 0 {
+        return Next::Later;
+    }
     // The call that parses an HTTP request returns nothing for the node, so this origin is never out of date.
     let from = if let Conversation::Web(http) = &conn.conversation { http.origin() } else { conn.origin };
     let (said, consumed) = match conn.hear_gated(now, &mut gate) {
@@ -62,7 +68,7 @@ pub(super) fn next(
         doors::Next::Complete(Some(said), consumed) => (said, consumed),
         doors::Next::Complete(None, consumed) => {
             conn.input.consume(consumed);
-            return Next::Taken { cost: 1 };
+            return Next::Taken { cost: 1 + parsing(consumed) };
         }
     };
     let RequestGate { conn: id, node, .. } = gate;
@@ -104,5 +110,5 @@ pub(super) fn next(
         }
     };
     conn.input.consume(consumed);
-    Next::Taken { cost }
+    Next::Taken { cost: cost + parsing(consumed) }
 }

@@ -31,9 +31,24 @@ pub fn excerpt(markdown: &str) -> String {
     let mut text = pieces.next().unwrap_or_default().to_string();
     text.extend(pieces.filter_map(|piece| piece.split_once("-->")).map(|(_, behind)| behind));
     let is_frame = |line: &&str| line.is_empty() || line.starts_with(['#', '>']);
-    let paragraph: Vec<&str> =
-        text.lines().map(str::trim).skip_while(is_frame).take_while(|line| !is_frame(line)).collect();
+    let paragraph: Vec<&str> = text
+        .lines()
+        .map(str::trim)
+        .skip_while(is_frame)
+        .take_while(|line| !is_frame(line))
+        .take(SAYING_BYTES_MAX)
+        .collect();
     line(&paragraph.join(" "), SAYING_BYTES_MAX)
+}
+
+/// Returns the commit messages that a push shows, the newest first.
+pub fn newest<'a>(messages: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut newest = Vec::new();
+    for message in messages {
+        newest.truncate(COMMITS_TOLD - 1);
+        newest.insert(0, message);
+    }
+    newest
 }
 
 /// Commits or a tag that somebody has pushed.

@@ -1,22 +1,23 @@
 //! GitHub's webhook, which Gitea and Forgejo send too. Its simplest setting is "send me everything", so what a team doesn't want to read in
 //! its room is left out here.
 
-use serde_json::Value;
-
-use super::code_host::{Build, Push, deed, excerpt, subject};
+use super::code_host::{Build, Push, deed, excerpt, newest, subject};
 use super::payload::{at, first, list, text, word};
 use super::text::{SAYING_BYTES_MAX, key, line, priority, seconds_between};
+use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
 /// Reads an event. Nothing, if it isn't for the room.
 ///
 /// # Errors
 /// That it isn't one.
-pub fn read(event: &str, json: &Value) -> Result<Option<Notice<'static>>, String> {
+pub fn read(event: &str, json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     if event.is_empty() {
         return Err("no `X-GitHub-Event` header: is this GitHub's webhook?".to_string());
     }
-    if event != "ping" && !["repository", "organization", "sender", "action"].iter().any(|name| !json[name].is_null()) {
+    if event != "ping"
+        && !["repository", "organization", "sender", "action"].iter().any(|name| !json.get(name).is_null())
+    {
         return Err(format!("no `repository` in it: is this the event `{}` of GitHub?", line(event, 40)));
     }
     let place = first(json, &["repository.full_name", "organization.login"]);
@@ -24,7 +25,7 @@ pub fn read(event: &str, json: &Value) -> Result<Option<Notice<'static>>, String
 }
 
 struct Event<'a> {
-    json: &'a Value,
+    json: Json<'a>,
     place: &'a str,
     who: &'a str,
     action: &'a str,
@@ -58,29 +59,29 @@ impl Event<'_> {
 
     /// What somebody did to the thing that has this name in the event.
     fn deed(&self, verb: &str, thing: &str, said: &str) -> Notice<'static> {
-        let thing = &self.json[thing];
+        let thing = self.json.get(thing);
         let subject = subject("#", &word(thing, "number"), text(thing, "title"));
         deed(self.place, self.who, &format!("{verb} {subject}"), said.to_string(), text(thing, "html_url"))
     }
 
     fn push(&self) -> Option<Notice<'static>> {
         let commits = list(self.json, "commits");
-        let is = |name: &str| self.json[name].as_bool() == Some(true);
+        let is = |name: &str| self.json.get(name) == true;
         let push = Push {
             place: self.place,
             who: first(self.json, &["sender.login", "pusher.name"]),
             reference: text(self.json, "ref"),
             is_deleted: is("deleted") || is_nothing(text(self.json, "after")),
             is_forced: is("forced"),
-            commits: commits.len(),
-            messages: commits.iter().rev().map(|commit| text(commit, "message")).collect(),
+            commits: commits.clone().count(),
+            messages: newest(commits.map(|commit| text(commit, "message"))),
             link: first(self.json, &["compare", "compare_url", "repository.html_url"]),
         };
         push.notice()
     }
 
     fn pull_request(&self) -> Option<Notice<'static>> {
-        let is = |name: &str| self.json["pull_request"][name].as_bool() == Some(true);
+        let is = |name: &str| self.json.get("pull_request").get(name) == true;
         let said = excerpt(text(self.json, "pull_request.body"));
         let (verb, said) = match self.action {
             "opened" if is("draft") => ("opened draft", said),
@@ -109,11 +110,11 @@ impl Event<'_> {
         if self.action != "created" || text(self.json, "sender.type") == "Bot" {
             return None;
         }
-        let thing = &self.json[thing];
+        let thing = self.json.get(thing);
         let commit: String = text(thing, "commit_id").chars().take(8).collect();
         let number = if sign.is_empty() { commit } else { word(thing, "number") };
         let subject = subject(sign, &number, text(thing, "title"));
-        let comment = &self.json["comment"];
+        let comment = self.json.get("comment");
         let said = excerpt(text(comment, "body"));
         Some(deed(self.place, self.who, &format!("commented on {subject}"), said, text(comment, "html_url")))
     }
@@ -134,9 +135,9 @@ impl Event<'_> {
 
     /// Only `published` is news: `created`, `released` and `edited` come with it or after it.
     fn release(&self) -> Option<Notice<'static>> {
-        let release = &self.json["release"];
+        let release = self.json.get("release");
         let (tag, name) = (text(release, "tag_name"), text(release, "name"));
-        let kind = if release["prerelease"].as_bool() == Some(true) { "pre-release" } else { "release" };
+        let kind = if release.get("prerelease") == true { "pre-release" } else { "release" };
         let name = if name.contains(tag) { name.to_string() } else { format!("{tag} {name}") };
         let what = format!("published {kind} {}", name.trim());
         let said = excerpt(text(release, "body"));
@@ -144,7 +145,7 @@ impl Event<'_> {
     }
 
     fn workflow_run(&self) -> Option<Notice<'static>> {
-        let run = &self.json["workflow_run"];
+        let run = self.json.get("workflow_run");
         let is_over = self.action == "completed";
         let branch = text(run, "head_branch");
         let build = Build {
@@ -163,7 +164,7 @@ impl Event<'_> {
 
     /// A check by another service. GitHub's own builds send these as well, but tell more in `workflow_run`.
     fn check(&self, kind: &str) -> Option<Notice<'static>> {
-        let check = &self.json[kind];
+        let check = self.json.get(kind);
         if text(check, "app.slug") == "github-actions" {
             return None;
         }
@@ -185,7 +186,7 @@ impl Event<'_> {
     /// What older services say of a commit: one line for each of them and commit.
     fn status(&self) -> Option<Notice<'static>> {
         let context = text(self.json, "context");
-        let branch = list(self.json, "branches").first().map(|branch| text(branch, "name")).unwrap_or_default();
+        let branch = list(self.json, "branches").next().map(|branch| text(branch, "name")).unwrap_or_default();
         let build = Build {
             place: self.place,
             name: context,
@@ -204,7 +205,7 @@ impl Event<'_> {
     }
 
     fn deployment(&self) -> Option<Notice<'static>> {
-        let status = &self.json["deployment_status"];
+        let status = self.json.get("deployment_status");
         let environment = first(self.json, &["deployment_status.environment", "deployment.environment"]);
         let build = Build {
             place: self.place,
@@ -227,7 +228,7 @@ impl Event<'_> {
         if !matches!(self.action, "created" | "reopened") {
             return None;
         }
-        let alert = &self.json["alert"];
+        let alert = self.json.get("alert");
         let what =
             first(alert, &["security_advisory.summary", "rule.description", "secret_type_display_name", "secret_type"]);
         let severity = first(alert, &["security_advisory.severity", "rule.security_severity_level", "rule.severity"]);
@@ -257,8 +258,8 @@ impl Event<'_> {
 }
 
 /// How a run ended, or that it has not.
-fn state(run: &Value) -> &str {
-    if at(run, "conclusion").is_string() { text(run, "conclusion") } else { text(run, "status") }
+fn state(run: Json<'_>) -> &str {
+    if at(run, "conclusion").as_str().is_some() { text(run, "conclusion") } else { text(run, "status") }
 }
 
 /// Whether this is the hash that stands for no commit.

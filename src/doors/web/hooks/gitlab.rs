@@ -1,11 +1,10 @@
 //! GitLab's webhook. Each kind of event is ticked by whoever sets it up, so all but a few are told, if only in one short line.
 
-use serde_json::Value;
-
-use super::code_host::{Build, Push, deed, excerpt, subject};
+use super::code_host::{Build, Push, deed, excerpt, newest, subject};
 use super::github::is_nothing;
 use super::payload::{first, list, text, word};
 use super::text::{SAYING_BYTES_MAX, key, line};
+use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
 /// Failed jobs of a pipeline that are named.
@@ -15,7 +14,7 @@ const JOBS_TOLD: usize = 5;
 ///
 /// # Errors
 /// That it isn't one.
-pub fn read(json: &Value) -> Result<Option<Notice<'static>>, String> {
+pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     let kind = first(json, &["object_kind", "event_name"]);
     if kind.is_empty() {
         return Err("neither `object_kind` nor `event_name` in it: is this GitLab's webhook?".to_string());
@@ -26,7 +25,7 @@ pub fn read(json: &Value) -> Result<Option<Notice<'static>>, String> {
 }
 
 struct Event<'a> {
-    json: &'a Value,
+    json: Json<'a>,
     kind: &'a str,
     place: &'a str,
     who: &'a str,
@@ -52,7 +51,7 @@ impl Event<'_> {
 
     /// What somebody did to the merge request or issue in the event.
     fn deed(&self, verb: &str, sign: &str, said: &str) -> Notice<'static> {
-        let thing = &self.json["object_attributes"];
+        let thing = self.json.get("object_attributes");
         let subject = subject(sign, &word(thing, "iid"), text(thing, "title"));
         deed(self.place, self.who, &format!("{verb} {subject}"), said.to_string(), text(thing, "url"))
     }
@@ -69,7 +68,7 @@ impl Event<'_> {
         };
         let commits = list(self.json, "commits");
         // The list ends after twenty.
-        let count = self.json["total_commits_count"].as_u64().and_then(|count| usize::try_from(count).ok());
+        let count = self.json.get("total_commits_count").as_u64().and_then(|count| usize::try_from(count).ok());
         let push = Push {
             place: self.place,
             who: self.who,
@@ -77,8 +76,8 @@ impl Event<'_> {
             is_deleted: is_nothing(after),
             // It doesn't say.
             is_forced: false,
-            commits: count.unwrap_or(commits.len()),
-            messages: commits.iter().rev().map(|commit| text(commit, "message")).collect(),
+            commits: count.unwrap_or(commits.clone().count()),
+            messages: newest(commits.map(|commit| text(commit, "message"))),
             link: if is_nothing(after) { project } else { &link },
         };
         push.notice()
@@ -86,10 +85,10 @@ impl Event<'_> {
 
     fn merge_request(&self) -> Option<Notice<'static>> {
         let said = excerpt(text(self.json, "object_attributes.description"));
-        let is_ready =
-            self.json["changes"]["draft"]["previous"] == true && self.json["changes"]["draft"]["current"] == false;
+        let is_ready = self.json.get("changes").get("draft").get("previous") == true
+            && self.json.get("changes").get("draft").get("current") == false;
         let (verb, said) = match self.action {
-            "open" if self.json["object_attributes"]["draft"] == true => ("opened draft", said),
+            "open" if self.json.get("object_attributes").get("draft") == true => ("opened draft", said),
             "open" => ("opened", said),
             "update" if is_ready => ("asks for a review of", said),
             "reopen" => ("reopened", String::new()),
@@ -116,13 +115,13 @@ impl Event<'_> {
 
     /// A comment. Those that GitLab writes itself repeat other events.
     fn note(&self) -> Option<Notice<'static>> {
-        let note = &self.json["object_attributes"];
-        if self.action == "update" || note["system"] == true {
+        let note = self.json.get("object_attributes");
+        if self.action == "update" || note.get("system") == true {
             return None;
         }
         let commit: String = text(self.json, "commit.id").chars().take(8).collect();
         let titled = |sign: &str, thing: &str| {
-            let thing = &self.json[thing];
+            let thing = self.json.get(thing);
             subject(sign, &first_word(thing, &["iid", "id"]), text(thing, "title"))
         };
         let subject = match text(note, "noteable_type") {
@@ -136,10 +135,10 @@ impl Event<'_> {
     }
 
     fn pipeline(&self) -> Option<Notice<'static>> {
-        let pipeline = &self.json["object_attributes"];
+        let pipeline = self.json.get("object_attributes");
         let (id, branch) = (word(pipeline, "id"), text(pipeline, "ref"));
-        let has_failed = |job: &&Value| text(job, "status") == "failed" && job["allow_failure"] != true;
-        let failed = list(self.json, "builds").iter().filter(has_failed).take(JOBS_TOLD);
+        let has_failed = |job: &Json<'_>| text(*job, "status") == "failed" && job.get("allow_failure") != true;
+        let failed = list(self.json, "builds").filter(has_failed).take(JOBS_TOLD);
         let failed: Vec<String> = failed.map(|job| line(text(job, "name"), 80)).collect();
         let commit = text(self.json, "commit.message").trim().lines().next().unwrap_or_default();
         let mut said = vec![line(commit, SAYING_BYTES_MAX)];
@@ -151,11 +150,11 @@ impl Event<'_> {
             name: "pipeline",
             branch,
             state: text(pipeline, "status"),
-            seconds: seconds(&pipeline["duration"]),
+            seconds: seconds(pipeline.get("duration")),
             text: said.join("\n"),
             link: Some(text(pipeline, "url")).filter(|url| !url.is_empty()).unwrap_or(&page),
             key: self.key("pipeline", &id),
-            is_everybodys: pipeline["tag"] == true || self.is_main(branch),
+            is_everybodys: pipeline.get("tag") == true || self.is_main(branch),
         };
         build.notice()
     }
@@ -163,14 +162,14 @@ impl Event<'_> {
     /// A job. When it is tried again, its line changes again.
     fn job(&self) -> Option<Notice<'static>> {
         let (name, branch) = (text(self.json, "build_name"), text(self.json, "ref"));
-        let is_needed = self.json["build_allow_failure"] != true;
+        let is_needed = self.json.get("build_allow_failure") != true;
         let page = format!("{}/-/jobs/{}", text(self.json, "project.web_url"), word(self.json, "build_id"));
         let build = Build {
             place: self.place,
             name: &format!("job {}", line(name, 80)),
             branch,
             state: text(self.json, "build_status"),
-            seconds: seconds(&self.json["build_duration"]),
+            seconds: seconds(self.json.get("build_duration")),
             text: line(text(self.json, "commit.message"), SAYING_BYTES_MAX),
             link: &page,
             key: self.key(name, &word(self.json, "pipeline_id")),
@@ -203,8 +202,8 @@ impl Event<'_> {
 
     /// What has no form of its own: wiki pages, milestones, feature flags, tokens that expire, weak places, members.
     fn other(&self) -> Notice<'static> {
-        let thing = match &self.json["object_attributes"] {
-            Value::Null => self.json,
+        let thing = match self.json.get("object_attributes") {
+            thing if thing.is_null() => self.json,
             thing => thing,
         };
         let details = ["action", "state", "active", "severity", "expires_at", "group_access"];
@@ -232,11 +231,11 @@ impl Event<'_> {
 }
 
 /// The first of these numbers or texts that is there.
-fn first_word(json: &Value, names: &[&str]) -> String {
+fn first_word(json: Json<'_>, names: &[&str]) -> String {
     names.iter().map(|name| word(json, name)).find(|word| !word.is_empty()).unwrap_or_default()
 }
 
 /// Whole seconds of a duration, which may have a fraction.
-fn seconds(duration: &Value) -> Option<u64> {
+fn seconds(duration: Json<'_>) -> Option<u64> {
     duration.as_f64().filter(|seconds| *seconds >= 0.0).map(|seconds| seconds as u64)
 }

@@ -1,10 +1,9 @@
 //! Grafana's webhook contact point. Since version 9 it sends what Alertmanager sends and more; the alerting before that sent one rule at a time.
 
-use serde_json::Value;
-
 use super::alertmanager;
 use super::payload::{list, text, word};
 use super::text::{SAYING_BYTES_MAX, key, line, priority};
+use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
 /// Series of an old alert that are told.
@@ -14,8 +13,8 @@ const SERIES_TOLD: usize = 5;
 ///
 /// # Errors
 /// That it isn't one.
-pub fn read(json: &mut Value) -> Result<Option<Notice<'static>>, String> {
-    if !json["alerts"].is_array() {
+pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
+    if !json.get("alerts").is_array() {
         let rule = text(json, "ruleName");
         if rule.is_empty() {
             return Err(
@@ -37,14 +36,14 @@ pub fn read(json: &mut Value) -> Result<Option<Notice<'static>>, String> {
 }
 
 /// A notification of the alerting before version 9.
-fn of_rule(json: &Value, rule: &str) -> Notice<'static> {
+fn of_rule(json: Json<'_>, rule: &str) -> Notice<'static> {
     let (state, tag) = match text(json, "state") {
         "ok" => ("RESOLVED".to_string(), "resolved"),
         "alerting" | "" => ("FIRING".to_string(), "firing"),
         // `no_data`, `pending`, `paused`.
         other => (line(other, 20).replace('_', " ").to_uppercase(), ""),
     };
-    let series = list(json, "evalMatches").iter().take(SERIES_TOLD).filter(|series| !series["metric"].is_null());
+    let series = list(json, "evalMatches").take(SERIES_TOLD).filter(|series| !series.get("metric").is_null());
     let series: Vec<String> = series
         .map(|series| line(&format!("{}={}", word(series, "metric"), word(series, "value")), SAYING_BYTES_MAX))
         .collect();

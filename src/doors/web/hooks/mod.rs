@@ -62,13 +62,14 @@ pub fn read(
     body: &[u8],
     bytes_max: usize,
 ) -> Result<Hooked, String> {
-    let mut json = payload::parse(body)?;
+    let document = payload::parse(body)?;
+    let json = document.root();
     let notice = match sender {
-        Sender::Alertmanager => alertmanager::read(&mut json)?,
-        Sender::Grafana => grafana::read(&mut json)?,
-        Sender::Github => github::read(&header("X-GitHub-Event").unwrap_or_default(), &json)?,
-        Sender::Gitlab => gitlab::read(&json)?,
-        Sender::Slack => Some(slack::read(&json)?),
+        Sender::Alertmanager => alertmanager::read(json)?,
+        Sender::Grafana => grafana::read(json)?,
+        Sender::Github => github::read(&header("X-GitHub-Event").unwrap_or_default(), json)?,
+        Sender::Gitlab => gitlab::read(json)?,
+        Sender::Slack => Some(slack::read(json)?),
     };
     let notice = notice.map(|notice| text::fit(&notice, bytes_max));
     if notice.as_ref().is_some_and(Notice::is_empty) {

@@ -1,14 +1,15 @@
 //! The body of a hook as JSON, and what stands where in it. A field that is missing, null or of another type reads as empty: senders leave
 //! out what they please, and a notice with a gap is better than none.
 
-use serde_json::Value;
+use crate::doors::web::json::{Document, Json};
+use crate::limits;
 
 /// Reads a body: JSON, or a form with JSON in its field `payload`. Its first character tells which; the content type that scripts announce
 /// is often wrong.
 ///
 /// # Errors
 /// Why there is no JSON in it.
-pub fn parse(body: &[u8]) -> Result<Value, String> {
+pub fn parse(body: &[u8]) -> Result<Document, String> {
     // A wrong byte in a name costs that name, not the notice.
     let body = String::from_utf8_lossy(body);
     let body = body.trim_start_matches('\u{FEFF}').trim();
@@ -23,10 +24,10 @@ pub fn parse(body: &[u8]) -> Result<Value, String> {
 }
 
 /// The JSON of a field that begins here.
-fn form(rest: &str) -> Result<Value, String> {
+fn form(rest: &str) -> Result<Document, String> {
     // `curl -d 'payload={…}'` encodes nothing: `&`, `+` and `%` mean themselves then.
     if rest.starts_with('{')
-        && let Ok(value) = serde_json::from_str(rest)
+        && let Ok(value) = Document::parse(rest.as_bytes(), limits::JSON_VALUES_MAX)
     {
         return Ok(value);
     }
@@ -38,9 +39,15 @@ fn decoded(field: &str) -> String {
     percent_encoding::percent_decode_str(&field.replace('+', " ")).decode_utf8_lossy().into_owned()
 }
 
-fn json(text: &str) -> Result<Value, String> {
-    let read = serde_json::from_str(text);
-    let read = read.or_else(|error| serde_json::from_str(&without_halves(text)).map_err(|_| error));
+fn json(text: &str) -> Result<Document, String> {
+    let parse = |text: &str| Document::parse(text.as_bytes(), limits::JSON_VALUES_MAX);
+    let read = match parse(text) {
+        Err(error) if error.is_data() => {
+            return Err(format!("the JSON body is too large ({error}): send less at once"));
+        }
+        Err(error) if text.contains("\\u") => parse(&without_halves(text)).map_err(|_| error),
+        read => read,
+    };
     let hint = "if a script or template makes it, look for a quotation mark without `\\`";
     read.map_err(|error| format!("the body isn't JSON ({error}): {hint}"))
 }
@@ -68,31 +75,32 @@ fn without_halves(text: &str) -> String {
 }
 
 /// The value at a path of names with dots between them.
-pub fn at<'a>(json: &'a Value, path: &str) -> &'a Value {
-    path.split('.').fold(json, |value, name| &value[name])
+pub fn at<'a>(json: Json<'a>, path: &str) -> Json<'a> {
+    path.split('.').fold(json, Json::get)
 }
 
 /// The text at a path.
-pub fn text<'a>(json: &'a Value, path: &str) -> &'a str {
+pub fn text<'a>(json: Json<'a>, path: &str) -> &'a str {
     at(json, path).as_str().unwrap_or_default()
 }
 
 /// The first of these texts that isn't empty.
-pub fn first<'a>(json: &'a Value, paths: &[&str]) -> &'a str {
+pub fn first<'a>(json: Json<'a>, paths: &[&str]) -> &'a str {
     paths.iter().map(|path| text(json, path)).find(|text| !text.trim().is_empty()).unwrap_or_default()
 }
 
 /// The list at a path.
-pub fn list<'a>(json: &'a Value, path: &str) -> &'a [Value] {
-    at(json, path).as_array().map_or(&[], Vec::as_slice)
+pub fn list<'a>(json: Json<'a>, path: &str) -> impl Iterator<Item = Json<'a>> + Clone + use<'a> {
+    at(json, path).elements()
 }
 
 /// A number or text at a path, as people write it. Empty for anything else.
-pub fn word(json: &Value, path: &str) -> String {
-    match at(json, path) {
-        Value::String(text) => text.clone(),
-        Value::Null | Value::Array(_) | Value::Object(_) => String::new(),
-        other => other.to_string(),
+pub fn word(json: Json<'_>, path: &str) -> String {
+    let value = at(json, path);
+    match value.as_str() {
+        Some(text) => text.to_string(),
+        None if value.is_null() || value.is_array() || value.is_object() => String::new(),
+        None => serde_json::to_string(&value).unwrap_or_default(),
     }
 }
 
@@ -101,6 +109,10 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    fn parse(body: &[u8]) -> Result<serde_json::Value, String> {
+        super::parse(body).map(|document| json!(document.root()))
+    }
 
     #[test]
     fn json_is_found_in_a_form_whoever_encoded_it() {
@@ -137,16 +149,14 @@ mod tests {
 
     #[test]
     fn a_gap_reads_as_empty() {
-        let json = json!({"a": {"b": null, "c": "text", "d": 7, "e": [1, 2]}});
+        let document = super::parse(br#"{"a": {"b": null, "c": "text", "d": 7, "e": [1, 2]}}"#).unwrap();
+        let json = document.root();
         assert_eq!(
-            (text(&json, "a.c"), text(&json, "a.b"), text(&json, "x.y.z"), text(&json, "a.c.d")),
+            (text(json, "a.c"), text(json, "a.b"), text(json, "x.y.z"), text(json, "a.c.d")),
             ("text", "", "", "")
         );
-        assert_eq!(
-            (word(&json, "a.c"), word(&json, "a.d"), word(&json, "a.e")),
-            ("text".into(), "7".into(), "".into())
-        );
-        assert_eq!((list(&json, "a.e").len(), list(&json, "a.d").len()), (2, 0));
-        assert_eq!(first(&json, &["a.b", "a.c"]), "text");
+        assert_eq!((word(json, "a.c"), word(json, "a.d"), word(json, "a.e")), ("text".into(), "7".into(), "".into()));
+        assert_eq!((list(json, "a.e").count(), list(json, "a.d").count()), (2, 0));
+        assert_eq!(first(json, &["a.b", "a.c"]), "text");
     }
 }

@@ -3,10 +3,9 @@
 
 mod markup;
 
-use serde_json::Value;
-
 use super::payload::{list, text};
 use super::text::{line, lines, link};
+use crate::doors::web::json::Json;
 use crate::limits;
 use crate::talk::Notice;
 
@@ -17,10 +16,10 @@ const PARTS_MAX: usize = 100;
 ///
 /// # Errors
 /// That there is nothing to read in it.
-pub fn read(json: &Value) -> Result<Notice<'static>, String> {
+pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
     let attachments = list(json, "attachments");
     let mut page =
-        Page { link: link(attachments.iter().map(|part| text(part, "title_link"))).to_string(), ..Page::default() };
+        Page { link: link(attachments.clone().map(|part| text(part, "title_link"))).to_string(), ..Page::default() };
     for block in list(json, "blocks") {
         page.block(block);
     }
@@ -59,8 +58,10 @@ impl Page {
         let plain = lines(&markup::plain(markup, &mut self.link), limits::MESSAGE_BYTES_CEILING);
         // What goes beyond that is cut anyway.
         let is_full = self.said.iter().map(String::len).sum::<usize>() >= limits::MESSAGE_BYTES_CEILING;
-        let whole_lines = format!("\n{plain}\n");
-        let is_said = |said: &String| format!("\n{said}\n").contains(&whole_lines);
+        let framed = format!("\n{plain}\n");
+        let (first, last) = (&framed[1..], &framed[..framed.len() - 1]);
+        let is_said =
+            |said: &String| *said == plain || said.starts_with(first) || said.ends_with(last) || said.contains(&framed);
         if !is_full && !plain.is_empty() && plain != self.title && !self.said.iter().any(is_said) {
             self.said.push(plain);
         }
@@ -87,7 +88,7 @@ impl Page {
         }
     }
 
-    fn block(&mut self, block: &Value) {
+    fn block(&mut self, block: Json<'_>) {
         match text(block, "type") {
             "header" => self.head(text(block, "text.text")),
             "section" => {
@@ -95,7 +96,7 @@ impl Page {
                 for field in list(block, "fields") {
                     self.section(text(field, "text"));
                 }
-                self.button(&block["accessory"]);
+                self.button(block.get("accessory"));
             }
             "context" => {
                 for element in list(block, "elements") {
@@ -108,7 +109,7 @@ impl Page {
                 self.say(&markup);
             }
             "markdown" => self.say(text(block, "text")),
-            "actions" => list(block, "elements").iter().for_each(|element| self.button(element)),
+            "actions" => list(block, "elements").for_each(|element| self.button(element)),
             // Pictures and rulers.
             _ => {}
         }
@@ -124,13 +125,13 @@ impl Page {
         }
     }
 
-    fn button(&mut self, button: &Value) {
+    fn button(&mut self, button: Json<'_>) {
         if self.link.is_empty() {
             self.link = link([text(button, "url")]).to_string();
         }
     }
 
-    fn attachment(&mut self, attachment: &Value) {
+    fn attachment(&mut self, attachment: Json<'_>) {
         self.is_alarm |= is_red(text(attachment, "color"));
         let before = (self.title.len(), self.said.len());
         for block in list(attachment, "blocks") {

@@ -7,6 +7,8 @@ use serde::Deserialize;
 use super::Speaker;
 use crate::config::hex;
 use crate::doors::Said;
+use crate::doors::web::json::{Document, nodes_at_most};
+use crate::limits;
 use crate::talk::{
     AccountAsk, Act, AdminAsk, Amendment, Ask, Begin, Head, Hidden, KeyOffer, KeySecret, Name, Numbered, RoomChange,
     Search, Standing, Until,
@@ -204,6 +206,10 @@ impl Deed {
 /// # Errors
 /// What is wrong with it.
 pub fn read(bytes: &[u8], speaker: &Speaker) -> Result<Said<'static>, String> {
+    // To find the `type`, serde buffers all values, including those of unknown fields.
+    if nodes_at_most(bytes) > limits::WEBSOCKET_VALUES_MAX {
+        Document::parse(bytes, limits::WEBSOCKET_VALUES_MAX).map_err(|error| error.to_string())?;
+    }
     let asked: Asked = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
     Ok(Said::Ask(match asked {
         Asked::Open { name, key, secret, guess } => {

@@ -1,9 +1,8 @@
 //! Slack's markup as plain text.
 
-use serde_json::Value;
-
 use crate::doors::web::hooks::payload::{first, list, text};
 use crate::doors::web::hooks::text::link;
+use crate::doors::web::json::Json;
 
 /// Writes a text without its markup. Its first link with a name becomes `page` if that is empty: then the name is enough.
 pub fn plain(markup: &str, page: &mut String) -> String {
@@ -69,7 +68,7 @@ fn unescaped(text: &str) -> String {
 }
 
 /// Appends the markup of a block `rich_text`, or of what is in it. As deep as JSON may be.
-pub fn rich(part: &Value, markup: &mut String) {
+pub fn rich(part: Json<'_>, markup: &mut String) {
     match text(part, "type") {
         "text" => markup.push_str(text(part, "text")),
         "link" => markup.push_str(&format!("<{}|{}>", text(part, "url"), text(part, "text"))),

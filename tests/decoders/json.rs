@@ -1,0 +1,103 @@
+//! Large JSON requests of any shape take memory in proportion to their size, on every route.
+
+use std::net::Ipv4Addr;
+use std::sync::{Arc, PoisonError};
+
+use stats_alloc::Region;
+use syncnet::doors::web::Conversation;
+use syncnet::doors::web::page::{Speaker, asked};
+use syncnet::doors::{Next, Said};
+use syncnet::limits::{CLIENT_FRAME_BYTES_MAX, HTTP_BODY_BYTES_MAX};
+use syncnet::talk::Auth;
+use syncnet::types::Origin;
+
+use crate::{ALONE, COUNTED};
+
+/// Each route with a valid body. `@` marks an array that the route reads, or one that it ignores.
+const ROUTES: [(&str, &str); 8] = [
+    ("/", r#"{"topic":"ops","unused":@}"#),
+    ("/", r#"{"topic":"ops","tags":@}"#),
+    ("/hooks/slack/ops", r#"{"text":"a","attachments":@}"#),
+    ("/hooks/slack/ops", r#"payload={"text":"a","unused":@}"#),
+    ("/hooks/alertmanager/ops", r#"{"alerts":@}"#),
+    ("/hooks/grafana/ops", r#"{"alerts":[{"labels":{"a":@}}]}"#),
+    ("/hooks/github/ops", r#"{"repository":{},"commits":@}"#),
+    ("/hooks/gitlab/ops", r#"{"object_kind":"push","commits":@}"#),
+];
+
+/// Returns the array elements that are most expensive for their size.
+fn shapes() -> Vec<String> {
+    let nested = |open: &str, close: &str| open.repeat(100) + "0" + &close.repeat(100);
+    let flat = ["0", "{}", r#"{"":0}"#, r#""\n""#].map(String::from);
+    flat.into_iter().chain([nested(r#"{"":"#, "}"), nested("[", "]")]).collect()
+}
+
+fn fill(template: &str, element: &str, bytes: usize) -> String {
+    let count = (bytes - template.len()) / (element.len() + 1);
+    template.replace('@', &format!("[{}{element}]", format!("{element},").repeat(count - 1)))
+}
+
+/// Returns the title of the posted message, if any, and the sum of all allocations, which is more than their peak.
+fn post(path: &str, body: &str) -> (Option<String>, usize) {
+    let request =
+        format!("POST {path} HTTP/1.1\r\nX-GitHub-Event: push\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+    let mut conversation = Conversation::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), Auth::Open);
+    let (region, mut out, mut rest) = (Region::new(COUNTED), Vec::new(), request.as_bytes());
+    let mut title = None;
+    while !rest.is_empty() || conversation.has_wishes() {
+        let Next::Complete(said, used) = conversation.next(rest, 0, &mut out) else { panic!("{path}: incomplete") };
+        rest = &rest[used..];
+        if let Some(Said::Post(posting)) = said {
+            title = Some(posting.notice.title.to_string());
+        }
+    }
+    assert!(title.is_some() || out.starts_with(b"HTTP/1.1 4"), "{path}: neither posted nor rejected");
+    (title, region.change().bytes_allocated)
+}
+
+#[test]
+fn http_bodies_allocate_a_small_multiple_of_their_size() {
+    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    for (path, template) in ROUTES {
+        for shape in shapes() {
+            // The smaller body stays below the limit of values.
+            for bytes in [HTTP_BODY_BYTES_MAX / 16, HTTP_BODY_BYTES_MAX] {
+                let (_, allocated) = post(path, &fill(template, &shape, bytes));
+                assert!(allocated <= 14 * bytes, "{template} with {bytes} bytes of {shape}: {allocated}");
+            }
+        }
+    }
+}
+
+#[test]
+fn ordinary_bodies_of_the_largest_size_are_posted() {
+    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let element =
+        r#"{"status":"firing","labels":{"alertname":"Disk","instance":"db1"},"message":"m","added":["a.rs"]}"#;
+    for (path, template) in ROUTES.into_iter().filter(|(_, template)| !template.contains("tags")) {
+        let body = fill(template, element, HTTP_BODY_BYTES_MAX);
+        let (title, allocated) = post(path, &body);
+        assert!(title.is_some() && allocated <= 5 * body.len(), "{template}: {title:?}, {allocated}");
+        if path.contains("alertmanager") {
+            assert_eq!(title, Some(format!("FIRING: Disk ({})", body.matches("db1").count())));
+        }
+    }
+}
+
+#[test]
+fn websocket_requests_allocate_a_small_multiple_of_their_size() {
+    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let is_accepted = |template: &str, element: &str| {
+        let request = fill(template, element, CLIENT_FRAME_BYTES_MAX);
+        let region = Region::new(COUNTED);
+        let result = asked::read(request.as_bytes(), &Speaker::default());
+        let allocated = region.change().bytes_allocated;
+        assert!(allocated <= 6 * request.len(), "{template} with {element}: {allocated}");
+        result.is_ok()
+    };
+    for shape in shapes() {
+        assert!(!is_accepted(r#"{"type":"ping","id":1,"unused":@}"#, &shape));
+        assert!(!is_accepted(r#"{"type":"search","id":1,"words":@}"#, &shape));
+    }
+    assert!(is_accepted(r#"{"type":"act","n":1,"oldest":1,"act":{"post":{"room":1,"text":"@"}}}"#, "{}"));
+}
