@@ -309,6 +309,10 @@ impl State {
         self.rooms.after(id)
     }
 
+    pub(crate) fn room_count(&self) -> usize {
+        self.rooms.len()
+    }
+
     /// All rooms: id, last position, last number.
     pub fn room_ends(&self) -> impl Iterator<Item = (RoomId, Position, Seq)> + '_ {
         let rooms = self.rooms.after(RoomId(0));

@@ -12,3 +12,5 @@ pub(crate) const WEBSOCKET_FRAGMENTS_MAX: usize = 4096;
 /// Bytes of an HTTP or WebSocket request that count as one query in the budget of a loop iteration, so that an iteration
 /// parses at most one large body.
 pub(crate) const BYTES_PER_QUERY: usize = 8 * 1024;
+/// Rooms of the cluster for which a room list counts as one more query: an iteration scans a full table twice at most.
+pub(crate) const ROOMS_PER_QUERY: usize = 2 * super::ROOMS_MAX / super::CLIENT_QUESTIONS_PER_TURN;

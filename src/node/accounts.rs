@@ -254,7 +254,6 @@ impl Node {
                 Err(code) => self.refuse(conn, id, code),
             }
         }
-        self.review();
     }
 
     /// Gives changes again that may be lost, and gives up on those for which nobody waits any more.

@@ -1,7 +1,7 @@
 //! From a committed entry to what it brings about: the state changes, the client is told, the items go to the room's readers. Only
 //! entries that are durable on this server are applied, so that the state never knows more than the disk.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::fanout::Channel;
 use super::{Effect, Level, Node, Reading, Turn};
@@ -38,6 +38,18 @@ pub(super) struct Applying {
     stuck: Option<Tick>,
     /// See [`Node::rooms_changed`].
     rooms_changed: LogIndex,
+    access_changes: AccessChanges,
+}
+
+/// What the commands of a batch mean for open connections. It is handled once after the batch, before anything is
+/// delivered, so that the cost is not the product of commands and connections.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct AccessChanges {
+    /// An account, key or ban may have changed, which can affect any connection.
+    accounts: bool,
+    /// Rooms whose subscribers may have lost access.
+    rooms: BTreeSet<RoomId>,
+    invitations: BTreeMap<AccountId, BTreeSet<RoomId>>,
 }
 
 impl Applying {
@@ -101,6 +113,7 @@ impl Node {
         }
         if self.state.applied() > before {
             self.cluster.applied(self.state.applied());
+            self.handle_access_changes();
         }
         let all = self.state.applied() >= self.cluster.commit();
         self.applying.reached(self.state.applied(), all && self.cluster.role() == ReplicaRole::Leader);
@@ -212,7 +225,10 @@ impl Node {
             // Who may talk may have changed.
             Reply::None if matches!(command, Command::Leader(LeaderCommand::Admit { .. })) => self.admit_anew(),
             Reply::None => {}
-            Reply::Account { ticket, result } => self.changed(ticket, result),
+            Reply::Account { ticket, result } => {
+                self.applying.access_changes.accounts = true;
+                self.changed(ticket, result);
+            }
             Reply::Opened { secret, result } => {
                 if let Some(conn) = self.connections.of_secret(&secret) {
                     match result {
@@ -248,14 +264,14 @@ impl Node {
             // It is named after its entry.
             Act::Gather { people, .. } => self.invite(RoomId(index.0), people),
             Act::Place { room, person, standing } => {
-                self.review_readers();
+                self.applying.access_changes.rooms.insert(*room);
                 if *standing > Some(Standing::Banned) {
                     self.invite(*room, std::slice::from_ref(person));
                 }
             }
-            Act::Change { .. } => {
+            Act::Change { room, .. } => {
                 self.applying.rooms_changed = index;
-                self.review_readers();
+                self.applying.access_changes.rooms.insert(*room);
             }
             // What was encoded of the room still says it.
             Act::Amend { room, amendment: Amendment::Deleted, .. } => self.fanout.reset(self.state.end_of(*room)),
@@ -263,21 +279,39 @@ impl Node {
         }
     }
 
-    /// Tells these people that there is a room for them, if there is.
     fn invite(&mut self, room: RoomId, people: &[Name]) {
-        let accounts = self.state.accounts();
-        let people: Vec<AccountId> =
-            people.iter().filter_map(|name| accounts.named(&name.folded)).map(|it| it.id).collect();
+        for account in people.iter().filter_map(|name| self.state.accounts().named(&name.folded)) {
+            self.applying.access_changes.invitations.entry(account.id).or_default().insert(room);
+        }
+    }
+
+    fn handle_access_changes(&mut self) {
+        let AccessChanges { accounts, rooms, invitations } = std::mem::take(&mut self.applying.access_changes);
+        if accounts {
+            self.review();
+        }
+        for room in rooms {
+            for conn in self.fanout.subscribers(room) {
+                self.review_reader(conn, room);
+            }
+        }
+        if !invitations.is_empty() {
+            self.announce_rooms(&invitations);
+        }
+    }
+
+    /// Notifies accounts of the rooms to which they were invited, if they can still read them.
+    fn announce_rooms(&mut self, invitations: &BTreeMap<AccountId, BTreeSet<RoomId>>) {
         for conn in self.connections.ids() {
             // Other clients would take it for the answer to a question of theirs.
             let codec = self.connections.get(conn).and_then(|connection| connection.codec);
             let takes_news = matches!(codec, Some(Codec::Native(2..) | Codec::Page));
-            if !takes_news || !self.account_on(conn).is_some_and(|account| people.contains(&account)) {
-                continue;
-            }
-            if let Ok(Some(room)) = self.room_for(conn, room) {
-                let room = Some(self.info(conn, room));
-                self.reply(conn, Answer::Room { id: 0, room, fresh: true });
+            let rooms = self.account_on(conn).filter(|_| takes_news).and_then(|account| invitations.get(&account));
+            for &room in rooms.into_iter().flatten() {
+                if let Ok(Some(room)) = self.room_for(conn, room) {
+                    let room = Some(self.info(conn, room));
+                    self.reply(conn, Answer::Room { id: 0, room, fresh: true });
+                }
             }
         }
     }

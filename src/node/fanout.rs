@@ -150,6 +150,11 @@ impl Fanout {
         all.flat_map(|(conn, cursors)| cursors.iter().map(|cursor| (*conn, cursor.channel.0))).collect()
     }
 
+    /// Returns the connections that subscribe to a room.
+    pub(super) fn subscribers(&self, room: RoomId) -> Vec<ConnId> {
+        self.streams.range(all_of(room)).flat_map(|(_, stream)| stream.subscribers.keys().copied()).collect()
+    }
+
     /// Ends a subscription at once.
     pub fn unsubscribe(&mut self, conn: ConnId, room: RoomId) {
         self.offer = None;
@@ -224,11 +229,13 @@ impl Fanout {
     pub fn reset(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position)>) {
         self.offer = None;
         for (room, last) in rooms {
-            for (_, stream) in self.streams.range_mut(all_of(room)) {
+            for (&channel, stream) in self.streams.range_mut(all_of(room)) {
                 self.bytes -= stream.weight();
                 stream.tail = Block::new(last.next());
                 stream.blocks.clear();
-                self.ready.extend(stream.subscribers.keys());
+                if !std::mem::replace(&mut stream.is_fresh, true) {
+                    self.fresh.push(channel);
+                }
             }
         }
     }

@@ -178,10 +178,14 @@ impl Node {
     /// Ends the connections that follow a room without the right to read it. Their clients come again, and are told why.
     pub(super) fn review_readers(&mut self) {
         for (conn, room) in self.fanout.subscriptions() {
-            if !matches!(self.room_for(conn, room), Ok(Some(_))) {
-                self.fanout.forget(conn);
-                self.fatal(conn, "what this connection may read has changed");
-            }
+            self.review_reader(conn, room);
+        }
+    }
+
+    pub(super) fn review_reader(&mut self, conn: ConnId, room: RoomId) {
+        if !matches!(self.room_for(conn, room), Ok(Some(_))) {
+            self.fanout.forget(conn);
+            self.fatal(conn, "what this connection may read has changed");
         }
     }
 

@@ -14,6 +14,7 @@ mod availability;
 mod commands;
 mod confusables;
 mod connections;
+mod fairness;
 pub mod fanout;
 mod figures;
 mod identity;

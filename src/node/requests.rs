@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use super::accounts::Deferred;
 use super::connections::Caller;
+use super::fairness::ReadSlots;
 use super::identity::ACCOUNTS;
 use super::{CredentialKind, Effect, Node};
 use crate::chat::command::{Command, KeyId, Open, ServerCommand};
@@ -63,12 +64,14 @@ pub(super) struct Questions {
     again: BTreeMap<ConnId, (SessionId, [u8; 16])>,
     /// When.
     again_at: Option<Tick>,
+    /// Also of cancelled reads for which the cluster still waits.
+    slots: ReadSlots,
 }
 
 impl Questions {
-    /// How many wait to be answered, at the fuller of the two places where they do.
+    /// How many wait to be answered.
     pub fn len(&self) -> usize {
-        self.asked.len().max(self.confirmed.len())
+        self.slots.used()
     }
 
     /// When some are to be asked again.
@@ -79,11 +82,17 @@ impl Questions {
     /// The connection has said since what it wants of that room. What it wanted before must not come true later: a question that waits may
     /// be answered behind one that was asked after it.
     fn forget_subscribe(&mut self, conn: ConnId, room: RoomId) {
-        let is_other = |_: &_, (of, question): &mut (ConnId, Question)| {
-            *of != conn || !matches!(question, Question::Subscribe { room: wanted, .. } if *wanted == room)
+        let is_outdated = |(of, question): &(ConnId, Question)| {
+            *of == conn && matches!(question, Question::Subscribe { room: wanted, .. } if *wanted == room)
         };
-        self.asked.retain(is_other);
-        self.confirmed.retain(|key, waiting| is_other(&key.1, waiting));
+        self.asked.retain(|_, waiting| !is_outdated(waiting));
+        self.cancel_confirmed(is_outdated);
+    }
+
+    fn cancel_confirmed(&mut self, is_cancelled: impl Fn(&(ConnId, Question)) -> bool) {
+        for ((_, token), _) in self.confirmed.extract_if(.., |_, waiting| is_cancelled(waiting)) {
+            self.slots.release(token);
+        }
     }
 }
 
@@ -247,7 +256,7 @@ impl Node {
         self.acks.remove(&conn);
         self.access.streams.forget(conn);
         self.desk.forget(conn);
-        self.questions.confirmed.retain(|_, (asker, _)| *asker != conn);
+        self.questions.cancel_confirmed(|(asker, _)| *asker == conn);
     }
 
     pub(super) fn come(&mut self, conn: ConnId, codec: Option<Codec>, origin: Origin) {
@@ -449,12 +458,14 @@ impl Node {
     // --- Questions ------------------------------------------------------------------------------
 
     pub(super) fn ask_fresh(&mut self, conn: ConnId, question: Question) {
+        let user = self.user_of(conn);
         // Who waits for what has been missing for long only waits longer.
-        if self.is_quorum_lost() || self.questions.confirmed.len() >= limits::READS_WAITING_MAX {
+        if self.is_quorum_lost() || !self.questions.slots.admits(user) {
             return self.answer(conn, question, false);
         }
         match self.cluster.read(self.now) {
             Some(token) => {
+                self.questions.slots.acquire(token, user);
                 self.questions.asked.insert(token, (conn, question));
             }
             None => self.answer(conn, question, false),
@@ -476,13 +487,16 @@ impl Node {
 
     pub(super) fn question_answered(&mut self, token: u64, index: Option<LogIndex>) {
         let Some((conn, question)) = self.questions.asked.remove(&token) else {
-            return;
+            return self.questions.slots.release(token);
         };
         match index {
             Some(index) => {
                 self.questions.confirmed.insert((index, token), (conn, question));
             }
-            None => self.answer(conn, question, false),
+            None => {
+                self.questions.slots.release(token);
+                self.answer(conn, question, false);
+            }
         }
     }
 
@@ -493,7 +507,8 @@ impl Node {
             && (lost || first.key().0 <= self.state.applied())
         {
             let fresh = first.key().0 <= self.state.applied();
-            let (conn, question) = first.remove();
+            let ((_, token), (conn, question)) = first.remove_entry();
+            self.questions.slots.release(token);
             self.answer(conn, question, fresh);
         }
     }

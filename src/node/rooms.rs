@@ -1,5 +1,7 @@
 //! What people are told of rooms, and how far they have read.
 
+use std::collections::BTreeSet;
+
 use super::Node;
 use crate::chat::Room;
 use crate::chat::command::{Command, ServerCommand};
@@ -34,7 +36,7 @@ impl Node {
 
     /// Those of a private room's people who have no session there.
     pub(super) fn absent_from(&self, room: &Room) -> Vec<String> {
-        let here: Vec<&str> = room.users().collect();
+        let here: BTreeSet<&str> = room.users().collect();
         let names =
             room.insiders().filter_map(|person| self.state.accounts().get(person)).map(|account| &*account.name.shown);
         names.filter(|name| !here.contains(name)).take(limits::WHO_USERS_MAX).map(str::to_string).collect()

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::fairness::{User, has_share};
 use super::{Effect, Node, Reading};
 use crate::chat::admission::fold_room;
 use crate::limits::{SEARCH_ANSWER_BYTES, SEARCH_HITS, SEARCH_WORDS_BYTES_MAX, SEARCH_WORDS_MAX, SEARCHES_MAX};
@@ -16,6 +17,7 @@ use crate::wire::search::Sought;
 pub(super) struct Searching {
     /// By which its client knows it.
     id: u64,
+    user: User,
     sought: Arc<Sought>,
     hits: Vec<Hit>,
     bytes: usize,
@@ -35,14 +37,16 @@ impl Node {
                 found.and_then(|room| room.map(|room| Some(room.id)).ok_or(Code::NoSuchRoom))
             }
         };
+        let user = self.user_of(conn);
+        let own = self.searches.values().filter(|searching| searching.user == user).count();
         match room {
             Err(code) => self.refuse(conn, id, code),
-            Ok(_) if self.searches.contains_key(&conn) || self.searches.len() >= SEARCHES_MAX => {
+            Ok(_) if self.searches.contains_key(&conn) || !has_share(own, self.searches.len(), SEARCHES_MAX) => {
                 self.refuse(conn, id, Code::Busy);
             }
             Ok(room) => {
                 let sought = Arc::new(Sought::new(search, room, before));
-                self.searches.insert(conn, Searching { id, sought, hits: Vec::new(), bytes: 0 });
+                self.searches.insert(conn, Searching { id, user, sought, hits: Vec::new(), bytes: 0 });
                 self.search_before(conn, self.state.applied().next());
             }
         }

@@ -1,5 +1,6 @@
 //! A server alone: what the leader decides about its log, from the holdings to the readers.
 
+mod fairness;
 mod logins;
 
 mod access;

@@ -10,7 +10,7 @@ use crate::doors::{self, Conversation, Said};
 use crate::limits;
 use crate::node::Input;
 use crate::server::connection::Connection;
-use crate::talk::{Answer, Ask, Code};
+use crate::talk::{Answer, Code};
 use crate::types::{Now, Tick};
 
 /// What looking for the next request came to.
@@ -85,9 +85,9 @@ pub(super) fn next(
         }
         Said::Ask(_) if !may_ask => return Next::Later,
         Said::Ask(ask) => {
-            let is_long = matches!(ask, Ask::Who { .. });
+            let cost = node.query_cost(&ask);
             node.step(now, Input::Client(id, ask));
-            if is_long { limits::WHO_QUESTIONS } else { 1 }
+            cost
         }
         Said::Hello(codec) => {
             node.step(now, Input::ClientCame(id, codec, from));

@@ -360,3 +360,27 @@ fn a_turn_does_a_few_handshakes_only() {
     }
     assert_eq!(unread(&side), 0);
 }
+
+#[test]
+fn a_large_http_request_is_charged_by_size_and_waits_for_the_budget() {
+    let mut side = Side::new();
+    let from = IpAddr::from(Ipv4Addr::LOCALHOST);
+    let conversation = web::Conversation::new(Arc::default(), (from, Origin(0)), Auth::Open);
+    let mut client = side.connect_as(Conversation::Web(conversation.into()), from);
+    let body = " ".repeat(3 * limits::BYTES_PER_QUERY);
+    let token = crate::talk::KeySecret([1; 32]).token();
+    let request =
+        format!("POST / HTTP/1.1\r\nAuthorization: Bearer {token}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+    client.stream.write_all(request.as_bytes()).unwrap();
+    let Side { clients: Clients { table, pacing, proxied, .. }, node, now, .. } = &mut side;
+    let conn = table.get_mut(&client.id).unwrap();
+    while conn.input.len() < request.len() {
+        assert!(matches!(conn.read(&mut [0; 4096]), Ok(Got::Bytes(_) | Got::Drained)));
+    }
+    let mut hear = |has_budget| {
+        next(conn, RequestGate { conn: client.id, node, proxied }, *now, has_budget, &Allowance::of(0), pacing)
+    };
+    assert!(matches!(hear(false), Next::Later));
+    assert!(matches!(hear(true), Next::Taken { cost: 4 }));
+    assert!(matches!(hear(true), Next::Taken { cost: 4 }), "the body is parsed after authentication");
+}

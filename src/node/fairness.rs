@@ -1,0 +1,74 @@
+//! Divides this server's searches, waiting reads and loop time among its users.
+
+use std::collections::BTreeMap;
+
+use super::Node;
+use crate::limits;
+use crate::talk::{AccountAsk, AdminAsk, Ask};
+use crate::types::{AccountId, ConnId, Origin};
+
+/// The user to whom a request is charged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum User {
+    Account(AccountId),
+    Network(Origin),
+}
+
+/// Checks that a user holds fewer slots than are free. One user can thus take half of all slots, the next a quarter, and
+/// the last slot is for a user who has none.
+pub(super) fn has_share(own: usize, used: usize, capacity: usize) -> bool {
+    own + used < capacity
+}
+
+/// The users of the waiting reads, by the token of the read.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct ReadSlots {
+    holders: BTreeMap<u64, User>,
+    /// No count is zero.
+    counts: BTreeMap<User, usize>,
+}
+
+impl ReadSlots {
+    pub fn used(&self) -> usize {
+        self.holders.len()
+    }
+
+    pub fn admits(&self, user: User) -> bool {
+        has_share(self.counts.get(&user).copied().unwrap_or(0), self.used(), limits::READS_WAITING_MAX)
+    }
+
+    pub fn acquire(&mut self, token: u64, user: User) {
+        self.holders.insert(token, user);
+        *self.counts.entry(user).or_default() += 1;
+    }
+
+    pub fn release(&mut self, token: u64) {
+        let Some(user) = self.holders.remove(&token) else { return };
+        match self.counts.get_mut(&user) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => drop(self.counts.remove(&user)),
+        }
+    }
+}
+
+impl Node {
+    pub(super) fn user_of(&self, conn: ConnId) -> User {
+        self.account_on(conn).map_or_else(|| User::Network(self.origin_of(conn)), User::Account)
+    }
+
+    /// Returns how many queries a request counts as in the budget of a loop iteration.
+    pub(crate) fn query_cost(&self, request: &Ask) -> usize {
+        match request {
+            Ask::Who { .. } => limits::WHO_QUESTIONS,
+            // To fill one page, these may have to skip every room.
+            Ask::Rooms { .. } | Ask::OwnRooms { .. } => 1 + self.state.room_count() / limits::ROOMS_PER_QUERY,
+            Ask::Account { ask, .. } => match **ask {
+                AccountAsk::Administer(AdminAsk::Accounts { .. } | AdminAsk::Invitations | AdminAsk::Bans) => {
+                    limits::WHO_QUESTIONS
+                }
+                _ => 1,
+            },
+            _ => 1,
+        }
+    }
+}
