@@ -1,0 +1,79 @@
+//! Measures the event loop's CPU time for each type of request: at its usual size, at ten times that, and at its limit.
+//! `benches/README.md` describes the method.
+
+mod native;
+mod server;
+mod web;
+
+use std::time::Duration;
+
+use rustix::time::{ClockId, clock_gettime};
+use syncnet::limits;
+
+const RUNS: usize = 5;
+
+/// The size of requests, and of the state that they meet.
+struct Scale {
+    /// Accounts, all of which are connected, and members and subscribers of one private room.
+    members: usize,
+    /// Private rooms of the requesting user.
+    own_rooms: usize,
+    /// Private rooms of other users.
+    hidden_rooms: usize,
+    /// Operations that a client sends at once.
+    burst: usize,
+    text_bytes: usize,
+    body_bytes: usize,
+}
+
+const SCALES: [Scale; 3] = [
+    Scale { members: 40, own_rooms: 40, hidden_rooms: 400, burst: 10, text_bytes: 128, body_bytes: 4_000 },
+    Scale { members: 400, own_rooms: 400, hidden_rooms: 4_000, burst: 100, text_bytes: 1_280, body_bytes: 40_000 },
+    Scale {
+        members: limits::PEOPLE_PER_ROOM_MAX,
+        own_rooms: 4_000,
+        hidden_rooms: 40_000,
+        burst: 1_000,
+        text_bytes: limits::MESSAGE_BYTES_CEILING - 64,
+        body_bytes: limits::HTTP_BODY_BYTES_MAX,
+    },
+];
+
+/// Returns the CPU time of this thread, which excludes the time that it waits on a busy machine.
+fn cpu_time() -> Duration {
+    clock_gettime(ClockId::ThreadCPUTime).try_into().expect("a positive time")
+}
+
+/// The samples of each request type at one scale, in the order of their first measurement.
+#[derive(Default)]
+struct Samples(Vec<(String, Vec<Duration>)>);
+
+impl Samples {
+    fn add(&mut self, request: &str, time: Duration) {
+        match self.0.iter_mut().find(|(name, _)| name == request) {
+            Some((_, times)) => times.push(time),
+            None => self.0.push((request.to_string(), vec![time])),
+        }
+    }
+
+    fn median_us(&self, row: usize) -> u128 {
+        let mut times = self.0[row].1.clone();
+        times.sort();
+        times[times.len() / 2].as_micros()
+    }
+}
+
+fn main() {
+    let columns = SCALES.map(|scale| {
+        eprintln!("measuring with {} members", scale.members);
+        let mut samples = Samples::default();
+        native::measure(&scale, &mut samples);
+        web::measure(&scale, &mut samples);
+        samples
+    });
+    println!("| request | usual (µs) | ten times (µs) | limit (µs) |\n|---|--:|--:|--:|");
+    for (row, (name, _)) in columns[0].0.iter().enumerate() {
+        let [usual, tenfold, limit] = columns.each_ref().map(|samples| samples.median_us(row));
+        println!("| {name} | {usual} | {tenfold} | {limit} |");
+    }
+}

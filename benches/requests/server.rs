@@ -1,0 +1,211 @@
+//! A single server without sockets, disk or worker threads, which adds up the CPU time of its event loop's work.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use syncnet::chat::State;
+use syncnet::chat::command::PasswordHash;
+use syncnet::cluster::message::{Entry, Record, Recovered};
+use syncnet::doors::Codec;
+use syncnet::doors::native::{Frame, decode_ask, encode_answer, encode_ask};
+use syncnet::log::{FoundItem, ItemRef, ReadAnswer, ReadFrom, ReadRequest};
+use syncnet::node::{Effect, Hashed, Input, Node, Setup};
+use syncnet::talk::{Act, Answer, Ask, Head, Numbered, Outcome};
+use syncnet::types::{Boot, ClientSeq, ConnId, DirectoryId, LogIndex, Now, Origin, Position, RoomId, Seq, Tick};
+use syncnet::{config, limits};
+
+use crate::cpu_time;
+
+const CONFIG: &str = "[cluster]\nname = \"bench\"\n[[server]]\nid = \"server1\"\nring_position = 0\nhost = \"127.0.0.1\"\n\
+                      client_port = 8000\nheartbeat_port = 8001\npeer_port = 8002\n";
+
+pub struct Server {
+    node: Node,
+    ms: u64,
+    log: BTreeMap<LogIndex, Entry>,
+    items: BTreeMap<RoomId, Vec<ItemRef>>,
+    sessions: BTreeMap<ConnId, (Head, String)>,
+    connections: u64,
+    /// The room of the last operation that returned one.
+    pub room: RoomId,
+    /// The last message that was posted.
+    pub message: (RoomId, Seq),
+}
+
+impl Server {
+    pub fn start() -> Server {
+        let mut config = config::parse(CONFIG, Path::new("bench.toml")).expect("a valid configuration").config;
+        config.chat.message_size_max = limits::MESSAGE_BYTES_CEILING;
+        let setup = Setup {
+            me: config.servers[0].id,
+            config: Arc::new(config),
+            directory: DirectoryId(1),
+            boot: Boot(1),
+            recovered: Recovered::default(),
+            state: State::new(),
+            replaced: false,
+            seed: 1,
+        };
+        let node = Node::new(setup, Now::default()).expect("an empty log");
+        let (log, items, sessions, room, message) = Default::default();
+        let mut server = Server { node, ms: 0, log, items, sessions, connections: 0, room, message };
+        server.wait(5_000);
+        server
+    }
+
+    fn now(&self) -> Now {
+        Now { tick: Tick::from_ms(self.ms), wall_ms: self.ms }
+    }
+
+    /// Advances the server's clock.
+    pub fn wait(&mut self, ms: u64) {
+        for _ in 0..ms / 100 {
+            self.ms += 100;
+            self.run(vec![Input::Timer]);
+        }
+    }
+
+    /// Connects a client from a network of its own.
+    pub fn connect(&mut self) -> ConnId {
+        self.connections += 1;
+        let conn = ConnId(self.connections);
+        self.run(vec![Input::ClientCame(conn, Codec::Native(2), Origin(conn.0))]);
+        conn
+    }
+
+    pub fn disconnect(&mut self, conn: ConnId) -> Duration {
+        self.run(vec![Input::ClientGone(conn)])
+    }
+
+    pub fn head(&self, conn: ConnId) -> Head {
+        self.sessions[&conn].0
+    }
+
+    /// Performs operations that arrive in the same loop iteration.
+    pub fn perform(&mut self, conn: ConnId, acts: impl IntoIterator<Item = Act<'static>>) -> Duration {
+        let (head, name) = self.sessions.get_mut(&conn).expect("an open session");
+        head.unacknowledged = ClientSeq(head.seq.0 + 1);
+        let number = |act: Act<'static>| {
+            head.seq = ClientSeq(head.seq.0 + 1);
+            let user = name.clone().into();
+            if let Act::Rename { name: new } = &act {
+                *name = new.shown.to_string();
+            }
+            Ask::Act(Numbered { head: *head, user, act })
+        };
+        let requests: Vec<Ask> = acts.into_iter().map(number).collect();
+        self.send(conn, &requests)
+    }
+
+    /// Serves requests that arrive in the same loop iteration. Panics if one is rejected.
+    pub fn send(&mut self, conn: ConnId, requests: &[Ask]) -> Duration {
+        let mut frames = vec![Vec::new(); requests.len()];
+        requests.iter().zip(&mut frames).for_each(|(request, frame)| encode_ask(request, frame));
+        let began = cpu_time();
+        for frame in &frames {
+            match decode_ask(2, &frame[4..]) {
+                Ok(Frame::Act(act, bytes)) => self.node.act(self.now(), conn, act, bytes),
+                Ok(Frame::Ask(request)) => self.node.step(self.now(), Input::Client(conn, request)),
+                other => panic!("{other:?}"),
+            }
+        }
+        (cpu_time() - began) + self.run(Vec::new())
+    }
+
+    /// Runs the node until it is idle. Delivery to subscribers has its own budget per iteration and is not counted.
+    fn run(&mut self, mut inputs: Vec<Input>) -> Duration {
+        let mut spent = Duration::ZERO;
+        loop {
+            let (began, mut effects, mut out) = (cpu_time(), Vec::new(), Vec::new());
+            inputs.drain(..).for_each(|input| self.node.step(self.now(), input));
+            while let Some(effect) = self.node.poll() {
+                if let Effect::Reply(_, response) = &effect {
+                    encode_answer(2, response, &mut out);
+                }
+                effects.push(effect);
+            }
+            spent += cpu_time() - began;
+            if effects.is_empty() {
+                return spent;
+            }
+            inputs.extend(effects.into_iter().filter_map(|effect| self.handle(effect)));
+        }
+    }
+
+    /// Stands in for clients and worker threads.
+    fn handle(&mut self, effect: Effect) -> Option<Input> {
+        match effect {
+            Effect::Append(append) => {
+                for record in append.records {
+                    if let Record::Entry { entry, .. } = record {
+                        self.log.insert(entry.index, entry);
+                    }
+                }
+                return Some(Input::Persisted(append.id));
+            }
+            Effect::Hash(job, work) => {
+                let made = work.make.map(|_| PasswordHash(job.to_string().into()));
+                return Some(Input::Hashed(job, Hashed { is_right: true, made }));
+            }
+            Effect::Read(request) => return Some(Input::Read(self.read(request))),
+            Effect::Index(items) => {
+                items.into_iter().for_each(|item| self.items.entry(item.room).or_default().push(item))
+            }
+            Effect::Reply(conn, response) => self.receive(conn, response),
+            _ => {}
+        }
+        None
+    }
+
+    /// Takes one slice of a connection's subscriptions, from the log if necessary.
+    pub fn deliver(&mut self, conn: ConnId) -> Duration {
+        self.node.pump(conn);
+        let spent = self.run(Vec::new());
+        let bytes = self.node.pump(conn).expect("items to deliver").len();
+        self.node.taken(conn, bytes);
+        spent
+    }
+
+    fn receive(&mut self, conn: ConnId, response: Answer) {
+        match response {
+            Answer::Opened { session, last, name } => {
+                self.sessions.insert(conn, (Head { session, seq: last, ..Head::default() }, name));
+            }
+            Answer::Acks(acks) => {
+                for ack in acks {
+                    match ack.outcome {
+                        Outcome::Room { room, .. } => self.room = room,
+                        Outcome::Posted { room, seq, .. } => self.message = (room, seq),
+                        Outcome::Refused(code) => panic!("rejected: {code}"),
+                        Outcome::Done => {}
+                    }
+                }
+            }
+            Answer::Refused { .. } | Answer::OpenRefused { .. } | Answer::Resend { .. } => panic!("{response:?}"),
+            _ => {}
+        }
+    }
+
+    fn read(&self, request: ReadRequest) -> ReadAnswer {
+        let load = |&ItemRef { position, seq, index, part, .. }: &ItemRef| FoundItem {
+            position,
+            seq,
+            part,
+            entry: self.log[&index].clone(),
+        };
+        match request {
+            ReadRequest::Items { token, room, from: ReadFrom::Position(start @ Position(1)), bytes_max } => {
+                // About the size of a short command.
+                let items = self.items[&room].iter().take(bytes_max / 64).map(load).collect();
+                ReadAnswer::Items { token, room, start, before: Seq(0), items }
+            }
+            ReadRequest::Search { token, .. } => {
+                let hits = self.items[&self.message.0].iter().rev().take(limits::SEARCH_HITS);
+                ReadAnswer::Found { token, found: hits.map(|item| (item.room, load(item))).collect(), next: None }
+            }
+            other => panic!("{other:?}"),
+        }
+    }
+}
