@@ -7,11 +7,19 @@ use syncnet::limits;
 use super::{check_call, package, pages, read};
 
 const README: &str = "README.md";
-const PAGES: &[&str] = &[README, "conf/README.md", "benches/README.md", "tests/README.md", "src/README.md"];
+const PAGES: &[&str] = &[
+    README,
+    "conf/README.md",
+    "benches/README.md",
+    "tests/README.md",
+    "src/README.md",
+    "docs/security.md",
+    "docs/upgrading.md",
+];
 /// More doesn't help somebody who wants to begin.
 const README_LINES_MAX: usize = 120;
 /// Folders whose paths must exist where a page names them; others are made by the programs.
-const FOLDERS: &[&str] = &["benches", "bin", "conf", "man", "scripts", "src", "tests"];
+const FOLDERS: &[&str] = &["benches", "bin", "conf", "docs", "man", "scripts", "src", "tests"];
 
 /// The blocks of code of a page in this language.
 fn blocks(text: &str, language: &str) -> Vec<String> {
