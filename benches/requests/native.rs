@@ -5,7 +5,7 @@ use syncnet::talk::{
     AccountAsk, AccountChange, Act, AdminAsk, Amendment, Ask, Begin, Hidden, KeyOffer, KeySecret, Name, Notice, Rank,
     RoomChange, Search, Standing, Until,
 };
-use syncnet::types::{ConnId, Lamport, Position, RoomId, Seq};
+use syncnet::types::{ConnId, Lamport, Origin, Position, RoomId, Seq};
 use syncnet::wire::auth::operator_key;
 
 use crate::server::Server;
@@ -184,7 +184,8 @@ impl Bench<'_> {
 
     fn burst(&mut self, label: &str, member: usize, act: impl Fn(u64) -> Act<'static>) {
         let time = self.server.perform(self.members[member], (0..self.scale.burst as u64).map(act));
-        self.samples.add(&format!("burst: {label}"), time);
+        self.samples.add(&format!("burst: {label}, in total"), time);
+        self.samples.add(&format!("burst: {label}, longest step"), self.server.longest);
     }
 
     fn bursts(&mut self, run: usize) {
@@ -197,7 +198,9 @@ impl Bench<'_> {
         if run == 0 {
             self.burst("remove and invite", 0, |n| place(room, 1, (n % 2 == 1).then_some(Standing::Member)));
             let rename = |n| RoomChange::Name(if n % 2 == 0 { "everyone" } else { "all" }.into());
-            self.burst("rename a room", 0, |n| Act::Change { room, change: rename(n) });
+            let time = self.server.perform(self.members[0], (0..20).map(|n| Act::Change { room, change: rename(n) }));
+            self.samples.add("20 room renames at once, in total", time);
+            self.samples.add("20 room renames at once, longest step", self.server.longest);
             self.burst("create a private room for 2", 3, |n| private(format!("pair-{n}"), &[4]));
             let last = self.server.room.0;
             self.burst("delete a room", 3, |n| Act::Change { room: RoomId(last - n), change: RoomChange::Deleted });
@@ -232,7 +235,7 @@ impl Bench<'_> {
     }
 
     fn administration(&mut self, n: usize) {
-        let conn = self.server.connect();
+        let conn = self.server.connect_from(Origin(0));
         self.server.send(conn, &[Ask::Identify { key: KeySecret(operator_key("bench", None)) }]);
         let (network, code) = ("192.0.2.0/24".parse().expect("a network"), Hidden(user(n)));
         let which = syncnet::wire::auth::invitation_id(&code.0).short();

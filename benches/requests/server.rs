@@ -32,6 +32,8 @@ pub struct Server {
     pub room: RoomId,
     /// The last message that was posted.
     pub message: (RoomId, Seq),
+    /// The longest time for which the last requests kept the node from returning to the loop.
+    pub longest: Duration,
 }
 
 impl Server {
@@ -49,8 +51,8 @@ impl Server {
             seed: 1,
         };
         let node = Node::new(setup, Now::default()).expect("an empty log");
-        let (log, items, sessions, room, message) = Default::default();
-        let mut server = Server { node, ms: 0, log, items, sessions, connections: 0, room, message };
+        let (log, items, sessions, room, message, longest) = Default::default();
+        let mut server = Server { node, ms: 0, log, items, sessions, connections: 0, room, message, longest };
         server.wait(5_000);
         server
     }
@@ -69,9 +71,13 @@ impl Server {
 
     /// Connects a client from a network of its own.
     pub fn connect(&mut self) -> ConnId {
+        self.connect_from(Origin(self.connections + 1))
+    }
+
+    pub fn connect_from(&mut self, origin: Origin) -> ConnId {
         self.connections += 1;
         let conn = ConnId(self.connections);
-        self.run(vec![Input::ClientCame(conn, Codec::Native(2), Origin(conn.0))]);
+        self.run(vec![Input::ClientCame(conn, Codec::Native(2), origin)]);
         conn
     }
 
@@ -111,7 +117,9 @@ impl Server {
                 other => panic!("{other:?}"),
             }
         }
-        (cpu_time() - began) + self.run(Vec::new())
+        let admission = cpu_time() - began;
+        self.longest = admission;
+        admission + self.run(Vec::new())
     }
 
     /// Runs the node until it is idle. Delivery to subscribers has its own budget per iteration and is not counted.
@@ -126,8 +134,11 @@ impl Server {
                 }
                 effects.push(effect);
             }
-            spent += cpu_time() - began;
-            if effects.is_empty() {
+            let step = cpu_time() - began;
+            (spent, self.longest) = (spent + step, self.longest.max(step));
+            if self.node.state().applied() < self.node.cluster().commit() {
+                inputs.push(Input::Timer);
+            } else if effects.is_empty() {
                 return spent;
             }
             inputs.extend(effects.into_iter().filter_map(|effect| self.handle(effect)));

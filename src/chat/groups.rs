@@ -31,6 +31,10 @@ impl Group {
         self.people.get(&person).copied()
     }
 
+    pub(crate) fn size(&self) -> usize {
+        self.people.len()
+    }
+
     /// Everybody who is something there.
     pub fn people(&self) -> impl Iterator<Item = (AccountId, Standing)> {
         self.people.iter().map(|(person, standing)| (*person, *standing))

@@ -309,6 +309,10 @@ impl State {
         self.rooms.after(id)
     }
 
+    pub(crate) fn session_count(&self) -> usize {
+        self.sessions.len()
+    }
+
     pub(crate) fn room_count(&self) -> usize {
         self.rooms.len()
     }

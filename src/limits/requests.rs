@@ -14,3 +14,7 @@ pub(crate) const WEBSOCKET_FRAGMENTS_MAX: usize = 4096;
 pub(crate) const BYTES_PER_QUERY: usize = 8 * 1024;
 /// Rooms of the cluster for which a room list counts as one more query: an iteration scans a full table twice at most.
 pub(crate) const ROOMS_PER_QUERY: usize = 2 * super::ROOMS_MAX / super::CLIENT_QUESTIONS_PER_TURN;
+/// Table entries whose scan costs about as much as applying one message.
+pub(crate) const SCANNED_PER_MESSAGE: usize = 64;
+/// Messages that cost about as much as updating the name index for one member of a renamed or deleted room.
+pub(crate) const MESSAGES_PER_MEMBER: usize = 2;

@@ -101,7 +101,7 @@ impl Node {
         let before = self.state.applied();
         self.applying.more = false;
         while self.state.applied() < end && self.halted.is_none() {
-            if turn.refs.len() >= limits::APPLIES_PER_TURN || turn.applied >= limits::APPLIES_PER_TURN {
+            if turn.refs.len().max(turn.applied) + turn.extra_cost >= limits::APPLIES_PER_TURN {
                 self.applying.more = true;
                 break;
             }
@@ -197,6 +197,7 @@ impl Node {
 
     fn apply_command(&mut self, (index, part): (LogIndex, Part), stamp: &Stamp, command: &Command, turn: &mut Turn) {
         let trimmed = self.state.trimmed();
+        let extra_cost = if let Command::Act(act) = command { self.extra_cost(&act.act) } else { 0 };
         let applied = self.state.command(stamp, command);
         self.confusables.applied(&self.state, command);
         if self.state.trimmed() > trimmed {
@@ -219,6 +220,7 @@ impl Node {
             {
                 self.connections.moved.insert(act.head.session);
             }
+            turn.extra_cost += extra_cost;
             self.consequences(index, &act.act);
         }
         match applied.result {

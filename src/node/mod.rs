@@ -554,6 +554,8 @@ struct Turn {
     later: VecDeque<Effect>,
     /// How many commands were applied.
     applied: usize,
+    /// The sum of their [`Node::extra_cost`].
+    extra_cost: usize,
 }
 
 #[cfg(test)]

@@ -57,6 +57,8 @@ impl CommandFacts {
         let (seen, shares) = match command {
             Command::Open(open) => (open.lamport, false),
             Command::Account(_) => (Lamport(0), false),
+            // These can be expensive, and apply can only pause between entries.
+            Command::Act(act) if matches!(act.act, Act::Place { .. } | Act::Change { .. }) => (act.head.lamport, false),
             Command::Act(act) => (act.head.lamport, !matches!(act.act, Act::Create { .. } | Act::Gather { .. })),
             Command::Server(_) | Command::Leader(_) => (head.map_or(Lamport(0), |head| head.lamport), true),
         };

@@ -1,7 +1,7 @@
-//! One user cannot take all searches or waiting reads of a server.
+//! One user cannot take all searches, waiting reads or loop time of a server.
 
 use super::*;
-use crate::talk::{AccountAsk, Hidden, KeyOffer, KeySecret, Search};
+use crate::talk::{AccountAsk, AdminAsk, Hidden, KeyOffer, KeySecret, Rank, RoomChange, Search, Standing};
 
 const KEY: KeySecret = KeySecret([1; 32]);
 const OTHER: ConnId = ConnId(99);
@@ -70,5 +70,39 @@ fn one_user_cannot_occupy_all_waiting_reads() {
         server.step(Input::Client(OTHER, lookup.clone()));
         assert!(server.effects.contains(&Effect::Reply(OTHER, Answer::Room { id: 1, room: None, fresh: true })));
         assert_eq!(server.node.questions, Default::default(), "all slots are free again");
+    }
+}
+
+#[test]
+fn a_burst_of_changes_to_a_large_room_is_applied_over_several_iterations() {
+    const MEMBERS: usize = 128;
+    let (mut server, _) = crowded(true);
+    let operator = KeySecret(crate::wire::auth::operator_key("test", None));
+    server.hello(ConnId(2));
+    server.step(Input::Client(ConnId(2), Ask::Identify { key: operator }));
+    let open = Ask::Open { name: "ann".into(), key: KEY.0, secret: [1; 16], lamport: Lamport(0), is_guess: false };
+    server.step(Input::Client(ANN, open));
+    let mut head = Head { session: server.node.connections.sessions().next().unwrap(), ..Head::default() };
+    let mut request = |act| {
+        head.seq = head.seq.next();
+        Input::Client(ANN, Ask::Act(Numbered { head, user: "ann".into(), act }))
+    };
+    server.step(request(Act::Gather { name: Some("team".into()), people: Vec::new() }));
+    let room = RoomId(server.node.state().applied().0);
+    for name in (1..MEMBERS).map(|n| format!("user{n}")) {
+        let person = name.as_str().into();
+        let ask =
+            AccountAsk::Administer(AdminAsk::Add { name, password: Hidden::default(), rank: Rank::Member }).into();
+        server.step(Input::Client(ConnId(2), Ask::Account { id: 1, once: 0, ask }));
+        server.step(request(Act::Place { room, person, standing: Some(Standing::Member) }));
+    }
+    let rename = |n: usize| Act::Change { room, change: RoomChange::Name(format!("team{n}").as_str().into()) };
+    let cost = MEMBERS * limits::MESSAGES_PER_MEMBER;
+    assert_eq!([ANN, OTHER].map(|conn| server.node.extra_weight(conn, &rename(0))), [cost as u64, 0]);
+
+    (1..=50).for_each(|n| server.node.step(server.now(), request(rename(n))));
+    for renamed in [limits::APPLIES_PER_TURN / cost, 50] {
+        server.step(Input::Timer);
+        assert_eq!(*server.node.state().room(room).unwrap().name.shown, format!("team{renamed}"));
     }
 }

@@ -77,7 +77,8 @@ pub(super) fn next(
         Said::Act(..) if !node.accepts_commands(id, allowance.commands) => return Next::Held,
         Said::Act(act, bytes) => {
             let writer = (id, from, node.account_on(id));
-            if let Err(at) = pacing.take(now.tick, writer, weight(&act.act, bytes.len())) {
+            let weight = weight(&act.act, bytes.len()) + node.extra_weight(id, &act.act);
+            if let Err(at) = pacing.take(now.tick, writer, weight) {
                 return Next::Paced(at);
             }
             node.act(now, id, act, &bytes);
