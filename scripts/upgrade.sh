@@ -47,7 +47,8 @@ fi
 release=$PWD/target/upgrade/$commit
 if [[ ! -x $release/debug/syncnetd ]]; then
     mkdir -p "$release/source"
-    git archive "$commit" | tar -x -C "$release/source"
+    # With the old modification times, cargo could take the output of another commit for current.
+    git archive "$commit" | tar -x --touch -C "$release/source"
     # Dependencies are taken from this tree's own tests, so their profile must be the same (cargo 1.91 and later; others build them again). Of
     # the release itself nothing is optimised: that is built in a fraction of the time.
     CARGO_BUILD_BUILD_DIR=$PWD/target cargo build --locked --bins --profile test --config 'profile.test.lto="off"' \
