@@ -17,7 +17,7 @@ const PARTS_MAX: usize = 100;
 /// # Errors
 /// That there is nothing to read in it.
 pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
-    let attachments = list(json, "attachments");
+    let attachments = list(json, "attachments").take(limits::SLACK_ATTACHMENTS_MAX);
     let mut page =
         Page { link: link(attachments.clone().map(|part| text(part, "title_link"))).to_string(), ..Page::default() };
     for block in list(json, "blocks") {
