@@ -1,12 +1,12 @@
 #!/bin/sh
 # Runs many seeds of the simulator in a release build, on all cores, and says at the end what they have seen and how fast it went.
 # It fails if a seed breaks a promise, or if so many seeds have not seen enough of each fault.
-#   scripts/simulate.sh [--mix standard|swarm|both] [--seeds N] [--from SEED] [--jobs N]
+#   scripts/simulate.sh [--mix standard|swarm|authorization|both] [--seeds N] [--from SEED] [--jobs N]
 # --seeds is for each mix. To make the list of faults of one failing seed shorter:
-#   scripts/simulate.sh --shrink SEED --mix standard|swarm|early
+#   scripts/simulate.sh --shrink SEED --mix standard|swarm|early|authorization
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/.."
-usage="usage: scripts/simulate.sh [--mix standard|swarm|both] [--seeds N] [--from SEED] [--jobs N] | --shrink SEED --mix MIX"
+usage="usage: scripts/simulate.sh [--mix standard|swarm|authorization|both] [--seeds N] [--from SEED] [--jobs N] | --shrink SEED --mix MIX"
 mix=both
 seeds=1000
 from=1
@@ -27,7 +27,7 @@ while [ $# -gt 0 ]; do
     shift 2
 done
 case "$mix" in
-    standard|swarm|early|both) ;;
+    standard|swarm|early|authorization|both) ;;
     *) echo "$usage" >&2; exit 2 ;;
 esac
 case "$seeds$from$jobs$shrink" in

@@ -19,6 +19,8 @@ use syncnet::types::Tick;
 const FIXED_STANDARD: u64 = 200;
 /// Seeds of the swarm.
 const FIXED_SWARM: u64 = 40;
+/// Seeds of the authorization mix.
+const FIXED_AUTHORIZATION: u64 = 50;
 /// Seeds that the commit draws, of each mix.
 const DRAWN: u64 = 5;
 
@@ -95,6 +97,11 @@ fn in_the_swarm_every_promise_holds() {
 }
 
 #[test]
+fn the_reference_model_permits_every_credential_write_and_read() {
+    all_hold(Mix::Authorization, 1, FIXED_AUTHORIZATION, 1, 1);
+}
+
+#[test]
 fn seeds_that_once_failed_and_those_of_the_commit_hold() {
     let drawn = commit_seeds().into_iter();
     let drawn = drawn.flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
@@ -107,7 +114,7 @@ fn seeds_that_once_failed_and_those_of_the_commit_hold() {
 
 #[test]
 fn a_seed_means_the_same_every_time() {
-    for mix in [Mix::Standard, Mix::Swarm, Mix::Early] {
+    for mix in [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization] {
         let case = Case::new(mix, 7);
         assert_eq!(case.run().counts, case.run().counts);
     }
@@ -199,7 +206,7 @@ fn a_live_state_that_the_log_does_not_make_is_said_by_the_server() {
 fn named_case() -> Option<Case> {
     let seed = number("SYNCNET_SEED")?;
     let mix = std::env::var("SYNCNET_MIX").unwrap_or_else(|_| "swarm".to_string());
-    let mut case = Case::new(Mix::named(&mix).expect("SYNCNET_MIX: standard, swarm or early"), seed);
+    let mut case = Case::new(Mix::named(&mix).expect("SYNCNET_MIX: standard, swarm, early or authorization"), seed);
     if let Ok(name) = std::env::var("SYNCNET_SABOTAGE") {
         case.sabotage = Some(Sabotage::named(&name).expect("SYNCNET_SABOTAGE: the name of a sabotage"));
     }
@@ -242,7 +249,7 @@ fn many() {
     let Some(count) = number("SYNCNET_SEEDS") else { return };
     let mixes = match std::env::var("SYNCNET_MIX").as_deref() {
         Ok("both") | Err(_) => vec![Mix::Standard, Mix::Swarm],
-        Ok(name) => vec![Mix::named(name).expect("SYNCNET_MIX: standard, swarm, early or both")],
+        Ok(name) => vec![Mix::named(name).expect("SYNCNET_MIX: standard, swarm, early, authorization or both")],
     };
     let from = number("SYNCNET_FROM").unwrap_or(1);
     let threads = number("SYNCNET_JOBS").unwrap_or(1) as usize;

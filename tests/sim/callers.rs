@@ -79,6 +79,7 @@ impl World {
                 }
                 AgentWish::Ask(conn, ask) => self.step(at, Input::Client(conn, ask)),
                 AgentWish::Disconnect(conn) => self.step(at, Input::ClientGone(conn)),
+                AgentWish::Tell(asker, answer) if self.authorization.is_some() => self.answer_workload(asker, &answer),
                 AgentWish::Tell(asker, answer) => {
                     let way = self.plan.client.draw(&mut Rng::new(asker.0));
                     self.later(way, Happening::Told { asker, answer });

@@ -259,13 +259,21 @@ impl Insiders {
 }
 
 /// Whether whoever says something may: asked of the state before it was said.
-pub fn check_speaker(state: &State, command: &Command<'_>) -> Result<(), String> {
+pub fn check_speaker(state: &State, command: &Command<'_>, time_ms: u64) -> Result<(), String> {
     let Command::Act(Numbered { head, user, act }) = command else { return Ok(()) };
     let key = state.session(head.session).map_or(KeyId::default(), |session| session.key);
     if let Act::Post { room, .. } = act
         && let Some(group) = state.room(*room).and_then(|room| room.group.as_deref())
     {
-        let standing = state.accounts().key(&key).and_then(|key| group.standing(key.account));
+        let standing = match state.accounts().person(&key, time_ms) {
+            Speaker::Account(account, _)
+                if account.rank == Rank::Administrator && group.privacy == Privacy::Everybody =>
+            {
+                Some(Standing::Owner)
+            }
+            Speaker::Account(account, _) => group.standing(account.id),
+            _ => None,
+        };
         if group.is_archived || standing.map_or(group.privacy != Privacy::Everybody, |is| is < Standing::Member) {
             return Err(format!("{user} is heard in room {room}, as {standing:?} of {group:?}"));
         }

@@ -13,8 +13,9 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::Standard => STANDARD,
         Mix::Swarm => SWARM,
         Mix::Early => &[],
+        Mix::Authorization => AUTHORIZATION,
     };
-    let awaited = if SERVERS_REPAIR { REPAIRS } else { &[] };
+    let awaited = if SERVERS_REPAIR && mix != Mix::Authorization { REPAIRS } else { &[] };
     let share = |&(what, rate): &(&'static str, u64)| (what, rate * seeds / 1000);
     // What is rare comes by chance: so much less is no surprise.
     let spread = |(what, least): (&'static str, u64)| (what, least.saturating_sub(3 * least.isqrt()));
@@ -23,7 +24,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     if mix == Mix::Swarm {
         minimums.push(("worlds of seven servers", seeds / 100));
     }
-    if mix != Mix::Early {
+    if matches!(mix, Mix::Standard | Mix::Swarm) {
         // Long logs of small segments.
         minimums.push(("most segments of a log", 20));
     }
@@ -216,4 +217,68 @@ const SWARM: &[(&str, u64)] = &[
     ("torn ends cut off", 70),
     ("wall clocks that jumped", 290),
     ("writes that waited for space", 160),
+];
+
+/// Error codes, such as `muted` and `not_permitted`, count commands that the state machine refused.
+const AUTHORIZATION: &[(&str, u64)] = &[
+    ("HTTP requests accepted", 37_000),
+    ("account lists read", 3_400),
+    ("account requests acknowledged", 51_000),
+    ("accounts added", 1_900),
+    ("accounts deleted", 1_100),
+    ("accounts suspended", 1_200),
+    ("ambiguous_room", 490),
+    ("archived", 2_300),
+    ("changes of the replicated auth", 530),
+    ("deleted texts hidden", 77_000),
+    ("direct messages created", 960),
+    ("elections", 5_300),
+    ("histories folded", 26_000),
+    ("identities read", 7_700),
+    ("invitations issued", 5_800),
+    ("key lists read", 620),
+    ("keys revoked", 7_600),
+    ("kills", 4_000),
+    ("login_needed", 14_000),
+    ("logins", 5_200),
+    ("lookups read", 51_000),
+    ("member lists read", 9_200),
+    ("members removed", 6_200),
+    ("messages deduplicated", 780),
+    ("messages deleted", 8_500),
+    ("messages deleted with several versions", 3_100),
+    ("messages edited", 18_000),
+    ("messages edited by moderators", 620),
+    ("messages posted", 91_000),
+    ("messages replaced", 25_000),
+    ("muted", 1_600),
+    ("name_owned", 8_800),
+    ("no_such_room", 18_000),
+    ("not_author", 4_700),
+    ("not_permitted", 78_000),
+    ("open registrations", 570),
+    ("partitions", 1_700),
+    ("passwords changed", 2_600),
+    ("private rooms created", 4_100),
+    ("public rooms created", 6_700),
+    ("ranks changed", 3_100),
+    ("reads over HTTP", 110_000),
+    ("reads over WebSocket", 510_000),
+    ("reads over the native protocol", 1_200_000),
+    ("registrations by invitation", 460),
+    ("reminders fired", 2_700),
+    ("reminders fired with an updated text", 670),
+    ("replacements of another author's message prevented", 1_000),
+    ("restarts with another auth", 910),
+    ("roles assigned", 6_400),
+    ("room_moved", 5_400),
+    ("rooms and events read", 490_000),
+    ("rooms deleted", 2_800),
+    ("rooms found by name", 33_000),
+    ("rooms renamed", 2_100),
+    ("search hits read", 250_000),
+    ("suspended", 1_400),
+    ("texts read", 810_000),
+    ("tokens issued", 5_000),
+    ("tokens issued by tokens", 730),
 ];

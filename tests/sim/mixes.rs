@@ -1,7 +1,8 @@
-//! The two mixes that seeds are run in. `Standard` is the case that people have: three servers, the default times, a minute of
+//! The mixes that seeds are run in. `Standard` is the case that people have: three servers, the default times, a minute of
 //! messages, a fault of any kind every five seconds. `Swarm` is everything else: one to seven servers, other times, small limits,
 //! storms of faults. `Early` is the swarm as it was drawn when the seeds in `seeds.txt` failed that don't name a mix: what was added to the
 //! swarm since then comes from generators of its own, so that such a seed still means what it meant.
+//! `Authorization` checks requests of many principals against a reference model.
 
 use std::sync::Arc;
 
@@ -10,7 +11,7 @@ use syncnet::rng::Rng;
 use syncnet::talk::Auth;
 use syncnet::types::Span;
 
-use super::plan::{DAMAGES, Delay, FAULTS, MORE_FAULTS, Plan, SERVERS_REPAIR, config};
+use super::plan::{DAMAGES, Delay, FAULTS, Fault, MORE_FAULTS, Plan, SERVERS_REPAIR, config};
 
 /// How long clients are at work and faults come in a seed of the standard mix.
 pub const STANDARD_SPAN: Span = Span::from_ms(60_000);
@@ -25,6 +26,7 @@ pub enum Mix {
     Standard,
     Swarm,
     Early,
+    Authorization,
 }
 
 impl Mix {
@@ -33,11 +35,12 @@ impl Mix {
             Mix::Standard => "standard",
             Mix::Swarm => "swarm",
             Mix::Early => "early",
+            Mix::Authorization => "authorization",
         }
     }
 
     pub fn named(name: &str) -> Option<Mix> {
-        [Mix::Standard, Mix::Swarm, Mix::Early].into_iter().find(|mix| mix.name() == name)
+        [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization].into_iter().find(|mix| mix.name() == name)
     }
 
     /// What a seed means.
@@ -46,8 +49,38 @@ impl Mix {
             Mix::Standard => closed(standard(seed)),
             Mix::Swarm => closed(wider(Plan::draw(seed))),
             Mix::Early => Plan::draw(seed),
+            Mix::Authorization => authorization(seed),
         }
     }
+}
+
+/// The network and disks of the standard mix, with faults that make servers lag, restart and install checkpoints.
+fn authorization(seed: u64) -> Plan {
+    let mut plan = standard(seed);
+    let mut config = (*plan.config).clone();
+    let defaults = Plan::calm(3).config;
+    (config.routing, config.secrets) = (Routing::Forward, defaults.secrets.clone());
+    // Most of a run is spent waiting for reminders, and heartbeats are most of its cost.
+    config.timing.heartbeat_interval = Span::from_ms(250);
+    (config.timing.failure_timeout, config.timing.election_timeout) = (Span::from_ms(750), Span::from_ms(750));
+    config.log.checkpoint_every = config.log.checkpoint_every.max(100);
+    config.log.segment_size = config.log.segment_size.max(32 * 1024);
+    plan.config = Arc::new(config);
+    plan.people.count = 0;
+    plan.faults = vec![
+        Fault::Kill,
+        Fault::KillAll,
+        Fault::PowerCut,
+        Fault::Pause,
+        Fault::Isolate,
+        Fault::Isolate,
+        Fault::OneWay,
+        Fault::ResetLink,
+        Fault::SlowDisk,
+        Fault::HungDisk,
+    ];
+    plan.fault_span = Delay::new(50_000, 3_000_000);
+    plan
 }
 
 /// In some seeds everybody needs an account.

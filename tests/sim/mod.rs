@@ -6,7 +6,7 @@
 //! what they do), `callers` (clients without an outbox), `members` (accounts), `faults` and `more_faults` (what goes wrong, and the way back), `recipes` and `ambushes` (what goes wrong in a certain order,
 //! and at the worst moment), `oracle`, `ages`, `numbers`, `quorums` and `held` (what must hold), `run` (a seed from beginning to end), `counts`
 //! and `minimums` (what was seen, and what must have been), `sabotage` (crimes that the oracle must notice), `shrink` (a failure with the
-//! fewest faults), `script` (scenarios in text).
+//! fewest faults), `script` (scenarios in text). `authorization` is a mix with its own clients and reference model.
 //!
 //! The standard mix is three servers for a minute of virtual time with the default times, at least 500 things that people ask for, and a
 //! fault of any kind every five seconds; the swarm is everything else. Both are drawn from the seed alone:
@@ -64,6 +64,7 @@ pub mod absences;
 pub mod acts;
 pub mod ages;
 pub mod ambushes;
+pub mod authorization;
 pub mod callers;
 pub mod clock;
 pub mod counts;

@@ -318,7 +318,7 @@ impl World {
                 self.later(silence, Happening::Silence { at, of: from, epoch });
                 // Some clusters have a server that is older.
                 let is_old = self.plan.seed.is_multiple_of(8) && at.min(from) == 0;
-                let is_old = is_old && self.operator.at.is_none();
+                let is_old = is_old && self.operator.at.is_none() && self.authorization.is_none();
                 let version = if is_old { VERSIONS.0 } else { VERSIONS.1 };
                 let mut inputs = Vec::new();
                 if open.is_some() {

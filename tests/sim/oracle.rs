@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::State;
-use syncnet::chat::command::{Command, ServerCommand, Stamp};
+use syncnet::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::cluster::ReplicaRole;
 use syncnet::cluster::message::{AppendResult, ClusterMessage, Entry, EntryKind, Recovered};
 use syncnet::node::Node;
@@ -30,6 +30,8 @@ pub struct Made {
     pub user: String,
     pub what: What<'static>,
     pub index: LogIndex,
+    /// The message that it repeats, if a reminder posted it.
+    pub repeats: Option<Seq>,
 }
 
 /// What is known of one server over all its processes.
@@ -323,7 +325,7 @@ impl Oracle {
         self.count(command, counts);
         let before = self.ages.before(command, &self.model);
         let concerns = Numbers::concerns(command, &self.model);
-        let may_speak = check_speaker(&self.model, command);
+        let may_speak = check_speaker(&self.model, command, stamp.time_ms);
         let applied = self.model.command(stamp, command);
         if applied.items.iter().any(|(_, _, seq)| *seq != Seq(0)) {
             may_speak?;
@@ -348,6 +350,10 @@ impl Oracle {
                 user: item.user.into_owned(),
                 what: owned(item.what),
                 index,
+                repeats: match command {
+                    Command::Leader(LeaderCommand::Remind { seq, .. }) => Some(*seq),
+                    _ => None,
+                },
             };
             self.made(room, position, made, keyed)?;
         }
@@ -463,8 +469,9 @@ impl Oracle {
     /// A client was shown an item.
     pub fn shown(&self, item: &Item) -> Result<(), String> {
         let made = self.item(item.room, item.position)?;
-        // The leader says it, in the words of a message that may be deleted by now.
-        let is_reminder = made.session.0 == 0 && made.what.is_message();
+        // A repetition quotes its message, so it is hidden with it.
+        let is_deleted =
+            made.repeats.into_iter().chain([item.subject()]).any(|seq| self.model.is_deleted(item.room, seq));
         let right = made.seq == item.seq
             && made.stamp.lamport == item.lamport
             && made.stamp.time_ms == item.time_ms
@@ -473,8 +480,7 @@ impl Oracle {
             && made.user == item.user
             && (made.what == item.what
                 || What::Message(said(&made.what).into()) == item.what
-                || (*item == item.clone().withdrawn()
-                    && (is_reminder || self.model.is_deleted(item.room, item.subject()))));
+                || (*item == item.clone().withdrawn() && is_deleted));
         if right { Ok(()) } else { Err(format!("a reader was shown {item:?}, and there stands {made:?}")) }
     }
 

@@ -74,7 +74,8 @@ impl Case {
         world.only = self.only.clone();
         world.say(|| world.plan.summary());
         let began = world.now;
-        let ended = catch_unwind(AssertUnwindSafe(|| live(&mut world)));
+        let run = if self.mix == Mix::Authorization { super::authorization::run } else { live };
+        let ended = catch_unwind(AssertUnwindSafe(|| run(&mut world)));
         let virtual_ms = world.now.since(began).as_ms();
         world.counts.add("virtual milliseconds", virtual_ms);
         let text = match ended {

@@ -90,6 +90,8 @@ pub struct Server {
     pub held: Held,
     /// What waits for its log writer.
     pub ambush: Option<Ambush>,
+    /// The applied position at the start of the latest turn.
+    pub applied_before_turn: LogIndex,
 }
 
 /// A running process.
@@ -145,6 +147,7 @@ impl Server {
             unmade: None,
             held: Held::default(),
             ambush: None,
+            applied_before_turn: LogIndex(0),
         }
     }
 
@@ -227,6 +230,7 @@ impl World {
         let result = self.oracle.restarted(at, &recovered);
         self.check(result);
         let config = Arc::clone(self.servers[at].config.as_ref().unwrap_or(&self.plan.config));
+        let config = self.authorization.as_ref().map(|it| it.config(at, &config)).unwrap_or(config);
         self.quorums.started(at, self.servers[at].directory, &recovered);
         let server = &mut self.servers[at];
         server.reached = opened.log.end();
@@ -414,6 +418,7 @@ impl World {
         if *turns > TURNS_MAX {
             return self.fail(format!("{} never rests: {TURNS_MAX} turns in 100 ms", server_id(at)));
         }
+        self.servers[at].applied_before_turn = self.applied(at);
         for _ in 0..self.servers[at].inbox.len() {
             let Some(arrival) = self.servers[at].inbox.pop_front() else {
                 break;
@@ -422,6 +427,7 @@ impl World {
                 self.step(at, input);
             }
         }
+        self.read_workload(at);
         let held_back = self.take_requests(at);
         let (now, due) = {
             let server = &self.servers[at];
@@ -534,6 +540,7 @@ impl World {
                 let now = self.servers[at].now(self.now).tick;
                 let Some(process) = &mut self.servers[at].process else { return };
                 let Some(response) = process.agents.hear(now, conn, response) else { return };
+                self.answer_workload(conn, &response);
                 match &response {
                     Answer::Redirect { .. } => self.counts.one("redirects"),
                     Answer::Resend { .. } => self.counts.one("resends asked for"),
@@ -552,6 +559,7 @@ impl World {
                 }
             }
             Effect::Close(conn) => {
+                self.close_workload(conn);
                 if let Some(conn) = self.conns.get_mut(&conn.0) {
                     conn.closing = true;
                     let id = conn.id;
@@ -584,7 +592,13 @@ impl World {
             Effect::Seed(rooms) => self.reader_job(at, ReaderJob::Seed(rooms)),
             Effect::Trim(index) => self.reader_job(at, ReaderJob::Trim(index)),
             Effect::Keep(job) => self.keep_job(at, job),
-            Effect::Hash(ticket, job) => self.step(at, Input::Hashed(ticket, hashed(job))),
+            Effect::Hash(job, work) => match self.authorization.as_mut().map(|it| it.hash_delay()) {
+                Some(delay) => {
+                    let life = self.servers[at].life;
+                    self.later(delay, Happening::Hashed { server: at, life, job, result: hashed(work) });
+                }
+                None => self.step(at, Input::Hashed(job, hashed(work))),
+            },
             Effect::Renounce(why) => self.renounce(at, &why),
             Effect::Misconfigured(text) => self.fail(format!("{}: misconfigured: {text}", server_id(at))),
         }
@@ -611,7 +625,8 @@ impl World {
         let mut older = |from, to| read_entries(reader, from, to);
         let result = self.oracle.observe(at, &process.node, in_flight, &mut self.counts, &mut older);
         let counted = self.quorums.observe(at, process.node.cluster(), &mut self.counts);
-        self.check(result.and(counted));
+        let authorized = self.check_authorization();
+        self.check(authorized.and(result).and(counted));
     }
 
     /// How far the server has applied; 0 if it doesn't run.
@@ -627,7 +642,10 @@ impl World {
 
 /// What a password comes to here, where nobody guesses.
 fn hashed(job: HashJob) -> Hashed {
-    let hash = |password: &Hidden| PasswordHash(format!("hash of {}", password.0).into());
-    let is_right = job.check.is_none_or(|(password, wanted)| wanted == Some(hash(&password)));
-    Hashed { is_right, made: job.make.as_ref().filter(|_| is_right).map(hash) }
+    let is_right = job.check.is_none_or(|(password, wanted)| wanted == Some(password_hash(&password)));
+    Hashed { is_right, made: job.make.as_ref().filter(|_| is_right).map(password_hash) }
+}
+
+pub fn password_hash(password: &Hidden) -> PasswordHash {
+    PasswordHash(format!("hash of {}", password.0).into())
 }

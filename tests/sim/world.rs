@@ -5,10 +5,12 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use syncnet::log::disk::simulated::SimDisk;
+use syncnet::node::{Hashed, Input};
 use syncnet::rng::Rng;
 use syncnet::talk::Answer;
 use syncnet::types::{ConnId, Lsn, Span, Term, Tick};
 
+use super::authorization::Authorization;
 use super::callers::Caller;
 use super::counts::Counts;
 use super::faults::{Healing, Struck};
@@ -20,7 +22,7 @@ use super::plan::{Plan, shown};
 use super::quorums::Quorums;
 use super::recipes::{Recipes, Step};
 use super::sabotage::Sabotage;
-use super::server::Server;
+use super::server::{Arrival, Server};
 use super::threads::DiskStep;
 
 /// Something that is going to happen.
@@ -34,6 +36,8 @@ pub enum Happening {
     Read { server: usize, life: u64 },
     /// The housekeeper of a server's log gets on.
     Keep { server: usize, life: u64 },
+    /// A delayed password hash is ready.
+    Hashed { server: usize, life: u64, job: u64, result: Hashed },
     /// The server is started.
     Start { server: usize },
     /// Something comes out of a link.
@@ -119,6 +123,8 @@ pub struct World {
     pub conns: BTreeMap<u64, Conn>,
     pub conns_made: u64,
     pub oracle: Oracle,
+    /// Present in the authorization mix only.
+    pub authorization: Option<Authorization>,
     pub quorums: Quorums,
     pub counts: Counts,
     pub sabotage: Option<Sabotage>,
@@ -167,6 +173,7 @@ impl World {
             conns: BTreeMap::new(),
             conns_made: 0,
             oracle: Oracle::new(count),
+            authorization: None,
             quorums: Quorums::new(count),
             counts: Counts::default(),
             sabotage: None,
@@ -233,6 +240,10 @@ impl World {
             Happening::Disk { server, life, step } => self.disk_step(server, life, step),
             Happening::Read { server, life } => self.read_step(server, life),
             Happening::Keep { server, life } => self.keep_step(server, life),
+            Happening::Hashed { server, life, job, result } if self.servers[server].life == life => {
+                self.arrive(server, Arrival::Input(Input::Hashed(job, result)));
+            }
+            Happening::Hashed { .. } => {}
             Happening::Start { server } => self.start(server),
             Happening::Bits { from, to, epoch, bits, number } => self.bits_arrive(from, to, epoch, bits, number),
             Happening::Dial { from, to } => self.dial(from, to),

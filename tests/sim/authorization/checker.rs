@@ -1,0 +1,201 @@
+//! Follows the committed log, checks every command that succeeded, and keeps the model of every log position.
+//!
+//! A replica of the real state machine supplies the result of each command. Its state is never consulted.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use syncnet::chat::command::{Command, KeyId, LeaderCommand, Stamp};
+use syncnet::chat::{ActFate, Reply, State};
+use syncnet::cluster::message::{Entry, EntryKind};
+use syncnet::talk::{Act, Auth, Item, Numbered, Outcome};
+use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId, SessionId};
+use syncnet::wire::entry;
+
+use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
+use super::operations::{self, Actor};
+use super::requests::{Requests, SentText, Target, key_number};
+use super::timeline::{Author, Message, Timeline};
+use super::{credentials, names};
+use crate::sim::counts::Counts;
+
+pub struct Checker {
+    pub requests: Requests,
+    pub model: Model,
+    pub timelines: BTreeMap<RoomId, Timeline>,
+    /// Every event that carries a message text.
+    pub events: BTreeMap<Lamport, Item<'static>>,
+    /// The last entry that was checked.
+    pub index: LogIndex,
+    /// The model after each command that changed it.
+    history: Vec<(LogIndex, Model)>,
+    replica: State,
+    sessions: BTreeMap<SessionId, Credential>,
+    /// Commands that have succeeded. A retry reports the same result and has no effect.
+    done_operations: BTreeSet<(SessionId, ClientSeq)>,
+    done_tickets: BTreeSet<u64>,
+}
+
+impl Checker {
+    pub fn new() -> Checker {
+        let model = Model { rooms: [(RoomId::LOBBY, Room::new("lobby", RoomKind::Public))].into(), ..Model::default() };
+        Checker {
+            requests: Requests::default(),
+            history: vec![(LogIndex(0), model.clone())],
+            model,
+            timelines: BTreeMap::new(),
+            events: BTreeMap::new(),
+            index: LogIndex(0),
+            replica: State::new(),
+            sessions: BTreeMap::new(),
+            done_operations: BTreeSet::new(),
+            done_tickets: BTreeSet::new(),
+        }
+    }
+
+    /// Returns the states that a server goes through from one applied position to another.
+    pub fn models(&self, from: LogIndex, to: LogIndex) -> impl Iterator<Item = &Model> {
+        let end = |position| self.history.partition_point(|(index, _)| *index <= position);
+        self.history[end(from) - 1..end(to)].iter().rev().map(|(_, model)| model)
+    }
+
+    pub fn apply(&mut self, entry: &Entry, counts: &mut Counts, trace: bool) -> Result<(), String> {
+        self.index = entry.index;
+        if entry.kind != EntryKind::Command {
+            self.replica.skip(entry.index);
+            return Ok(());
+        }
+        self.replica.begin(entry.index);
+        for opened in entry::open(&entry.payload).map_err(|error| error.to_string())? {
+            let (stamp, command) = opened.map_err(|error| error.to_string())?;
+            let kind = self.command(&stamp, &command);
+            if trace {
+                println!("entry {} at {}: {kind:?}: {command:?}", entry.index, stamp.time_ms);
+            }
+            counts.one(kind.map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?);
+            names::pin_tokens(&mut self.model);
+            if self.history.last().is_some_and(|(_, last)| *last != self.model) {
+                if trace {
+                    println!("model {}: {:?}", entry.index, self.model);
+                }
+                self.history.push((entry.index, self.model.clone()));
+            }
+        }
+        Ok(())
+    }
+
+    fn command(&mut self, stamp: &Stamp, command: &Command<'_>) -> Result<&'static str, String> {
+        let applied = self.replica.command(stamp, command);
+        let mut items = applied.items.iter().filter_map(|place| command.item(stamp, *place));
+        let item = items.find(|item| item.subject().0 > 0);
+        self.events.extend(item.clone().map(|item| (item.lamport, item.into_owned())));
+        match (command, &applied.result, &item) {
+            (Command::Open(open), Reply::Opened { result: Ok(session), .. }, _) => {
+                let is_server = open.key == KeyId::AGENTS;
+                let credential =
+                    if is_server { Credential::ClusterToken } else { Credential::Key(key_number(open.key)?) };
+                self.sessions.insert(*session, credential);
+                Ok("sessions opened")
+            }
+            (_, Reply::Act { fate: ActFate::Outcome(Outcome::Refused(code)), .. }, None)
+            | (_, Reply::Account { result: Err(code), .. }, None) => Ok(code.name()),
+            (Command::Act(act), Reply::Act { session, seq, fate: ActFate::Outcome(outcome) }, _)
+                if self.done_operations.insert((*session, *seq)) =>
+            {
+                self.operation(act, outcome, item.as_ref(), stamp.time_ms)
+            }
+            (Command::Account(change), Reply::Account { ticket, result: Ok(()) }, _)
+                if self.done_tickets.insert(*ticket) =>
+            {
+                let before = self.model.clone();
+                let kind = credentials::apply(&mut self.model, &self.requests, change, (self.index, stamp.time_ms))?;
+                let Some(item) = &item else {
+                    let is_unchanged = self.model.accounts == before.accounts && self.model.keys == before.keys;
+                    ensure!(is_unchanged, "an account change has no audit entry");
+                    return Ok(kind);
+                };
+                let room = self.model.rooms.entry(item.room).or_insert_with(|| Room::new("", RoomKind::Audit));
+                ensure!(room.kind == RoomKind::Audit, "an audit entry was posted in {room:?}");
+                let message = Message::new(item, Author::Other(Credential::Operator), "", self.index);
+                self.timelines.entry(item.room).or_default().post(message).map(|_| kind)
+            }
+            (Command::Leader(LeaderCommand::Remind { room, seq, .. }), _, Some(item)) => {
+                self.timelines.entry(*room).or_default().remind(&self.model, *seq, item, self.index)
+            }
+            (Command::Leader(LeaderCommand::Admit { auth }), ..) => {
+                self.model.auth = *auth;
+                Ok("changes of the replicated auth")
+            }
+            (Command::Leader(LeaderCommand::Trim { index }), ..) => {
+                self.timelines.values_mut().for_each(|timeline| timeline.trim(*index));
+                Ok("other commands")
+            }
+            (_, _, None) => Ok("other commands"),
+            (_, result, Some(_)) => Err(format!("a retry or unknown command changed a timeline, with {result:?}")),
+        }
+    }
+
+    fn operation(
+        &mut self,
+        Numbered { head, user, act }: &Numbered<'_>,
+        outcome: &Outcome,
+        item: Option<&Item<'_>>,
+        time_ms: u64,
+    ) -> Result<&'static str, String> {
+        let credential = *self.sessions.get(&head.session).ok_or("the session was never opened")?;
+        let sent = act.what().text().map(|text| self.requests.texts.get(text).ok_or("no client sent this text"));
+        let sent = sent.transpose()?;
+        let file_auth = sent.map_or(Auth::Open, |sent| sent.sender.file_auth);
+        let actor = Actor::new(&self.model, credential, Context { file_auth, time_ms });
+        if let Some(item) = item {
+            let owner = self.model.account_named(user);
+            ensure!(owner.is_none() || owner == actor.account, "{actor:?} wrote under the account name {user}");
+            sent.map_or(Ok(()), |sent| self.check_intent(sent, actor, item.room))?;
+        }
+        match (act, item, outcome) {
+            (Act::Post { .. } | Act::Notify { .. }, Some(item), _) => {
+                actor.require(&self.model, Permission::Write(item.room))?;
+                if let Some(account) = actor.account {
+                    names::confirm(&mut self.model, item.room, account);
+                }
+                let message =
+                    Message::new(item, actor.into(), sent.map_or("", |sent| &sent.replacement_key), self.index);
+                self.timelines.entry(item.room).or_default().post(message)
+            }
+            (_, None, Outcome::Posted { lamport, .. }) => {
+                let first = self.events.get(lamport).and_then(|item| self.sessions.get(&item.session));
+                ensure!(first == Some(&credential), "the idempotency key of {credential:?} matched that of {first:?}");
+                Ok("messages deduplicated")
+            }
+            (Act::Amend { room, amendment, .. }, Some(item), _) => {
+                self.timelines.entry(*room).or_default().amend(&self.model, actor, (item, self.index), amendment)
+            }
+            (Act::Amend { room, .. }, None, _) => {
+                actor.require(&self.model, Permission::Read(*room)).map(|()| "other commands")
+            }
+            _ => operations::apply(&mut self.model, actor, act, outcome),
+        }
+    }
+
+    /// Checks that a text was stored for the principal that sent it, in the room that the sender meant.
+    fn check_intent(&self, sent: &SentText, actor: Actor, room: RoomId) -> Result<(), String> {
+        let since_sent = || self.models(sent.sender.applied, self.index);
+        let is_sender = sent.sender.credentials.iter().any(|presented| match (*presented, &sent.target) {
+            (Credential::Bearer(number), _) => actor.credential == Credential::Key(number) && actor.account.is_some(),
+            // The server posts for a local HTTP client that it admitted as a guest.
+            (Credential::Anonymous, Target::Name(_)) => {
+                let was_open = since_sent().any(|model| model.effective_auth(actor.context) == Auth::Open);
+                actor.credential == Credential::ClusterToken && was_open
+            }
+            (presented, _) => presented == actor.credential,
+        });
+        ensure!(is_sender, "{sent:?} was accepted as {actor:?}");
+        let is_meant = match &sent.target {
+            Target::Id(id) => *id == room,
+            Target::Name(name) => {
+                since_sent().any(|model| names::means(model, actor.credential, name, room, actor.context))
+            }
+        };
+        ensure!(is_meant, "{sent:?} went to the wrong room {room}");
+        Ok(())
+    }
+}

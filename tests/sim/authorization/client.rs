@@ -1,0 +1,154 @@
+//! The client's side of a connection: it records what it sends, and turns responses into reads to be checked.
+//!
+//! It does not use the client library, which never reuses an id and never pipelines conflicting requests.
+
+use std::collections::BTreeMap;
+
+use syncnet::doors::native::encode_ask;
+use syncnet::talk::{AccountAsk, Act, Ask, Head, Item, Numbered};
+use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId};
+
+use super::codecs::{self, Response, Session};
+use super::model::{Context, Credential, KeyNumber};
+use super::reads::{Disclosure, Read};
+use super::requests::{Requests, Sender, SentText, Target};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Protocol {
+    Native,
+    WebSocket,
+    Http,
+}
+
+/// The requests that share an id. They are forgotten when all of them have a response.
+#[derive(Default)]
+struct Pending {
+    requests: Vec<(LogIndex, Ask)>,
+    responses: usize,
+}
+
+pub struct Client {
+    pub protocol: Protocol,
+    pub sender: Sender,
+    /// The key and secret with which it opens its session.
+    pub key: KeyNumber,
+    pub secret: [u8; 16],
+    pub session: Option<Session>,
+    pub has_session_failed: bool,
+    /// Bytes that the server has not consumed yet.
+    pub sent: Vec<u8>,
+    pending: BTreeMap<u64, Pending>,
+    histories: BTreeMap<RoomId, Vec<Item<'static>>>,
+}
+
+impl Client {
+    pub fn new(protocol: Protocol, sender: Sender, key: KeyNumber, secret: [u8; 16]) -> Client {
+        let mut sent = Vec::new();
+        match protocol {
+            Protocol::Native => encode_ask(&Ask::Hello { agent: "simulator".to_string() }, &mut sent),
+            Protocol::WebSocket => {
+                sent =
+                    format!("GET /api/v1/chat HTTP/1.1\r\nHost: localhost\r\n{}\r\n", codecs::UPGRADE_HEADERS).into();
+            }
+            Protocol::Http => {}
+        }
+        let (pending, histories) = Default::default();
+        Client { protocol, sender, key, secret, session: None, has_session_failed: false, sent, pending, histories }
+    }
+
+    pub fn present(&mut self, credential: Credential) {
+        if !self.sender.credentials.contains(&credential) {
+            self.sender.credentials.push(credential);
+        }
+    }
+
+    /// Sends a request. Returns false if the protocol does not have it.
+    pub fn send(&mut self, request: &Ask) -> bool {
+        if self.protocol == Protocol::Native {
+            encode_ask(request, &mut self.sent);
+            return true;
+        }
+        codecs::encode_websocket(request).map(|frame| self.sent.extend(frame)).is_some()
+    }
+
+    /// Sends a request whose response repeats `id`.
+    pub fn query(&mut self, id: u64, request: Ask, requests: &mut Requests) {
+        if !self.send(&request) {
+            return;
+        }
+        if let Ask::Account { ask, .. } = &request {
+            if let AccountAsk::Login { key, .. } | AccountAsk::Register { key, .. } = &**ask {
+                self.present(Credential::Key(key.secret.0[0]));
+            }
+            requests.accounts.push((self.sender.clone(), (**ask).clone()));
+        }
+        self.pending.entry(id).or_default().requests.push((self.sender.applied, request));
+    }
+
+    /// Sends an operation if a session is open, under the session's name unless `user` gives another.
+    pub fn operate(&mut self, act: Act<'static>, user: Option<&str>, requests: &mut Requests) {
+        let Some(session) = self.session.clone() else { return };
+        if let Act::Post { room, .. } | Act::Notify { room, .. } | Act::Amend { room, .. } = &act
+            && let Some(text) = act.what().text()
+        {
+            let key = if let Act::Notify { notice, .. } = &act { &*notice.key } else { "" };
+            let sent = SentText { sender: self.sender.clone(), target: Target::Id(*room), replacement_key: key.into() };
+            requests.texts.insert(text.to_string(), sent);
+        }
+        let seq = session.last.next();
+        let unacknowledged = ClientSeq(seq.0.saturating_sub(8).max(1));
+        let head = Head { session: session.id, seq, unacknowledged, lamport: Lamport(0) };
+        let user = user.unwrap_or(&session.name).to_string().into();
+        if self.send(&Ask::Act(Numbered { head, user, act })) {
+            self.session = Some(Session { last: seq, ..session });
+        }
+    }
+
+    pub fn receive(&mut self, bytes: &[u8], applied: (LogIndex, LogIndex), time_ms: u64) -> Vec<Read> {
+        let responses = match self.protocol {
+            Protocol::Native => codecs::decode_native(bytes),
+            Protocol::WebSocket => codecs::decode_websocket(bytes),
+            Protocol::Http => codecs::decode_http_stream(bytes),
+        };
+        let context = Context { file_auth: self.sender.file_auth, time_ms };
+        let mut reads = Vec::new();
+        for response in responses {
+            let (id, disclosures) = self.handle(response);
+            let pending = self.pending.entry(id).or_default();
+            reads.extend(disclosures.into_iter().map(|disclosure| {
+                let (credentials, requests) = (self.sender.credentials.clone(), pending.requests.clone());
+                // A search collects its hits over several turns.
+                let is_hit = matches!(disclosure, Disclosure::Text { is_search_hit: true, .. });
+                let search = requests.iter().find(|(_, request)| is_hit && matches!(request, Ask::Search { .. }));
+                let applied = (search.map_or(applied.0, |(sent, _)| *sent), applied.1);
+                Read { disclosure, credentials, context, applied, requests }
+            }));
+            pending.responses += 1;
+            if pending.responses >= pending.requests.len() {
+                self.pending.remove(&id);
+            }
+        }
+        reads
+    }
+
+    fn handle(&mut self, response: Response) -> (u64, Vec<Disclosure>) {
+        match response {
+            Response::Opened(session) => self.session = Some(session),
+            Response::SessionFailed => self.has_session_failed = true,
+            Response::Data(id, disclosures) => return (id, disclosures),
+            Response::Event(item) => {
+                let disclosure = codecs::event_disclosure(&item, false);
+                let history = self.histories.entry(item.room).or_default();
+                history.truncate(item.position.0 as usize - 1);
+                if item.position.0 == history.len() as u64 + 1 {
+                    history.push(item);
+                }
+                return (0, vec![disclosure]);
+            }
+            Response::End(room) => {
+                return (0, self.histories.remove(&room).map(|it| Disclosure::History(room, it)).into_iter().collect());
+            }
+        }
+        (0, Vec::new())
+    }
+}

@@ -1,0 +1,246 @@
+//! The client's side of the native, WebSocket and HTTP protocols.
+
+use serde_json::{Value, json};
+use syncnet::doors::native::{VERSIONS, decode_answer};
+use syncnet::talk::{
+    AccountAsk, AccountTold, Act, AdminAsk, Amendment, Answer, Ask, Item, Rank, RoomChange, Standing, What,
+};
+use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
+use syncnet::wire::frame::{Split, split};
+
+use super::reads::Disclosure;
+
+pub const UPGRADE_HEADERS: &str = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
+                                   Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
+
+#[derive(Clone, Debug)]
+pub struct Session {
+    pub id: SessionId,
+    pub last: ClientSeq,
+    pub name: String,
+}
+
+#[derive(Debug)]
+pub enum Response {
+    Opened(Session),
+    /// The session was refused or has lost operations.
+    SessionFailed,
+    /// A response to the request with this id, or to none if it is 0.
+    Data(u64, Vec<Disclosure>),
+    /// Native only: an event, and the end of a bounded subscription.
+    Event(Item<'static>),
+    End(RoomId),
+}
+
+pub fn text_of<'a>(item: &'a Item<'_>) -> Option<&'a str> {
+    if let What::Amended(_, amendment) = &item.what
+        && let Amendment::Reminder { text, .. } = &**amendment
+    {
+        return Some(text);
+    }
+    item.what.text()
+}
+
+pub fn event_disclosure(item: &Item<'_>, is_search_hit: bool) -> Disclosure {
+    match text_of(item) {
+        Some(text) => Disclosure::Text { lamport: item.lamport, text: text.to_string(), is_search_hit },
+        None => Disclosure::Room(item.room),
+    }
+}
+
+pub fn decode_native(mut bytes: &[u8]) -> Vec<Response> {
+    let mut responses = Vec::new();
+    while let Split::Complete { body, consumed } = split(bytes, usize::MAX) {
+        responses.extend(decode_answer(VERSIONS.1, body).expect("a valid frame").answer().map(native_response));
+        bytes = &bytes[consumed..];
+    }
+    assert!(bytes.is_empty(), "incomplete frame");
+    responses
+}
+
+fn native_response(answer: Answer) -> Response {
+    let (id, disclosures) = match answer {
+        Answer::Opened { session, last, name } => return Response::Opened(Session { id: session, last, name }),
+        Answer::OpenRefused { .. } | Answer::Resend { .. } => return Response::SessionFailed,
+        Answer::Item(item) => return Response::Event(item),
+        Answer::End { room } => return Response::End(room),
+        Answer::Room { id: 0, room: Some(info), .. } => (0, vec![Disclosure::Room(info.room)]),
+        Answer::Room { id, room, .. } => (id, room.iter().map(|info| Disclosure::Lookup(info.room)).collect()),
+        Answer::Rooms { id, rooms, .. } => (id, rooms.iter().map(|info| Disclosure::Room(info.room)).collect()),
+        Answer::Subscribed { id, room, exists: true, .. } => (id, vec![Disclosure::Room(room)]),
+        Answer::Found { id, hits } => (id, hits.hits.iter().map(|hit| event_disclosure(&hit.item, true)).collect()),
+        Answer::Who { id, users, away } if users.len() + away.len() > 0 => (id, vec![Disclosure::Members]),
+        Answer::Account { id, told: AccountTold::Done } => (id, vec![Disclosure::Success]),
+        Answer::Account { id, told: AccountTold::Account(info) } => {
+            (id, vec![Disclosure::Identity { name: info.name, is_administrator: info.rank == Rank::Administrator }])
+        }
+        Answer::Account { id, told: AccountTold::Keys(_) } => (id, vec![Disclosure::Keys]),
+        Answer::Account { id, .. } => (id, vec![Disclosure::Directory]),
+        Answer::Who { id, .. } | Answer::Subscribed { id, .. } | Answer::Refused { id, .. } => (id, Vec::new()),
+        _ => (0, Vec::new()),
+    };
+    Response::Data(id, disclosures)
+}
+
+/// Encodes a request as a WebSocket frame. Returns `None` if the JSON protocol does not have it.
+pub fn encode_websocket(request: &Ask) -> Option<Vec<u8>> {
+    let text = request_json(request)?.to_string();
+    let mut frame = vec![0x81];
+    match text.len() {
+        length @ ..126 => frame.push(0x80 | length as u8),
+        length => frame.extend([0x80 | 126, (length >> 8) as u8, length as u8]),
+    }
+    let mask = [1, 2, 3, 4];
+    frame.extend(mask);
+    frame.extend(text.bytes().zip(mask.iter().cycle()).map(|(byte, mask)| byte ^ mask));
+    Some(frame)
+}
+
+fn request_json(request: &Ask) -> Option<Value> {
+    let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+    Some(match request {
+        Ask::Open { name, key, secret, is_guess, .. } => {
+            json!({"type": "open", "name": name, "key": hex(key), "secret": hex(secret), "guess": is_guess})
+        }
+        Ask::Attach { session, secret } => json!({"type": "attach", "session": session, "secret": hex(secret)}),
+        Ask::Identify { key } => json!({"type": "identify", "key": hex(&key.0)}),
+        Ask::Act(it) => {
+            json!({"type": "act", "n": it.head.seq, "oldest": it.head.unacknowledged, "act": operation_json(&it.act)?})
+        }
+        Ask::Lookup { id, name, .. } => json!({"type": "lookup", "id": id, "name": name}),
+        Ask::Rooms { id, .. } => json!({"type": "rooms", "id": id}),
+        Ask::OwnRooms { id } => json!({"type": "own_rooms", "id": id}),
+        Ask::Who { id, room } => json!({"type": "who", "id": id, "room": room}),
+        Ask::Subscribe { id, room, .. } => json!({"type": "subscribe", "id": id, "room": room, "from": {"last": 20}}),
+        Ask::Search { id, search, .. } => {
+            json!({"type": "search", "id": id, "words": search.words, "room": search.room})
+        }
+        Ask::Account { id, once, ask } => {
+            let mut object = match &**ask {
+                AccountAsk::Whoami => json!({"type": "whoami"}),
+                AccountAsk::Logout => json!({"type": "logout"}),
+                AccountAsk::Password { old, new } => json!({"type": "password", "old": old, "new": new}),
+                AccountAsk::Login { name, password, key } => json!({
+                    "type": "login", "name": name, "password": password, "key": hex(&key.secret.0), "label": key.label,
+                }),
+                AccountAsk::Register { name, password, key, invitation } => json!({
+                    "type": "register", "name": name, "password": password, "key": hex(&key.secret.0),
+                    "label": key.label, "invitation": invitation,
+                }),
+                AccountAsk::Administer(AdminAsk::Invite { code, uses, expires_ms }) => {
+                    json!({"type": "invite", "code": code, "uses": uses, "until": expires_ms})
+                }
+                _ => return None,
+            };
+            (object["id"], object["once"]) = (json!(id), json!(once));
+            object
+        }
+        _ => return None,
+    })
+}
+
+fn operation_json(act: &Act<'_>) -> Option<Value> {
+    Some(match act {
+        Act::Post { room, text, .. } => json!({"post": {"room": room, "text": text}}),
+        Act::Create { room, or_find } => json!({"create": {"room": room.shown, "reuse_name": !or_find}}),
+        Act::Join { room } => json!({"join": {"room": room.shown}}),
+        Act::Leave { room } => json!({"leave": {"room": room}}),
+        Act::Topic { room, text } => json!({"topic": {"room": room, "text": text}}),
+        Act::Close => json!("close"),
+        Act::Gather { name, people } => {
+            let people: Vec<_> = people.iter().map(|name| &name.shown).collect();
+            json!({"gather": {"name": name.as_ref().map(|name| &name.shown), "people": people}})
+        }
+        Act::Place { room, person, standing } => {
+            json!({"place": {"room": room, "person": person.shown, "standing": standing.map(Standing::name)}})
+        }
+        Act::Change { room, change: RoomChange::Name(name) } => json!({"title": {"room": room, "name": name.shown}}),
+        Act::Change { room, change: RoomChange::Archived(on) } => json!({"archive": {"room": room, "on": on}}),
+        Act::Change { room, change: RoomChange::Deleted } => json!({"remove": {"room": room}}),
+        Act::Amend { room, seq, amendment } => match amendment {
+            Amendment::Text(text) => json!({"edit": {"room": room, "seq": seq, "text": text}}),
+            Amendment::Deleted => json!({"delete": {"room": room, "seq": seq}}),
+            Amendment::Taken => json!({"take": {"room": room, "seq": seq}}),
+            Amendment::Reaction(sign, on) => json!({"react": {"room": room, "seq": seq, "sign": sign, "on": on}}),
+            _ => return None,
+        },
+        _ => return None,
+    })
+}
+
+/// Parses the text frames of a WebSocket.
+fn websocket_objects(mut bytes: &[u8]) -> Vec<Value> {
+    let mut objects = Vec::new();
+    while let [opcode, length, rest @ ..] = bytes {
+        let (extended, rest) = rest.split_at([0, 2, 8][usize::from(length.saturating_sub(125))]);
+        let extended = extended.iter().map(|byte| usize::from(*byte)).reduce(|high, low| high << 8 | low);
+        let (payload, rest) = rest.split_at(extended.unwrap_or(usize::from(*length)));
+        if *opcode == 0x81 {
+            objects.push(serde_json::from_slice(payload).expect("a JSON frame"));
+        }
+        bytes = rest;
+    }
+    objects
+}
+
+pub fn decode_websocket(bytes: &[u8]) -> Vec<Response> {
+    if bytes.starts_with(b"HTTP/") { Vec::new() } else { websocket_objects(bytes).iter().map(json_response).collect() }
+}
+
+fn json_response(object: &Value) -> Response {
+    let number = |value: &Value| value.as_u64().expect("a number");
+    let string = |value: &Value| value.as_str().expect("a string").to_string();
+    let list = |name: &str| object[name].as_array().expect("a list").iter();
+    let room = |value: &Value| RoomId(number(&value["room"]));
+    let event = |value: &Value, is_search_hit| match value["event"].as_str() {
+        Some("message" | "notice" | "edited" | "reminder") => Disclosure::Text {
+            lamport: Lamport(number(&value["lamport"])),
+            text: string(&value["text"]),
+            is_search_hit,
+        },
+        _ => Disclosure::Room(room(value)),
+    };
+    let id = object["id"].as_u64().unwrap_or(0);
+    let disclosures = match object["type"].as_str().expect("a type") {
+        "opened" => {
+            let (id, last) = (SessionId(number(&object["session"])), ClientSeq(number(&object["last"])));
+            return Response::Opened(Session { id, last, name: string(&object["name"]) });
+        }
+        "open_refused" | "resend" => return Response::SessionFailed,
+        "item" => vec![event(object, false)],
+        "room" if object["room"].is_null() => Vec::new(),
+        "room" if id == 0 => vec![Disclosure::Room(room(&object["room"]))],
+        "room" => vec![Disclosure::Lookup(room(&object["room"]))],
+        "rooms" => list("rooms").map(room).map(Disclosure::Room).collect(),
+        "subscribed" if object["exists"] == true => vec![Disclosure::Room(room(object))],
+        "found" => list("hits").map(|hit| event(hit, true)).collect(),
+        "who" if list("here").len() + list("away").len() > 0 => vec![Disclosure::Members],
+        "account" if object["name"].is_null() => vec![Disclosure::Success],
+        "account" => {
+            vec![Disclosure::Identity {
+                name: string(&object["name"]),
+                is_administrator: object["administrator"] == true,
+            }]
+        }
+        "refused" if object["code"] == "malformed" => panic!("the server cannot parse a request: {object}"),
+        _ => Vec::new(),
+    };
+    Response::Data(id, disclosures)
+}
+
+/// Decodes the messages of an HTTP stream in the `json`, `sse` or `ws` format.
+pub fn decode_http_stream(bytes: &[u8]) -> Vec<Response> {
+    let objects = if bytes.starts_with(&[0x81]) {
+        websocket_objects(bytes)
+    } else {
+        let text = std::str::from_utf8(bytes).expect("UTF-8");
+        let lines = text.lines().map(|line| line.trim_start_matches("data: ")).filter(|line| line.starts_with('{'));
+        lines.map(|line| serde_json::from_str(line).expect("a JSON line")).collect()
+    };
+    let message = |object: &Value| Disclosure::Text {
+        lamport: Lamport(object["id"].as_str().and_then(|id| id.parse().ok()).expect("an id")),
+        text: object["message"].as_str().expect("a text").to_string(),
+        is_search_hit: false,
+    };
+    vec![Response::Data(0, objects.iter().map(message).collect())]
+}

@@ -1,0 +1,148 @@
+//! The server's side of the workload's connections: what the event loop does between sockets, codecs and the node.
+
+use std::net::IpAddr;
+use std::sync::{Arc, LazyLock};
+
+use syncnet::config::Secret;
+use syncnet::doors::{Conversation, Next, Said, native, web};
+use syncnet::node::{Input, Node};
+use syncnet::talk::Answer;
+use syncnet::types::{ConnId, Origin};
+
+use super::client::{Client, Protocol};
+use super::workload::CLUSTER_TOKEN;
+use crate::sim::world::World;
+
+static ACCESS: LazyLock<Arc<web::Access>> = LazyLock::new(|| {
+    let tokens = web::Tokens(vec![Secret(CLUSTER_TOKEN.into())]);
+    Arc::new(web::Access { tokens, has_remote_page: true, ..web::Access::default() })
+});
+
+pub struct Connection {
+    pub client: Client,
+    pub server: usize,
+    /// The server process that accepted it.
+    pub life: u64,
+    pub address: IpAddr,
+    /// The client has started an HTTP stream and sends nothing more.
+    pub is_streaming: bool,
+    /// Either side has ended it. The server still consumes what the client has sent.
+    pub is_closing: bool,
+    pub conversation: Conversation,
+}
+
+pub fn accept(node: &Node, protocol: Protocol, address: IpAddr) -> Conversation {
+    if protocol == Protocol::Native {
+        return Conversation::Native(native::Conversation::default());
+    }
+    Conversation::Web(web::Conversation::new(Arc::clone(&ACCESS), (address, Origin::of(address)), node.auth()).into())
+}
+
+impl World {
+    fn connection(&mut self, id: ConnId) -> Option<&mut Connection> {
+        self.authorization.as_mut()?.connections.get_mut(&id)
+    }
+
+    fn connections_at(&self, at: usize) -> Vec<ConnId> {
+        let all = self.authorization.iter().flat_map(|it| &it.connections);
+        all.filter(|(_, it)| it.server == at && it.life == self.servers[at].life).map(|(id, _)| *id).collect()
+    }
+
+    /// Passes the requests of the workload's connections to the node, and removes closed connections.
+    pub fn read_workload(&mut self, at: usize) {
+        for id in self.connections_at(at) {
+            self.update_http_auth(at, id);
+            while self.read_request(at, id).is_some() {}
+            if self.connection(id).is_some_and(|it| it.is_closing || it.conversation.is_over()) {
+                self.authorization().connections.remove(&id);
+                self.step(at, Input::ClientGone(id));
+            }
+        }
+    }
+
+    fn update_http_auth(&mut self, at: usize, id: ConnId) {
+        if let Some(auth) = self.servers[at].node().map(Node::auth)
+            && let Some(Connection { conversation: Conversation::Web(http), .. }) = self.connection(id)
+            && http.reconfigure(Arc::clone(&ACCESS), auth).is_err()
+        {
+            self.close_workload(id);
+        }
+    }
+
+    fn read_request(&mut self, at: usize, id: ConnId) -> Option<()> {
+        let now = self.servers[at].clock.now(self.now);
+        let connection = self.connection(id).filter(|it| !it.client.sent.is_empty() || it.conversation.has_wishes())?;
+        let (input, origin) = (connection.client.sent.clone(), Origin::of(connection.address));
+        let mut output = Vec::new();
+        let (request, consumed) = match connection.conversation.next(&input, now.wall_ms, &mut output) {
+            Next::Complete(request, consumed) => (request, consumed),
+            Next::Incomplete | Next::Busy => return None,
+            Next::Invalid(text) => panic!("the server cannot parse a request: {text}"),
+        };
+        connection.client.sent.drain(..consumed);
+        self.send_to_client(id, &output, false);
+        match request {
+            Some(Said::Hello(codec)) => self.step(at, Input::ClientCame(id, codec, origin)),
+            Some(Said::Ask(ask)) => self.step(at, Input::Client(id, ask)),
+            Some(Said::Act(_, bytes)) => self.take_act(at, id.0, &bytes),
+            Some(Said::Post(posting)) => {
+                let process = self.servers[at].process.as_mut()?;
+                process.agents.forget_rooms_before(process.node.rooms_changed());
+                process.agents.post(now.tick, id, *posting);
+            }
+            Some(other) => panic!("the workload did not request {other:?}"),
+            None => {}
+        }
+        Some(())
+    }
+
+    /// Encodes a response, if the connection belongs to the workload.
+    pub fn answer_workload(&mut self, id: ConnId, answer: &Answer) {
+        let Some(connection) = self.connection(id) else { return };
+        let (at, mut output) = (connection.server, Vec::new());
+        connection.conversation.answer(answer, &mut output);
+        if connection.client.protocol == Protocol::Http {
+            self.counts.add("HTTP requests accepted", u64::from(output.starts_with(b"HTTP/1.1 200")));
+            self.wake_server(at);
+        }
+        self.send_to_client(id, &output, false);
+    }
+
+    pub fn close_workload(&mut self, id: ConnId) {
+        let Some(connection) = self.connection(id) else { return };
+        connection.is_closing = true;
+        connection.client.sent.clear();
+        let at = connection.server;
+        self.wake_server(at);
+    }
+
+    /// Sends the events of subscribed rooms, if the connection belongs to the workload.
+    pub fn stream_to_workload(&mut self, at: usize, id: ConnId) {
+        self.update_http_auth(at, id);
+        while self.connection(id).is_some_and(|it| !it.is_closing && !it.conversation.is_over())
+            && let Some(process) = &mut self.servers[at].process
+            && let Some(bytes) = process.node.pump(id).map(<[u8]>::to_vec)
+        {
+            process.node.taken(id, bytes.len());
+            self.send_to_client(id, &bytes, true);
+        }
+    }
+
+    fn send_to_client(&mut self, id: ConnId, bytes: &[u8], is_streamed: bool) -> Option<()> {
+        let at = self.connection(id)?.server;
+        let (applied, time_ms) = (self.applied(at), self.servers[at].clock.now(self.now).wall_ms);
+        let since = if is_streamed { applied } else { self.servers[at].applied_before_turn.min(applied) };
+        let client = &mut self.connection(id)?.client;
+        let counter = match client.protocol {
+            Protocol::Native => "reads over the native protocol",
+            Protocol::WebSocket => "reads over WebSocket",
+            Protocol::Http if is_streamed => "reads over HTTP",
+            // Other HTTP responses only echo the request.
+            Protocol::Http => return None,
+        };
+        let reads = client.receive(bytes, (since, applied), time_ms);
+        self.counts.add(counter, reads.len() as u64);
+        self.authorization().reads.extend(reads.into_iter().map(|read| (id, read)));
+        Some(())
+    }
+}

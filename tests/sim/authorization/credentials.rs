@@ -1,0 +1,256 @@
+//! Checks successful account changes: a client must have requested each one, and the model must permit that request.
+
+use syncnet::chat::command::{AccountCommand, By, Change, KeyId, NewKey, PasswordHash};
+use syncnet::talk::{AccountAsk, AccountChange, AdminAsk, Auth, Hidden, KeyOffer, Rank};
+use syncnet::types::{AccountId, LogIndex};
+use syncnet::wire::auth::{invitation_id, key_id};
+
+use super::model::{Account, Context, Credential, Invitation, Key, Model, Permission, are_confusable};
+use super::requests::{Requests, key_number};
+use crate::sim::server::password_hash;
+
+/// Applies the change to the model and returns the name under which it is counted.
+pub fn apply(
+    model: &mut Model,
+    requests: &Requests,
+    command: &AccountCommand<'_>,
+    (index, time_ms): (LogIndex, u64),
+) -> Result<&'static str, String> {
+    let credential = match command.by {
+        By::Nobody | By::Network(_) => Credential::Anonymous,
+        By::Key(id) => Credential::Key(key_number(id)?),
+        By::Operator => Credential::Operator,
+    };
+    let mut error = None;
+    for (sender, request) in requests.accounts.iter().rev() {
+        if sender.credentials.contains(&credential) && is_request_for(model, request, credential, &command.change) {
+            let context = Context { file_auth: sender.file_auth, time_ms };
+            match authorize(model, request, (credential, context), &command.change, sender.applied) {
+                Ok(()) => return execute(model, request, (credential, context), &command.change, index),
+                Err(text) => error = error.or(Some(text)),
+            }
+        }
+    }
+    Err(error.unwrap_or_else(|| format!("no client with {credential:?} requested this change")))
+}
+
+/// Returns whether the change in the log is what the request asks for.
+fn is_request_for(model: &Model, request: &AccountAsk, credential: Credential, change: &Change) -> bool {
+    let is_key = |offer: &KeyOffer, key: &NewKey| *offer.label == *key.label && key_id(&offer.secret.0) == key.id;
+    let is_hash = |password: &Hidden, hash: &Option<PasswordHash>| {
+        *hash == (!password.0.is_empty()).then(|| password_hash(password))
+    };
+    // A change of an account that was deleted in the meantime has no effect.
+    let is_named = |name: &str, id| model.accounts.get(id).is_none_or(|account| account.name == name.to_lowercase());
+    match (request, change) {
+        (AccountAsk::Login { name, key: offer, .. }, Change::AddKey { account, key, .. }) => {
+            is_key(offer, key) && is_named(name, account)
+        }
+        (
+            AccountAsk::Register { name, password, key: offer, invitation: code },
+            Change::Register { name: stored, password: hash, rank: Rank::Member, key: Some(key), invitation },
+        ) => {
+            let has_code = invitation.is_none_or(|id| id == invitation_id(&code.0));
+            is_key(offer, key) && **name == *stored.shown && is_hash(password, hash) && has_code
+        }
+        (AccountAsk::AddKey(offer), Change::AddKey { key, .. }) => is_key(offer, key),
+        (AccountAsk::Logout, Change::RemoveKeys { keys, .. }) => is_only_key(keys, credential),
+        (AccountAsk::RemoveKey { which, .. }, Change::RemoveKeys { keys, .. }) => {
+            keys.iter().all(|id| id.short() == *which)
+        }
+        (AccountAsk::Password { new, .. }, Change::Password { hash, .. }) => is_hash(new, hash),
+        (
+            AccountAsk::Administer(AdminAsk::Add { name, password, rank }),
+            Change::Register { name: stored, password: hash, rank: granted, key: None, .. },
+        ) => **name == *stored.shown && is_hash(password, hash) && rank == granted,
+        (AccountAsk::Administer(AdminAsk::Change { name, change: requested }), _) => match (requested, change) {
+            (AccountChange::Rank(new), Change::Rank { account, rank }) => new == rank && is_named(name, account),
+            (AccountChange::Suspended(new), Change::Suspend { account, is_suspended }) => {
+                new == is_suspended && is_named(name, account)
+            }
+            (AccountChange::Password(new), Change::Password { account, hash, .. }) => {
+                is_hash(new, hash) && is_named(name, account)
+            }
+            (AccountChange::Deleted, Change::Delete { account }) => is_named(name, account),
+            _ => false,
+        },
+        (
+            AccountAsk::Administer(AdminAsk::Invite { code, uses, expires_ms }),
+            Change::Invite { code: id, uses: granted, expires_ms: until },
+        ) => (uses, expires_ms) == (granted, until) && invitation_id(&code.0) == *id,
+        (AccountAsk::Administer(AdminAsk::Uninvite { which }), Change::Uninvite { code }) => code.short() == *which,
+        _ => false,
+    }
+}
+
+fn is_only_key(keys: &[KeyId], credential: Credential) -> bool {
+    keys.iter().all(|id| key_number(*id).map(Credential::Key) == Ok(credential))
+}
+
+fn authorize(
+    model: &Model,
+    request: &AccountAsk,
+    (credential, context): (Credential, Context),
+    change: &Change,
+    sent_at: LogIndex,
+) -> Result<(), String> {
+    let require = |permission| model.require(credential, permission, context);
+    // Look-alikes are rejected at admission, so the rule does not hold against concurrent account changes.
+    let is_free = |name: &str| {
+        let mut known =
+            model.accounts.range(..=AccountId(sent_at.0)).filter(|_| model.last_account_deletion <= sent_at);
+        model.account_named(name).is_none() && known.all(|(_, account)| !are_confusable(&account.name, name))
+    };
+    match (request, change) {
+        (AccountAsk::Login { name, password, .. }, _) => {
+            ensure!(accepts_password(model, name, password), "login as {name} with a wrong password");
+        }
+        (AccountAsk::Register { name, invitation, key, .. }, _) => {
+            let holder = model.keys.get(&key.secret.0[0]).map(|key| key.account);
+            if holder.is_some() && holder == model.account_named(name) {
+                // A retry by the account's own key, which changes nothing.
+                return Ok(());
+            }
+            let invitation = model.invitations.get(&invitation.0);
+            let is_invited = invitation.is_some_and(|it| context.time_ms < it.expires_ms);
+            let auth = model.effective_auth(context);
+            ensure!(is_invited || auth == Auth::Open, "registration without an invitation while auth is {auth:?}");
+            ensure!(is_free(name), "registration of the taken or confusable name {name}");
+        }
+        (AccountAsk::AddKey(_), Change::AddKey { account, .. }) => require(Permission::ManageAccount(*account))?,
+        // Any key may revoke itself.
+        (_, Change::RemoveKeys { keys, .. }) if is_only_key(keys, credential) => {}
+        (AccountAsk::RemoveKey { .. }, Change::RemoveKeys { account, .. }) => {
+            require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
+        }
+        (AccountAsk::Password { old, .. }, Change::Password { account, .. }) => {
+            require(Permission::ManageAccount(*account))?;
+            let current = &model.accounts[account].password;
+            ensure!(current.is_empty() || *current == old.0, "password change with a wrong old password");
+        }
+        (AccountAsk::Administer(AdminAsk::Add { name, password, rank }), _) => {
+            require(Permission::Administer)?;
+            let existing = model.account_named(name).map(|id| &model.accounts[&id]);
+            let is_repeat = existing.is_some_and(|account| account.password == password.0 && account.rank >= *rank);
+            ensure!(is_repeat || is_free(name), "user add of the existing account {name} is not a repeat");
+        }
+        _ => require(Permission::Administer)?,
+    }
+    Ok(())
+}
+
+pub fn accepts_password(model: &Model, name: &str, password: &Hidden) -> bool {
+    let account = model.account_named(name).map(|id| &model.accounts[&id]);
+    account.is_some_and(|account| !password.0.is_empty() && account.password == password.0)
+}
+
+fn execute(
+    model: &mut Model,
+    request: &AccountAsk,
+    (credential, context): (Credential, Context),
+    change: &Change,
+    index: LogIndex,
+) -> Result<&'static str, String> {
+    let new_account = |name: &str, password: &Hidden, rank| Account {
+        name: name.to_lowercase(),
+        password: password.0.clone(),
+        rank,
+        is_suspended: false,
+    };
+    Ok(match (request, change) {
+        (_, Change::Register { name, .. }) if model.account_named(&name.shown).is_some() => "accounts added again",
+        (AccountAsk::Register { name, password, key, invitation }, Change::Register { invitation: spent, .. }) => {
+            model.accounts.insert(AccountId(index.0), new_account(name, password, Rank::Member));
+            issue(model, AccountId(index.0), key, credential, context)?;
+            if model.effective_auth(context) == Auth::Open && spent.is_none() {
+                return Ok("open registrations");
+            }
+            model.invitations.entry(invitation.0.clone()).and_modify(|invitation| invitation.uses -= 1);
+            model.invitations.retain(|_, invitation| invitation.uses > 0);
+            "registrations by invitation"
+        }
+        (AccountAsk::Administer(AdminAsk::Add { name, password, rank }), _) => {
+            model.accounts.insert(AccountId(index.0), new_account(name, password, *rank));
+            "accounts added"
+        }
+        (AccountAsk::Login { key, .. } | AccountAsk::AddKey(key), Change::AddKey { account, .. }) => {
+            issue(model, *account, key, credential, context)?
+        }
+        (_, Change::RemoveKeys { account, keys }) => {
+            for id in keys {
+                let number = key_number(*id)?;
+                if model.keys.get(&number).is_some_and(|key| key.account == *account) {
+                    model.revoke(number);
+                }
+            }
+            "keys revoked"
+        }
+        (
+            AccountAsk::Password { new, .. }
+            | AccountAsk::Administer(AdminAsk::Change { change: AccountChange::Password(new), .. }),
+            Change::Password { account, .. },
+        ) => {
+            model.accounts.entry(*account).and_modify(|account| account.password = new.0.clone());
+            "passwords changed"
+        }
+        (_, Change::Rank { account, rank }) => {
+            model.accounts.entry(*account).and_modify(|account| account.rank = *rank);
+            "ranks changed"
+        }
+        (_, Change::Suspend { account, is_suspended }) => {
+            model.accounts.entry(*account).and_modify(|account| account.is_suspended = *is_suspended);
+            if *is_suspended { "accounts suspended" } else { "accounts restored" }
+        }
+        (_, Change::Delete { account }) => {
+            model.delete_account(*account);
+            model.last_account_deletion = index;
+            "accounts deleted"
+        }
+        (&AccountAsk::Administer(AdminAsk::Invite { ref code, uses, expires_ms }), _) => {
+            if model.invitations.get(&code.0).is_none_or(|existing| existing.expires_ms <= context.time_ms) {
+                model.invitations.insert(code.0.clone(), Invitation { uses, expires_ms });
+            }
+            "invitations issued"
+        }
+        (_, Change::Uninvite { code }) => {
+            model.invitations.retain(|text, _| invitation_id(text) != *code);
+            "invitations revoked"
+        }
+        _ => return Err("the model has no rule for this change".to_string()),
+    })
+}
+
+/// Adds a login key, or a token if `issuer` is a key.
+fn issue(
+    model: &mut Model,
+    account: AccountId,
+    offer: &KeyOffer,
+    issuer: Credential,
+    context: Context,
+) -> Result<&'static str, String> {
+    let number = offer.secret.0[0];
+    if let Some(existing) = model.key(Credential::Key(number), context) {
+        ensure!(existing.account == account, "key {number} already belongs to another account");
+        // Only the password can turn a token into a login key.
+        if issuer != Credential::Anonymous {
+            return Ok("existing keys added again");
+        }
+    }
+    let mut key = Key {
+        account,
+        scope: offer.reach.scope,
+        rooms: offer.reach.rooms.iter().map(|name| (name.to_lowercase(), None)).collect(),
+        expires_ms: if offer.expires_ms == 0 { u64::MAX } else { offer.expires_ms },
+        is_token: false,
+        parent: None,
+    };
+    let mut kind = "logins";
+    if let Credential::Key(parent) = issuer {
+        let issuer = &model.keys[&parent];
+        key.expires_ms = key.expires_ms.min(issuer.expires_ms);
+        (key.is_token, key.parent) = (true, issuer.is_token.then_some(parent));
+        kind = if issuer.is_token { "tokens issued by tokens" } else { "tokens issued" };
+    }
+    model.keys.insert(number, key);
+    Ok(kind)
+}

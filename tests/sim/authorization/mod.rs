@@ -1,0 +1,226 @@
+//! The authorization mix: random requests of many principals, checked against a reference model.
+//!
+//! | module | job |
+//! |---|---|
+//! | `model`, `names`, `timeline` | the reference model: permissions, room names, messages |
+//! | `checker`, `credentials`, `operations` | check each successful command at its log position |
+//! | `reads` | checks each response at the serving server's applied position |
+//! | `workload`, `requests` | generate and record requests |
+//! | `client`, `codecs`, `connections` | carry them through the server's real codecs |
+//!
+//! The checks cover safety: whatever succeeded must have been permitted. `minimums` requires that enough succeeded.
+
+/// Returns the formatted error unless the condition holds.
+macro_rules! ensure {
+    ($condition:expr, $($message:tt)+) => {
+        let holds: bool = $condition;
+        if !holds {
+            return Err(format!($($message)+));
+        }
+    };
+}
+
+mod checker;
+mod client;
+mod codecs;
+mod connections;
+mod credentials;
+mod model;
+mod names;
+mod operations;
+mod reads;
+mod requests;
+mod timeline;
+mod workload;
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use syncnet::config::Config;
+use syncnet::rng::Rng;
+use syncnet::talk::{Act, Ask, Auth, KeySecret};
+use syncnet::types::{ConnId, SessionId, Span};
+use syncnet::wire::auth::operator_key;
+
+use super::plan::Delay;
+use super::world::{Happening, World};
+use checker::Checker;
+use client::{Client, Protocol};
+use connections::Connection;
+use model::{Credential, KeyNumber};
+use reads::Read;
+use requests::Sender;
+use workload::Workload;
+
+/// Each phase's duration and mean time between two client steps, in milliseconds. Reminders of the first phase fire
+/// after a minute. The total is below the two minutes for which servers recognize a retried account change.
+const PHASES: [(u64, u64); 3] = [(18_000, 18), (50_000, 2_000), (12_000, 60)];
+const CONNECTIONS: u64 = 12;
+const HASH_DELAY: Delay = Delay { low: 1_000, high: 80_000, slow: 10 };
+const AUTHS: [Auth; 5] = [Auth::Open, Auth::Open, Auth::Open, Auth::Accounts, Auth::Closed];
+
+pub struct Authorization {
+    rng: Rng,
+    checker: Checker,
+    /// The `auth` in each server's configuration file.
+    file_auths: Vec<Auth>,
+    connections: BTreeMap<ConnId, Connection>,
+    /// Reads that wait until the checker has reached their position.
+    reads: Vec<(ConnId, Read)>,
+}
+
+impl Authorization {
+    /// Returns a server's configuration.
+    pub fn config(&self, at: usize, common: &Config) -> Arc<Config> {
+        let mut config = common.clone();
+        config.chat.auth = self.file_auths[at];
+        Arc::new(config)
+    }
+
+    pub fn hash_delay(&mut self) -> Span {
+        HASH_DELAY.draw(&mut self.rng)
+    }
+}
+
+/// Runs one seed.
+pub fn run(world: &mut World) {
+    let mut rng = Rng::new(world.plan.seed ^ 0xA071_0123);
+    let auths = if rng.chance(35) { &AUTHS[..1] } else { &AUTHS };
+    let file_auths = world.servers.iter().map(|_| *rng.pick(auths).expect("an auth")).collect();
+    let (connections, reads) = Default::default();
+    world.authorization =
+        Some(Authorization { rng: rng.child(), checker: Checker::new(), file_auths, connections, reads });
+    (0..world.servers.len()).for_each(|at| world.start(at));
+    world.run_for(Span::from_ms(3_000));
+    world.storm = true;
+    world.later(Span::from_ms(2_000), Happening::Fault);
+    for (duration, pace) in PHASES {
+        let end = world.now.after(Span::from_ms(duration));
+        while world.now < end && world.run_for(Span(rng.below(2_000 * pace))) {
+            // Steps at the same instant race each other into the log.
+            for _ in 0..if rng.chance(10) { 4 } else { 1 } {
+                step(world, &mut rng);
+            }
+            if auths.len() > 1 && rng.below(400) == 0 {
+                let at = rng.below(world.servers.len() as u64) as usize;
+                world.kill(at);
+                world.authorization().file_auths[at] = *rng.pick(auths).expect("an auth");
+                world.start(at);
+                world.counts.one("restarts with another auth");
+            }
+        }
+    }
+    let result = finish(world);
+    world.check(result);
+}
+
+fn finish(world: &mut World) -> Result<(), String> {
+    world.heal_all();
+    world.run_for(Span::from_ms(3_000));
+    world.settle(Span::from_ms(15_000)).map_err(|text| format!("the cluster did not recover: {text}"))?;
+    let Authorization { checker, file_auths, reads, .. } = world.authorization();
+    let auth = checker.model.auth;
+    ensure!(file_auths.iter().max() == Some(&auth), "the replicated auth is {auth:?}, the files have {file_auths:?}");
+    ensure!(reads.is_empty(), "{} reads were never checked", reads.len());
+    world.counts.one("worlds");
+    Ok(())
+}
+
+/// Lets one client connect, send requests or disconnect.
+fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
+    let Authorization { connections, checker, .. } = world.authorization.as_mut()?;
+    connections.retain(|_, it| it.life == world.servers[it.server].life);
+    let Some(connection) = connections.values_mut().filter(|it| !it.is_closing).nth(rng.below(CONNECTIONS) as usize)
+    else {
+        return connect(world, rng, None);
+    };
+    let (at, client) = (connection.server, &mut connection.client);
+    let time_ms = world.servers[at].clock.now(world.now).wall_ms;
+    client.sender.applied = world.servers[at].node()?.state().applied();
+    if rng.chance(if client.has_session_failed {
+        50
+    } else if connection.is_streaming {
+        20
+    } else {
+        8
+    }) {
+        connection.is_closing = true;
+        match client.session.as_ref().filter(|_| rng.chance(30)) {
+            Some(session) => {
+                let resumed = (client.key, client.secret, session.id);
+                connect(world, rng, Some(resumed));
+            }
+            None => client.operate(Act::Close, None, &mut checker.requests),
+        }
+    } else if connection.is_streaming {
+        connection.conversation.pulse(time_ms, &mut Vec::new());
+    } else if client.protocol == Protocol::Http {
+        let mut workload = Workload { rng, checker, client, time_ms };
+        connection.is_streaming = (0..2).any(|_| workload.send_http_request(connection.address.is_loopback()));
+    } else {
+        Workload { rng, checker, client, time_ms }.send_requests();
+    }
+    world.wake_server(at);
+    Some(())
+}
+
+/// Connects a new client, or one that resumes a session with its key, secret and id.
+fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16], SessionId)>) -> Option<()> {
+    let Authorization { connections, checker, file_auths, .. } = world.authorization.as_mut()?;
+    let server = rng.pick(&world.servers)?;
+    let (at, node) = (server.at, server.node()?);
+    let protocol = match rng.below(if resumed.is_some() { 7 } else { 10 }) {
+        ..5 => Protocol::Native,
+        5..7 => Protocol::WebSocket,
+        _ => Protocol::Http,
+    };
+    // Only a value for the codec: nothing is sent to it. Many networks keep the rate limits out of the way.
+    let address = IpAddr::from(if rng.chance(30) { [127, 0, 0, 1] } else { [192, 0, 2, rng.between(1, 30) as u8] });
+    world.conns_made += 1;
+    let sender =
+        Sender { credentials: vec![Credential::Anonymous], file_auth: file_auths[at], applied: node.state().applied() };
+    let mut client = Client::new(protocol, sender, 0, u128::from(world.conns_made).to_le_bytes());
+    let (is_operator, has_account) =
+        (rng.chance(if checker.model.accounts.len() < 2 { 30 } else { 6 }), rng.chance(75));
+    let mut workload = Workload { rng, checker, client: &mut client, time_ms: server.clock.now(world.now).wall_ms };
+    workload.client.key = workload.key(has_account);
+    match resumed {
+        Some((key, secret, session)) => {
+            (client.key, client.secret) = (key, secret);
+            client.present(Credential::Key(key));
+            client.send(&Ask::Attach { session, secret });
+        }
+        None if protocol == Protocol::Http => {}
+        None if is_operator => {
+            let config = &world.plan.config;
+            client.present(Credential::Operator);
+            client.send(&Ask::Identify { key: KeySecret(operator_key(&config.name, config.secrets.first())) });
+        }
+        None => workload.open_session(),
+    }
+    let (life, conversation) = (server.life, connections::accept(node, protocol, address));
+    let connection =
+        Connection { client, server: at, life, address, is_streaming: false, is_closing: false, conversation };
+    connections.insert(ConnId(world.conns_made), connection);
+    world.wake_server(at);
+    Some(())
+}
+
+impl World {
+    fn authorization(&mut self) -> &mut Authorization {
+        self.authorization.as_mut().expect("the authorization mix")
+    }
+
+    /// Checks the entries that were committed and the responses that were sent since the last call.
+    pub fn check_authorization(&mut self) -> Result<(), String> {
+        let Some(Authorization { checker, reads, .. }) = &mut self.authorization else { return Ok(()) };
+        for entry in &self.oracle.entries()[checker.index.0 as usize..] {
+            checker.apply(entry, &mut self.counts, self.trace)?;
+        }
+        for (id, read) in reads.extract_if(.., |(_, read)| read.applied.1 <= checker.index) {
+            self.counts.one(reads::check(checker, &read).map_err(|text| format!("{text}; {id:?}: {read:?}"))?);
+        }
+        Ok(())
+    }
+}

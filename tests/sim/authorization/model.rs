@@ -1,0 +1,237 @@
+//! The reference model: accounts, credentials, rooms, roles, and what each principal is permitted to do.
+//!
+//! It is written from the manual and uses only plain value types of the library. To add a permission, add a variant to
+//! [`Permission`] and an arm to [`Model::permits`], and require it in `operations`, `credentials` or `reads`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use syncnet::talk::{Auth, Rank, Scope, Standing};
+use syncnet::types::{AccountId, LogIndex, RoomId};
+
+/// A key of the workload's pool. Its secret is this byte, repeated.
+pub type KeyNumber = u8;
+
+/// What a client has presented.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Credential {
+    /// Nothing, on an interface that admits guests.
+    Anonymous,
+    /// A key that identifies a guest unless it belongs to an account.
+    Key(KeyNumber),
+    /// A key presented over HTTP, where it must belong to an account.
+    Bearer(KeyNumber),
+    ClusterToken,
+    Operator,
+    /// A wrong token, or none where one is required.
+    Invalid,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Permission<'a> {
+    Read(RoomId),
+    Write(RoomId),
+    /// Edit or delete other users' messages, and mute, remove or ban members.
+    Moderate(RoomId),
+    /// Rename, archive or delete the room, and assign any role.
+    ManageRoom(RoomId),
+    CreatePublicRoom(&'a str),
+    CreatePrivateRoom(&'a str),
+    /// Change the account's password, and list, issue or revoke its keys.
+    ManageAccount(AccountId),
+    Administer,
+}
+
+/// Where and when a permission is evaluated.
+#[derive(Clone, Copy, Debug)]
+pub struct Context {
+    /// The `auth` in the configuration file of the server that handles the request.
+    pub file_auth: Auth,
+    pub time_ms: u64,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Account {
+    pub name: String,
+    /// Empty if the account has none.
+    pub password: String,
+    pub rank: Rank,
+    pub is_suspended: bool,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Key {
+    pub account: AccountId,
+    pub scope: Scope,
+    /// The room names that it is bound to, each with the room that it is pinned to. Empty: all rooms.
+    pub rooms: BTreeMap<String, Option<RoomId>>,
+    /// `u64::MAX` if it never expires.
+    pub expires_ms: u64,
+    pub is_token: bool,
+    /// The token that issued it, and with which it is revoked.
+    pub parent: Option<KeyNumber>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RoomKind {
+    Public,
+    Private,
+    Direct,
+    Audit,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Room {
+    pub name: String,
+    pub kind: RoomKind,
+    pub is_archived: bool,
+    pub roles: BTreeMap<AccountId, Standing>,
+    /// Members who got the room's current name from another user, and have not posted in it since.
+    pub unconfirmed: BTreeSet<AccountId>,
+}
+
+impl Room {
+    pub fn new(name: &str, kind: RoomKind) -> Room {
+        Room { name: name.to_lowercase(), kind, is_archived: false, roles: [].into(), unconfirmed: [].into() }
+    }
+
+    pub fn has_member(&self, account: AccountId) -> bool {
+        self.roles.get(&account) > Some(&Standing::Banned)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Invitation {
+    pub uses: u32,
+    pub expires_ms: u64,
+}
+
+/// The state at one log position.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Model {
+    /// The replicated `auth`.
+    pub auth: Auth,
+    pub accounts: BTreeMap<AccountId, Account>,
+    pub last_account_deletion: LogIndex,
+    pub keys: BTreeMap<KeyNumber, Key>,
+    pub invitations: BTreeMap<String, Invitation>,
+    pub rooms: BTreeMap<RoomId, Room>,
+    /// The private room that a name means, or last meant, for an account.
+    pub private_names: BTreeMap<(AccountId, String), RoomId>,
+    /// Names that public rooms had. An invitation does not take them over.
+    pub former_public_names: BTreeSet<String>,
+}
+
+impl Model {
+    /// Evaluates the authorization table.
+    pub fn permits(&self, credential: Credential, permission: Permission<'_>, context: Context) -> bool {
+        let key = self.key(credential, context);
+        let Some(scope) = self.scope(credential, context) else { return false };
+        let has_full_access = key.is_some_and(|key| key.scope == Scope::All && key.rooms.is_empty());
+        let has_role = |room, least| self.role(credential, room, context) >= Some(least);
+        let may_create = |name: &str| key.is_none_or(|key| key.rooms.is_empty() || key.rooms.get(name) == Some(&None));
+        let writes = scope >= Scope::Write;
+        match permission {
+            Permission::Read(room) => has_role(room, Standing::Muted),
+            Permission::Write(room) => writes && has_role(room, Standing::Member) && !self.rooms[&room].is_archived,
+            Permission::Moderate(room) => scope == Scope::All && has_role(room, Standing::Moderator),
+            Permission::ManageRoom(room) => scope == Scope::All && has_role(room, Standing::Owner),
+            Permission::CreatePublicRoom(name) => writes && may_create(name),
+            Permission::CreatePrivateRoom(name) => writes && key.is_some() && may_create(name),
+            Permission::ManageAccount(account) => has_full_access && key.is_some_and(|key| key.account == account),
+            Permission::Administer => match key {
+                Some(key) => has_full_access && self.accounts[&key.account].rank == Rank::Administrator,
+                None => credential == Credential::Operator,
+            },
+        }
+    }
+
+    /// Returns an error unless the model permits it.
+    pub fn require(&self, credential: Credential, permission: Permission<'_>, context: Context) -> Result<(), String> {
+        ensure!(self.permits(credential, permission, context), "{credential:?} lacks {permission:?} in {context:?}");
+        Ok(())
+    }
+
+    pub fn effective_auth(&self, context: Context) -> Auth {
+        self.auth.max(context.file_auth)
+    }
+
+    /// Returns the unexpired account key that the credential stands for.
+    pub fn key(&self, credential: Credential, context: Context) -> Option<&Key> {
+        let (Credential::Key(number) | Credential::Bearer(number)) = credential else { return None };
+        self.keys.get(&number).filter(|key| context.time_ms < key.expires_ms)
+    }
+
+    pub fn account_named(&self, name: &str) -> Option<AccountId> {
+        let name = name.to_lowercase();
+        self.accounts.iter().find(|(_, account)| account.name == name).map(|(id, _)| *id)
+    }
+
+    fn scope(&self, credential: Credential, context: Context) -> Option<Scope> {
+        if let Some(key) = self.key(credential, context) {
+            return (!self.accounts[&key.account].is_suspended).then_some(key.scope);
+        }
+        match (credential, self.effective_auth(context)) {
+            (Credential::Operator, _) => Some(Scope::All),
+            (Credential::ClusterToken, _) => Some(Scope::Write),
+            (Credential::Bearer(_) | Credential::Invalid, _) | (_, Auth::Closed) => None,
+            (_, Auth::Accounts) => Some(Scope::Read),
+            (_, Auth::Open) => Some(Scope::Write),
+        }
+    }
+
+    fn role(&self, credential: Credential, id: RoomId, context: Context) -> Option<Standing> {
+        let (room, key) = (self.rooms.get(&id)?, self.key(credential, context));
+        if key.is_some_and(|key| !key.rooms.is_empty() && !key.rooms.values().any(|pin| *pin == Some(id))) {
+            return None;
+        }
+        let assigned = key.and_then(|key| room.roles.get(&key.account).copied());
+        let is_administrator = key.is_some_and(|key| self.accounts[&key.account].rank == Rank::Administrator);
+        match room.kind {
+            RoomKind::Public if is_administrator => Some(Standing::Owner),
+            RoomKind::Public => assigned.or(Some(Standing::Member)),
+            RoomKind::Private | RoomKind::Direct => assigned,
+            RoomKind::Audit => self.permits(credential, Permission::Administer, context).then_some(Standing::Muted),
+        }
+    }
+
+    /// Removes a key and the tokens derived from it.
+    pub fn revoke(&mut self, number: KeyNumber) {
+        self.keys.remove(&number);
+        while let Some((&child, _)) = self.keys.iter().find(|(_, key)| key.parent == Some(number)) {
+            self.revoke(child);
+        }
+    }
+
+    pub fn delete_account(&mut self, account: AccountId) {
+        self.accounts.remove(&account);
+        self.keys.retain(|_, key| key.account != account);
+        self.private_names.retain(|(owner, _), _| *owner != account);
+        for room in self.rooms.keys().copied().collect::<Vec<_>>() {
+            self.assign(room, account, None);
+        }
+    }
+
+    /// Sets or removes a role. A private room is deleted with its last member. If it loses its last owner, the oldest
+    /// account among those with the highest role becomes the owner.
+    pub fn assign(&mut self, id: RoomId, account: AccountId, role: Option<Standing>) {
+        let Some(room) = self.rooms.get_mut(&id) else { return };
+        match role {
+            Some(role) => room.roles.insert(account, role),
+            None => room.roles.remove(&account),
+        };
+        let is_private = matches!(room.kind, RoomKind::Private | RoomKind::Direct);
+        if is_private && room.roles.values().all(|role| *role == Standing::Banned) {
+            self.rooms.remove(&id);
+        } else if room.kind == RoomKind::Private
+            && let Some(highest) = room.roles.values_mut().rev().max()
+        {
+            *highest = Standing::Owner;
+        }
+    }
+}
+
+/// Returns whether two user names look the same. The workload's only look-alike letter is the Cyrillic a.
+pub fn are_confusable(one: &str, other: &str) -> bool {
+    let skeleton = |name: &str| name.to_lowercase().replace('\u{430}', "a");
+    skeleton(one) == skeleton(other)
+}

@@ -1,0 +1,91 @@
+//! The model's rules for room names: which room a sender means, and which room a token is pinned to.
+
+use syncnet::types::{AccountId, RoomId};
+
+use super::model::{Context, Credential, Model, RoomKind};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Resolution {
+    Room(RoomId),
+    /// No room has the name, and a sender may create one.
+    Unused,
+    /// The name meant a private room and no longer does.
+    Moved,
+    /// Another user gave the account a private room of this name, and a second room has or had it too.
+    Ambiguous,
+}
+
+fn visible_rooms(model: &Model, account: Option<AccountId>, name: &str) -> Vec<RoomId> {
+    let named = model.rooms.iter().filter(|(_, room)| room.name == name);
+    let visible =
+        named.filter(|(_, room)| room.kind == RoomKind::Public || account.is_some_and(|id| room.has_member(id)));
+    visible.map(|(id, _)| *id).collect()
+}
+
+pub fn resolve(model: &Model, account: Option<AccountId>, name: &str) -> Resolution {
+    let visible = visible_rooms(model, account, name);
+    match account.and_then(|account| Some((account, model.private_names.get(&(account, name.to_string()))?))) {
+        Some((_, room)) if !visible.contains(room) => Resolution::Moved,
+        Some((account, room)) if visible.len() > 1 && model.rooms[room].unconfirmed.contains(&account) => {
+            Resolution::Ambiguous
+        }
+        Some((_, room)) => Resolution::Room(*room),
+        None if visible.is_empty() => Resolution::Unused,
+        None => {
+            let public = visible.into_iter().find(|id| model.rooms[id].kind == RoomKind::Public);
+            public.map_or(Resolution::Ambiguous, Resolution::Room)
+        }
+    }
+}
+
+/// Returns whether a request that names a room may be directed to `room`.
+pub fn means(model: &Model, credential: Credential, name: &str, room: RoomId, context: Context) -> bool {
+    let (name, key) = (name.to_lowercase(), model.key(credential, context));
+    key.is_some_and(|key| key.rooms.get(&name) == Some(&Some(room)))
+        || resolve(model, key.map(|key| key.account), &name) == Resolution::Room(room)
+}
+
+/// Frees a name, because the account is about to give it to a room explicitly.
+pub fn reclaim(model: &mut Model, account: Option<AccountId>, name: &str) {
+    if let Some(id) = account {
+        model.private_names.remove(&(id, name.to_string()));
+    }
+}
+
+/// Records that a private room has appeared under its current name for a member, by an operation of `actor`.
+pub fn introduce(model: &mut Model, id: RoomId, member: AccountId, actor: Option<AccountId>) {
+    let Some(room) = model.rooms.get_mut(&id).filter(|room| room.kind == RoomKind::Private) else { return };
+    let name = room.name.clone();
+    if actor == Some(member) {
+        room.unconfirmed.remove(&member);
+        model.private_names.insert((member, name), id);
+        return;
+    }
+    room.unconfirmed.insert(member);
+    if visible_rooms(model, Some(member), &name) == [id] && !model.former_public_names.contains(&name) {
+        model.private_names.entry((member, name)).or_insert(id);
+    }
+}
+
+/// Records that the account has posted in the room or issued a token for it. That does not resolve an ambiguity.
+pub fn confirm(model: &mut Model, room: RoomId, account: AccountId) {
+    if resolve(model, Some(account), &model.rooms[&room].name) != Resolution::Ambiguous
+        && let Some(room) = model.rooms.get_mut(&room)
+    {
+        room.unconfirmed.remove(&account);
+    }
+}
+
+/// Pins every room-bound token whose name now resolves to a room.
+pub fn pin_tokens(model: &mut Model) {
+    let mut keys = std::mem::take(&mut model.keys);
+    for key in keys.values_mut() {
+        for (name, pin) in key.rooms.iter_mut().filter(|(_, pin)| pin.is_none()) {
+            if let Resolution::Room(room) = resolve(model, Some(key.account), name) {
+                *pin = Some(room);
+                confirm(model, room, key.account);
+            }
+        }
+    }
+    model.keys = keys;
+}

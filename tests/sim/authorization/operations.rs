@@ -1,0 +1,153 @@
+//! Checks successful room operations against the model, and applies them to it.
+
+use syncnet::talk::{Act, Name, Outcome, RoomChange, Standing};
+use syncnet::types::{AccountId, RoomId};
+
+use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
+use super::names::{self, Resolution};
+
+/// The principal of an operation at its log position.
+#[derive(Clone, Copy, Debug)]
+pub struct Actor {
+    pub credential: Credential,
+    pub account: Option<AccountId>,
+    pub context: Context,
+}
+
+impl Actor {
+    pub fn new(model: &Model, credential: Credential, context: Context) -> Actor {
+        Actor { credential, account: model.key(credential, context).map(|key| key.account), context }
+    }
+
+    pub fn require(self, model: &Model, permission: Permission<'_>) -> Result<(), String> {
+        model.require(self.credential, permission, self.context)
+    }
+}
+
+/// Applies an operation other than a message or amendment, and returns the name under which it is counted.
+pub fn apply(model: &mut Model, actor: Actor, act: &Act<'_>, outcome: &Outcome) -> Result<&'static str, String> {
+    match (act, outcome) {
+        (Act::Create { room: name, or_find }, &Outcome::Room { room, created: true, .. }) => {
+            create_public(model, actor, room, &name.shown.to_lowercase(), *or_find)
+        }
+        (Act::Create { room: name, .. } | Act::Join { room: name }, &Outcome::Room { room, .. }) => {
+            if let Act::Create { or_find: false, .. } = act {
+                names::reclaim(model, actor.account, &name.shown.to_lowercase());
+                actor.account.into_iter().for_each(|account| names::introduce(model, room, account, actor.account));
+            }
+            let is_meant = names::means(model, actor.credential, &name.shown, room, actor.context);
+            ensure!(is_meant, "the name {} led {actor:?} to the wrong room {room}", name.shown);
+            actor.require(model, Permission::Read(room)).map(|()| "rooms found by name")
+        }
+        (Act::Gather { name, people }, &Outcome::Room { room, .. }) => {
+            create_private(model, actor, room, name.as_ref(), people)
+        }
+        (Act::Place { room, person, standing }, _) => assign_role(model, actor, *room, person, *standing),
+        (Act::Change { room, change }, _) => change_room(model, actor, *room, change),
+        (Act::Topic { room, .. }, _) => actor.require(model, Permission::Write(*room)).map(|()| "topics set"),
+        (Act::Leave { .. } | Act::Rename { .. } | Act::Close, _) => Ok("session operations"),
+        _ => Err(format!("the model has no rule for this operation with {outcome:?}")),
+    }
+}
+
+fn create_public(
+    model: &mut Model,
+    actor: Actor,
+    id: RoomId,
+    name: &str,
+    is_implicit: bool,
+) -> Result<&'static str, String> {
+    if is_implicit {
+        let resolution = names::resolve(model, actor.account, name);
+        ensure!(resolution == Resolution::Unused, "the name {name} led to the wrong room: it is {resolution:?}");
+    }
+    actor.require(model, Permission::CreatePublicRoom(name))?;
+    names::reclaim(model, actor.account, name);
+    let mut room = Room::new(name, RoomKind::Public);
+    room.roles.extend(actor.account.map(|account| (account, Standing::Owner)));
+    model.rooms.insert(id, room);
+    Ok("public rooms created")
+}
+
+fn create_private(
+    model: &mut Model,
+    actor: Actor,
+    id: RoomId,
+    name: Option<&Name>,
+    invited: &[Name],
+) -> Result<&'static str, String> {
+    let mut room = name.map_or(Room::new("", RoomKind::Direct), |name| Room::new(&name.shown, RoomKind::Private));
+    actor.require(model, Permission::CreatePrivateRoom(&room.name))?;
+    let members: Vec<_> =
+        invited.iter().filter_map(|name| model.account_named(&name.shown)).chain(actor.account).collect();
+    if let Some(existing) = model.rooms.get(&id) {
+        let is_same = existing.kind == room.kind && existing.roles.keys().all(|account| members.contains(account));
+        ensure!(is_same && name.is_none(), "a direct message to {members:?} led to the wrong room {id}");
+        return actor.require(model, Permission::Read(id)).map(|()| "direct messages found");
+    }
+    room.roles.extend(members.iter().map(|member| (*member, Standing::Member)));
+    room.roles.extend(name.and(actor.account).map(|account| (account, Standing::Owner)));
+    names::reclaim(model, actor.account, &room.name);
+    model.rooms.insert(id, room);
+    for member in members {
+        names::introduce(model, id, member, actor.account);
+    }
+    Ok(if name.is_some() { "private rooms created" } else { "direct messages created" })
+}
+
+fn assign_role(
+    model: &mut Model,
+    actor: Actor,
+    id: RoomId,
+    name: &Name,
+    role: Option<Standing>,
+) -> Result<&'static str, String> {
+    actor.require(model, Permission::Read(id))?;
+    let account = model.account_named(&name.shown).ok_or("a role was assigned to a missing account")?;
+    let room = &model.rooms[&id];
+    let (before, was_member) = (room.roles.get(&account).copied(), room.has_member(account));
+    // Leaving a public room must not lift a mute.
+    let may_leave = room.kind != RoomKind::Public || before != Some(Standing::Muted);
+    let permission = match (before, role) {
+        _ if before == role => Permission::Read(id),
+        (_, None) if actor.account == Some(account) && may_leave => Permission::Read(id),
+        _ if actor.account == Some(account) && role < before => Permission::Moderate(id),
+        _ if before.max(role) < Some(Standing::Moderator) => Permission::Moderate(id),
+        _ => Permission::ManageRoom(id),
+    };
+    actor.require(model, permission)?;
+    model.assign(id, account, role);
+    if role <= Some(Standing::Banned) {
+        return Ok("members removed");
+    }
+    if !was_member {
+        names::introduce(model, id, account, actor.account);
+    }
+    Ok("roles assigned")
+}
+
+fn change_room(model: &mut Model, actor: Actor, id: RoomId, change: &RoomChange) -> Result<&'static str, String> {
+    actor.require(model, Permission::ManageRoom(id))?;
+    if model.rooms[&id].kind == RoomKind::Public && !matches!(change, RoomChange::Archived(_)) {
+        model.former_public_names.insert(model.rooms[&id].name.clone());
+    }
+    match change {
+        RoomChange::Name(name) => {
+            let (name, before) = (name.shown.to_lowercase(), model.rooms[&id].clone());
+            names::reclaim(model, actor.account, &name);
+            model.rooms.entry(id).and_modify(|room| room.name = name);
+            for member in before.roles.keys().filter(|member| before.has_member(**member)) {
+                names::introduce(model, id, *member, actor.account);
+            }
+            Ok("rooms renamed")
+        }
+        RoomChange::Archived(is_archived) => {
+            model.rooms.entry(id).and_modify(|room| room.is_archived = *is_archived);
+            Ok("rooms archived or reopened")
+        }
+        RoomChange::Deleted => {
+            model.rooms.remove(&id);
+            Ok("rooms deleted")
+        }
+    }
+}

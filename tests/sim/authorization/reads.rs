@@ -1,0 +1,144 @@
+//! Checks what a server has disclosed to a client against the model at that server's applied position.
+
+use syncnet::talk::{AccountAsk, AdminAsk, Ask, Item, Rank};
+use syncnet::types::{Lamport, LogIndex, RoomId};
+
+use super::checker::Checker;
+use super::credentials::accepts_password;
+use super::model::{Context, Credential, Model, Permission};
+use super::names;
+use super::timeline::DELETED;
+
+/// A fact in a response, independent of the protocol.
+#[derive(Clone, Debug)]
+pub enum Disclosure {
+    /// The room exists, or something has happened in it.
+    Room(RoomId),
+    /// The result of a lookup by name.
+    Lookup(RoomId),
+    /// The text of a message, edit or reminder.
+    Text {
+        lamport: Lamport,
+        text: String,
+        is_search_hit: bool,
+    },
+    /// A room's events from the first one on.
+    History(RoomId, Vec<Item<'static>>),
+    /// A non-empty response to `who`.
+    Members,
+    Identity {
+        name: String,
+        is_administrator: bool,
+    },
+    Keys,
+    /// The list of accounts or invitations.
+    Directory,
+    /// An account request has succeeded.
+    Success,
+}
+
+#[derive(Clone, Debug)]
+pub struct Read {
+    pub disclosure: Disclosure,
+    pub credentials: Vec<Credential>,
+    pub context: Context,
+    /// The applied positions between which the server produced the response. Equal for streamed events.
+    pub applied: (LogIndex, LogIndex),
+    /// The pending requests that have the response's id, each with the applied position when it was sent.
+    pub requests: Vec<(LogIndex, Ask)>,
+}
+
+/// Checks a read and returns the name under which it is counted.
+pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
+    let context = read.context;
+    let holds_since = |from, rule: &dyn Fn(&Model, Credential) -> bool| {
+        checker.models(from, read.applied.1).any(|model| read.credentials.iter().any(|it| rule(model, *it)))
+    };
+    let holds = |rule: &dyn Fn(&Model, Credential) -> bool| holds_since(read.applied.0, rule);
+    let permits = |permission| holds(&|model, credential| model.permits(credential, permission, context));
+    let mut requests = read.requests.iter().map(|(_, request)| request);
+    let mut account_requests = read.requests.iter().filter_map(|(sent, request)| match request {
+        Ask::Account { ask, .. } => Some((*sent, &**ask)),
+        _ => None,
+    });
+    let (kind, is_permitted) = match &read.disclosure {
+        Disclosure::Room(room) => ("rooms and events read", permits(Permission::Read(*room))),
+        Disclosure::Lookup(room) => {
+            let means = |name| holds(&|model, credential| names::means(model, credential, name, *room, context));
+            let is_meant = requests.any(|request| matches!(request, Ask::Lookup { name, .. } if means(name)));
+            ensure!(is_meant, "a lookup led to the wrong room");
+            ("lookups read", permits(Permission::Read(*room)))
+        }
+        Disclosure::Text { lamport, text, is_search_hit } => {
+            let room = check_text(checker, *lamport, text, read.applied)?;
+            let kind = if text == DELETED { "deleted texts hidden" } else { "texts read" };
+            (if *is_search_hit { "search hits read" } else { kind }, permits(Permission::Read(room)))
+        }
+        Disclosure::History(room, items) => {
+            checker.timelines.get(room).map_or(Ok(()), |timeline| timeline.check_folded(items))?;
+            ("histories folded", true)
+        }
+        Disclosure::Members => {
+            let may_read = |request| matches!(request, &Ask::Who { room, .. } if permits(Permission::Read(room)));
+            ("member lists read", requests.any(may_read))
+        }
+        Disclosure::Identity { name, is_administrator } => {
+            let is_own = |model: &Model, credential| match model.key(credential, context) {
+                Some(key) => {
+                    let has_rank = model.accounts[&key.account].rank == Rank::Administrator;
+                    model.account_named(name) == Some(key.account) && has_rank == *is_administrator
+                }
+                None => credential == Credential::Operator && name.is_empty(),
+            };
+            ("identities read", holds(&is_own))
+        }
+        Disclosure::Keys => {
+            let owns = |name| {
+                holds(&|model, credential| {
+                    let account = model.account_named(name);
+                    account.is_some_and(|id| model.permits(credential, Permission::ManageAccount(id), context))
+                })
+            };
+            let is_own =
+                account_requests.any(|(_, request)| matches!(request, AccountAsk::Keys { name } if owns(name)));
+            ("key lists read", is_own || permits(Permission::Administer))
+        }
+        Disclosure::Directory => ("account lists read", permits(Permission::Administer)),
+        // Effects are checked in the log. These two must fail for a wrong password even if they have no effect.
+        Disclosure::Success => {
+            let is_plausible = account_requests.any(|(sent, request)| match request {
+                AccountAsk::Login { name, password, .. } => {
+                    holds_since(sent, &|model, _| accepts_password(model, name, password))
+                }
+                AccountAsk::Administer(AdminAsk::Add { name, password, rank }) => holds_since(sent, &|model, _| {
+                    let account = model.account_named(name).map(|id| &model.accounts[&id]);
+                    account.is_none_or(|account| account.password == password.0 && account.rank >= *rank)
+                }),
+                _ => true,
+            });
+            ensure!(is_plausible, "a login or user add with a wrong password or rank was acknowledged");
+            ("account requests acknowledged", true)
+        }
+    };
+    ensure!(is_permitted, "unauthorized read");
+    Ok(kind)
+}
+
+/// Checks that a text is hidden exactly if its message is deleted, and returns its room.
+fn check_text(
+    checker: &Checker,
+    lamport: Lamport,
+    text: &str,
+    applied: (LogIndex, LogIndex),
+) -> Result<RoomId, String> {
+    let event = checker.events.get(&lamport).ok_or("the text is not in the log")?;
+    let message = &checker.timelines[&event.room].messages[&event.subject()];
+    if text == DELETED {
+        let is_deleted = message.maybe_deleted_at.is_some_and(|index| index <= applied.1);
+        ensure!(is_deleted, "a message is hidden although it was not deleted: {message:?}");
+    } else {
+        ensure!(message.deleted_at.is_none_or(|index| index > applied.0), "a deleted text is readable: {message:?}");
+        ensure!(super::codecs::text_of(event) == Some(text), "the text differs from {event:?}");
+    }
+    Ok(event.room)
+}

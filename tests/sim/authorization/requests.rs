@@ -1,0 +1,50 @@
+//! What clients have sent. The checks take passwords, credentials and intended rooms from here, not from the log.
+
+use std::collections::BTreeMap;
+
+use syncnet::chat::command::KeyId;
+use syncnet::talk::{AccountAsk, Auth};
+use syncnet::types::{LogIndex, RoomId};
+use syncnet::wire::auth::key_id;
+
+use super::model::{Credential, KeyNumber};
+
+/// The size of the key pool. Numbers start at 1, because a secret of zeros means "no key".
+pub const KEYS: KeyNumber = 16;
+
+/// Who sent a request, and to which server.
+#[derive(Clone, Debug)]
+pub struct Sender {
+    /// Everything that the connection has presented. Over HTTP, the credential of this request only.
+    pub credentials: Vec<Credential>,
+    pub file_auth: Auth,
+    /// The server's applied position when the request was sent.
+    pub applied: LogIndex,
+}
+
+#[derive(Clone, Debug)]
+pub enum Target {
+    Id(RoomId),
+    Name(String),
+}
+
+/// A message or an edit.
+#[derive(Clone, Debug)]
+pub struct SentText {
+    pub sender: Sender,
+    pub target: Target,
+    /// Empty if it replaces nothing.
+    pub replacement_key: String,
+}
+
+#[derive(Default)]
+pub struct Requests {
+    pub accounts: Vec<(Sender, AccountAsk)>,
+    /// By text, which is unique.
+    pub texts: BTreeMap<String, SentText>,
+}
+
+/// Finds the pool key that has this hash.
+pub fn key_number(id: KeyId) -> Result<KeyNumber, String> {
+    (1..=KEYS).find(|number| key_id(&[*number; 32]) == id).ok_or_else(|| format!("no client has the key {id:?}"))
+}

@@ -1,0 +1,290 @@
+//! The model of a room's messages: authors, replacements, edits, deletions and reminders.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use syncnet::programs::past::{Past, replaces};
+use syncnet::talk::{Amendment, Item};
+use syncnet::types::{AccountId, LogIndex, Position, Seq};
+
+use super::model::{Context, Credential, Key, KeyNumber, Model, Permission};
+use super::operations::Actor;
+
+/// What readers get instead of a deleted text.
+pub const DELETED: &str = "(deleted)";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Author {
+    Account(AccountId),
+    Other(Credential),
+}
+
+impl From<Actor> for Author {
+    fn from(actor: Actor) -> Author {
+        actor.account.map_or(Author::Other(actor.credential), Author::Account)
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct Message {
+    pub item: Item<'static>,
+    pub author: Author,
+    /// The replacement key as the client sent it.
+    key: String,
+    /// The original text and every edit.
+    texts: BTreeMap<Position, String>,
+    /// The versions that it replaces, and those that replace it.
+    links: Vec<(Seq, Link)>,
+    /// The position from which clients show a later version instead.
+    replaced_at: Option<Position>,
+    /// The message that it repeats, if a reminder posted it.
+    repeats: Option<Seq>,
+    /// The last entry that has one of its texts.
+    quoted_at: LogIndex,
+    /// Retention has removed all such entries, so servers may have forgotten its links to other versions.
+    is_trimmed: bool,
+    /// From here on it must be hidden.
+    pub deleted_at: Option<LogIndex>,
+    /// From here on it may be hidden. This is earlier if a version was deleted whose link is not certain.
+    pub maybe_deleted_at: Option<LogIndex>,
+}
+
+impl Message {
+    pub fn new(item: &Item<'_>, author: Author, key: &str, index: LogIndex) -> Message {
+        let texts = [(item.position, item.what.text().unwrap_or_default().to_string())].into();
+        let (item, key) = (item.clone().into_owned(), key.to_string());
+        Message {
+            item,
+            author,
+            key,
+            texts,
+            links: Vec::new(),
+            replaced_at: None,
+            repeats: None,
+            quoted_at: index,
+            is_trimmed: false,
+            deleted_at: None,
+            maybe_deleted_at: None,
+        }
+    }
+
+    fn link(&mut self, other: &mut Message, link: Link) {
+        self.links.push((other.item.seq, link));
+        other.links.push((self.item.seq, link));
+    }
+
+    pub fn text_at(&self, position: Position) -> &str {
+        self.texts.range(..=position).next_back().map_or("", |(_, text)| text)
+    }
+}
+
+#[derive(Clone, Debug)]
+struct Reminder {
+    creator: Actor,
+    /// The key that it was created with.
+    key: Option<(KeyNumber, Key)>,
+    /// What it may post: one text, unless a version with an uncertain link has changed.
+    texts: Vec<String>,
+    is_text_updated: bool,
+}
+
+/// Whether deletions and reminders must follow a link between two versions, or only may.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Link {
+    Certain,
+    Possible,
+}
+
+#[derive(Default)]
+pub struct Timeline {
+    pub messages: BTreeMap<Seq, Message>,
+    reminders: BTreeMap<Seq, Reminder>,
+}
+
+impl Timeline {
+    /// Adds a message, and checks which earlier ones the real client would replace with it.
+    pub fn post(&mut self, mut message: Message) -> Result<&'static str, String> {
+        let mut same_name = self.messages.values().filter(|earlier| earlier.item.user == message.item.user);
+        let is_name_shared = same_name.any(|earlier| earlier.author != message.author);
+        let mut kind = "messages posted";
+        let (has_key, id) = (!message.key.is_empty(), message.key.parse().ok());
+        for earlier in self.messages.values_mut().filter(|_| has_key) {
+            let is_addressed = earlier.item.user == message.item.user
+                && (earlier.key == message.key || Some(earlier.item.lamport.0) == id);
+            let is_own = earlier.author == message.author;
+            // A known limitation: a reminder keeps its user name, whose next holder can replace its repetitions.
+            if (earlier.is_trimmed || earlier.repeats.is_some()) && !is_own {
+                if replaces(&message.item, &earlier.item) {
+                    earlier.replaced_at.get_or_insert(message.item.position);
+                    message.link(earlier, Link::Possible);
+                }
+                continue;
+            }
+            if replaces(&message.item, &earlier.item) {
+                ensure!(is_own, "{:?} replaced another author's message: {earlier:?}", message.author);
+                ensure!(is_addressed, "the key {} replaced an unrelated message: {earlier:?}", message.key);
+                earlier.replaced_at.get_or_insert(message.item.position);
+                // A known limitation: servers find a message without a key by its id only if an account posted it,
+                // and only for the first name under which the account refers to it.
+                let is_tracked = !earlier.key.is_empty()
+                    || (matches!(earlier.author, Author::Account(_))
+                        && earlier.repeats.is_none()
+                        && earlier.links.iter().all(|(_, link)| *link == Link::Certain));
+                message.link(earlier, if is_tracked { Link::Certain } else { Link::Possible });
+                kind = "messages replaced";
+            } else if is_own && Some(earlier.item.lamport.0) == id {
+                // The author used another name, so clients show both.
+                message.link(earlier, Link::Possible);
+            } else if is_addressed && !is_own {
+                kind = "replacements of another author's message prevented";
+            } else if is_addressed
+                && earlier.key == message.key
+                && earlier.maybe_deleted_at.is_none()
+                && !earlier.is_trimmed
+            {
+                ensure!(is_name_shared, "the key {} did not replace {earlier:?}", message.key);
+            }
+        }
+        let (seq, text) = (message.item.seq, message.text_at(message.item.position).to_string());
+        self.messages.insert(seq, message);
+        self.update_reminders(seq, &text);
+        Ok(kind)
+    }
+
+    /// Returns the message and all that are linked to it by replacement.
+    fn versions(&self, seq: Seq, weakest: Link) -> BTreeSet<Seq> {
+        let counts = |message: &Message| weakest == Link::Possible || !message.is_trimmed;
+        let (mut versions, mut pending) = (BTreeSet::from([seq]), vec![seq]);
+        while let Some(message) = pending.pop().map(|seq| &self.messages[&seq]).filter(|it| counts(it)) {
+            let linked = message.links.iter().filter(|(_, link)| [Link::Certain, weakest].contains(link));
+            pending
+                .extend(linked.map(|(seq, _)| seq).filter(|seq| counts(&self.messages[seq]) && versions.insert(**seq)));
+        }
+        versions
+    }
+
+    pub fn trim(&mut self, index: LogIndex) {
+        self.messages.values_mut().for_each(|message| message.is_trimmed |= message.quoted_at <= index);
+    }
+
+    fn update_reminders(&mut self, seq: Seq, text: &str) {
+        let certain = self.versions(seq, Link::Certain);
+        for version in self.versions(seq, Link::Possible) {
+            if let Some(reminder) = self.reminders.get_mut(&version) {
+                if certain.contains(&version) {
+                    (reminder.texts, reminder.is_text_updated) = (Vec::new(), true);
+                }
+                reminder.texts.push(text.to_string());
+            }
+        }
+    }
+
+    pub fn amend(
+        &mut self,
+        model: &Model,
+        actor: Actor,
+        (item, index): (&Item<'_>, LogIndex),
+        amendment: &Amendment<'_>,
+    ) -> Result<&'static str, String> {
+        let seq = item.subject();
+        let message = self.messages.get_mut(&seq).ok_or("a missing message was amended")?;
+        let is_own = message.author == actor.into();
+        let moderates = actor.require(model, Permission::Moderate(item.room));
+        match amendment {
+            Amendment::Text(_) | Amendment::Deleted if !is_own => moderates?,
+            _ => actor.require(model, Permission::Write(item.room))?,
+        }
+        if let Amendment::Text(_) | Amendment::Reminder { .. } = amendment {
+            // Retention frees the record of a deletion. Texts added after that are new, and are not hidden.
+            ensure!(message.deleted_at.take().is_none() || message.is_trimmed, "a deleted message was amended");
+            message.quoted_at = index;
+        }
+        match amendment {
+            Amendment::Text(text) => {
+                let is_attributed = is_own || model.account_named(&item.user) == actor.account;
+                ensure!(is_attributed, "a moderator edited a message under the name {}", item.user);
+                message.texts.insert(item.position, text.to_string());
+                self.update_reminders(seq, text);
+                Ok(if is_own { "messages edited" } else { "messages edited by moderators" })
+            }
+            Amendment::Deleted => {
+                let versions = self.versions(seq, Link::Certain);
+                let possible = self.versions(seq, Link::Possible);
+                for (seq, message) in &mut self.messages {
+                    for (set, at) in [(&versions, &mut message.deleted_at), (&possible, &mut message.maybe_deleted_at)]
+                    {
+                        if set.contains(seq) || message.repeats.is_some_and(|seq| set.contains(&seq)) {
+                            at.get_or_insert(index);
+                        }
+                    }
+                }
+                self.reminders.retain(|seq, _| !versions.contains(seq));
+                Ok(if versions.len() > 1 { "messages deleted with several versions" } else { "messages deleted" })
+            }
+            Amendment::Reminder { text, .. } => {
+                let key = match actor.credential {
+                    Credential::Key(number) => {
+                        model.key(actor.credential, actor.context).map(|key| (number, key.clone()))
+                    }
+                    _ => None,
+                };
+                self.reminders.insert(
+                    seq,
+                    Reminder { creator: actor, key, texts: vec![text.to_string()], is_text_updated: false },
+                );
+                Ok("reminders set")
+            }
+            Amendment::Taken | Amendment::Settled => {
+                self.reminders.remove(&message.repeats.unwrap_or(seq));
+                Ok("messages taken or settled")
+            }
+            Amendment::Reaction(..) => Ok("reactions"),
+        }
+    }
+
+    /// Checks a repetition of the message `seq`, and adds it.
+    pub fn remind(
+        &mut self,
+        model: &Model,
+        seq: Seq,
+        item: &Item<'_>,
+        index: LogIndex,
+    ) -> Result<&'static str, String> {
+        let Reminder { creator, key, texts, is_text_updated } =
+            self.reminders.get(&seq).ok_or("a reminder fired after it had ended")?;
+        let mut model = model.clone();
+        // A reminder outlives the login key that created it, but not a token.
+        if let Some((number, key)) =
+            key.clone().filter(|(_, key)| !key.is_token && model.accounts.contains_key(&key.account))
+        {
+            model.keys.insert(number, Key { expires_ms: u64::MAX, ..key });
+        }
+        let now = Actor::new(&model, creator.credential, Context { time_ms: item.time_ms, ..creator.context });
+        let now = if creator.account.is_some() { now } else { Actor::new(&model, Credential::Anonymous, now.context) };
+        let may_write = now.account == creator.account && now.require(&model, Permission::Write(item.room)).is_ok();
+        ensure!(may_write, "a reminder fired although its creator may no longer write: {creator:?}");
+        let is_current = item.what.text().is_some_and(|posted| texts.iter().any(|text| posted.ends_with(text)));
+        ensure!(is_current, "a reminder fired with an outdated text instead of {texts:?}");
+        self.messages
+            .insert(item.seq, Message { repeats: Some(seq), ..Message::new(item, (*creator).into(), "", index) });
+        self.messages.entry(seq).and_modify(|message| message.quoted_at = index);
+        Ok(if *is_text_updated { "reminders fired with an updated text" } else { "reminders fired" })
+    }
+
+    /// Folds a history that starts at the room's first event with the real client, and compares the result.
+    pub fn check_folded(&self, history: &[Item<'static>]) -> Result<(), String> {
+        let end = history.last().map_or(Position(0), |item| item.position);
+        let mut past = Past::new(end);
+        let shown = history.iter().flat_map(|item| past.push(item.clone())).filter(|item| item.what.is_message());
+        let shown: BTreeMap<Seq, Item<'_>> = shown.map(|item| (item.seq, item)).collect();
+        let messages = self.messages.iter().filter(|(_, message)| message.item.position <= end);
+        // Deleted texts are checked event by event, at the position at which each was read.
+        for (seq, message) in messages.filter(|(_, message)| message.maybe_deleted_at.is_none() && !message.is_trimmed)
+        {
+            let is_replaced = message.replaced_at.is_some_and(|position| position <= end);
+            let expected = (!is_replaced).then(|| message.text_at(end));
+            let actual = shown.get(seq).and_then(|item| item.what.text()?.split(" (edited by ").next());
+            ensure!(actual == expected, "the client shows {actual:?} instead of {expected:?} for {message:?}");
+        }
+        Ok(())
+    }
+}

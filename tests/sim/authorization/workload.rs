@@ -1,0 +1,303 @@
+//! Random requests. All values come from tiny pools, so that they collide. The model only biases the choice towards
+//! requests that can succeed; any client may send any request.
+
+use syncnet::rng::Rng;
+use syncnet::talk::{
+    AccountAsk, AccountChange, Act, AdminAsk, Amendment, Ask, Begin, DedupKey, Hidden, KeyOffer, KeySecret, Notice,
+    Rank, Reach, RoomChange, Scope, Search, Standing, Until,
+};
+use syncnet::types::{Lamport, Position, RoomId, Seq};
+use syncnet::wire::auth::{invitation_id, key_id};
+
+use super::checker::Checker;
+use super::client::Client;
+use super::codecs::UPGRADE_HEADERS;
+use super::model::{Context, Credential, KeyNumber, Permission};
+use super::requests::{KEYS, SentText, Target};
+use super::timeline::Message;
+
+pub const CLUSTER_TOKEN: &str = "the-token-of-the-simulated-cluster";
+const USERS: &[&str] = &["ann", "ann", "bob", "bob", "eve", "eve", "dan", "Ann", "\u{430}nn"];
+const GUESTS: &[&str] = &["gus", "gus", "dan", "web"];
+const PASSWORDS: &[&str] = &["password-1", "password-2", "password-3"];
+const INVITATIONS: &[&str] = &["invitation-1", "invitation-2"];
+const REPLACEMENT_KEYS: &[&str] = &["k1", "k2"];
+const WORDS: &[&str] = &["red", "green", "blue", "black"];
+/// Larger than any operation number, which a refusal also reports as its id.
+const REQUEST_IDS: &[u64] = &[100_001, 100_002, 100_003];
+
+/// Generates the next requests of one client.
+pub struct Workload<'a> {
+    pub rng: &'a mut Rng,
+    pub checker: &'a mut Checker,
+    pub client: &'a mut Client,
+    pub time_ms: u64,
+}
+
+impl Workload<'_> {
+    fn pick<T: Clone>(&mut self, pool: &[T]) -> T {
+        self.rng.pick(pool).expect("a non-empty pool").clone()
+    }
+
+    /// Picks mostly from `likely`, otherwise from `all`.
+    fn prefer<T: Clone>(&mut self, likely: &[T], all: &[T]) -> T {
+        if !likely.is_empty() && self.rng.chance(85) { self.pick(likely) } else { self.pick(all) }
+    }
+
+    fn context(&self) -> Context {
+        Context { file_auth: self.client.sender.file_auth, time_ms: self.time_ms }
+    }
+
+    fn permits(&self, permission: Permission<'_>) -> bool {
+        self.client.sender.credentials.iter().any(|it| self.checker.model.permits(*it, permission, self.context()))
+    }
+
+    /// Picks a key that probably does, or does not, belong to an account.
+    pub fn key(&mut self, is_in_use: bool) -> KeyNumber {
+        let all: Vec<KeyNumber> = (1..=KEYS).collect();
+        let mut likely = all.clone();
+        likely.retain(|number| self.checker.model.keys.contains_key(number) == is_in_use);
+        self.prefer(&likely, &all)
+    }
+
+    /// Picks one of two names. The pool moves on, or public rooms would soon hold every name. Private rooms draw
+    /// `ahead`, so that they often have a name first.
+    fn room_name(&mut self, ahead: u64) -> String {
+        format!("{}{}", self.prefer(&["pay"], &["Pay"]), (self.time_ms / 3_000 + ahead + self.rng.below(2)) % 100)
+    }
+
+    fn room(&mut self, permission: fn(RoomId) -> Permission<'static>) -> RoomId {
+        let existing = self.checker.model.rooms.keys().copied();
+        let likely: Vec<RoomId> =
+            existing.clone().rev().filter(|room| self.permits(permission(*room))).take(3).collect();
+        let all: Vec<RoomId> = existing.chain(self.checker.timelines.keys().copied()).collect();
+        self.prefer(&likely, &all)
+    }
+
+    /// Picks a recent message, mostly one that was posted under the client's name.
+    fn message(&mut self, room: RoomId) -> Option<&Message> {
+        let messages = self.checker.timelines.get(&room)?.messages.values().rev();
+        let name = self.client.session.as_ref().map(|session| &*session.name).filter(|_| self.rng.chance(70));
+        let recent: Vec<_> = messages.filter(|it| name.is_none_or(|name| it.item.user == name)).take(3).collect();
+        self.rng.pick(&recent).copied()
+    }
+
+    fn text(&mut self) -> String {
+        format!("{} {}.", self.pick(WORDS), self.checker.requests.texts.len())
+    }
+
+    fn password(&mut self) -> Hidden {
+        Hidden(self.pick(PASSWORDS).to_string())
+    }
+
+    /// The label identifies the request in the log. Only retries share it.
+    fn offer(&self, key: KeyNumber) -> KeyOffer {
+        let label = format!("label-{}", self.checker.requests.accounts.len());
+        KeyOffer { secret: KeySecret([key; 32]), label, ..KeyOffer::default() }
+    }
+
+    pub fn open_session(&mut self) {
+        let (key, secret) = ([self.client.key; 32], self.client.secret);
+        self.client.present(Credential::Key(self.client.key));
+        if self.rng.chance(50) {
+            self.client.send(&Ask::Identify { key: KeySecret(key) });
+        }
+        let (name, is_guess) = (self.prefer(GUESTS, USERS).to_string(), self.rng.chance(85));
+        self.client.send(&Ask::Open { name, key, secret, lamport: Lamport(0), is_guess });
+    }
+
+    /// Sends a few native or WebSocket requests in one write.
+    pub fn send_requests(&mut self) {
+        let has_account = self.checker.model.keys.contains_key(&self.client.key);
+        let is_operator = self.client.sender.credentials.contains(&Credential::Operator);
+        let is_about_accounts = self.rng.chance(if has_account && !is_operator { 12 } else { 40 });
+        for _ in 0..self.rng.between(1, 4) {
+            let id = self.pick(REQUEST_IDS);
+            if is_about_accounts {
+                let administers = self.permits(Permission::Administer);
+                let ask = match self.rng.below(100) {
+                    ..10 => self.retry(),
+                    roll if is_operator || roll < if administers { 40 } else { 18 } => self.admin_request(),
+                    roll if roll < if has_account { 90 } else { 25 } => self.own_account_request(),
+                    _ => self.login_or_registration(),
+                };
+                // The pool moves on, or a remembered result would answer most requests.
+                let once = self.time_ms / 2_000 + self.rng.below(2);
+                self.client.query(id, Ask::Account { id, once, ask: ask.into() }, &mut self.checker.requests);
+            } else if self.client.session.is_some() && self.rng.chance(78) {
+                let act = if self.rng.chance(65) { self.message_operation() } else { self.room_operation() };
+                let user = self.rng.chance(2).then(|| self.pick(USERS));
+                self.client.operate(act, user, &mut self.checker.requests);
+            } else {
+                let request = self.read_request(id);
+                self.client.query(id, request, &mut self.checker.requests);
+            }
+        }
+    }
+
+    /// Repeats a recent account request of any client, possibly with another password.
+    fn retry(&mut self) -> AccountAsk {
+        let recent = self.checker.requests.accounts.iter().rev().nth(self.rng.below(6) as usize);
+        let mut request = recent.map_or(AccountAsk::Whoami, |(_, request)| request.clone());
+        if let AccountAsk::Login { password, .. }
+        | AccountAsk::Register { password, .. }
+        | AccountAsk::Administer(AdminAsk::Add { password, .. }) = &mut request
+        {
+            *password = self.password();
+        }
+        request
+    }
+
+    fn login_or_registration(&mut self) -> AccountAsk {
+        let number = if self.rng.chance(85) { self.client.key } else { self.key(false) };
+        let (name, password, key) = (self.pick(USERS).to_string(), self.password(), self.offer(number));
+        if self.rng.chance(55) {
+            return AccountAsk::Login { name, password, key };
+        }
+        let invitation = Hidden(if self.rng.chance(50) { self.pick(INVITATIONS) } else { "" }.to_string());
+        AccountAsk::Register { name, password, key, invitation }
+    }
+
+    fn own_account_request(&mut self) -> AccountAsk {
+        match self.rng.below(14) {
+            0 => AccountAsk::Logout,
+            1 | 2 => AccountAsk::Whoami,
+            3 => AccountAsk::Password { old: self.password(), new: self.password() },
+            4 => AccountAsk::Keys { name: self.pick(USERS).to_string() },
+            5..9 => {
+                let name = self.prefer(&[""], USERS).to_string();
+                AccountAsk::RemoveKey { name, which: key_id(&[self.key(true); 32]).short() }
+            }
+            _ => {
+                let scope = self.pick(&[Scope::Read, Scope::Write, Scope::Write, Scope::All, Scope::All]);
+                let rooms = self.rng.chance(45).then(|| self.room_name(1).into()).into_iter().collect();
+                let expires_ms = if self.rng.chance(30) { self.time_ms + self.rng.between(500, 8_000) } else { 0 };
+                let key = self.key(false);
+                AccountAsk::AddKey(KeyOffer { reach: Reach { scope, rooms }, expires_ms, ..self.offer(key) })
+            }
+        }
+    }
+
+    fn admin_request(&mut self) -> AccountAsk {
+        let name = self.pick(USERS).to_string();
+        let rank = self.pick(&[Rank::Member, Rank::Member, Rank::Administrator]);
+        let password = if self.rng.chance(90) { self.password() } else { Hidden::default() };
+        let code = Hidden(self.pick(INVITATIONS).to_string());
+        AccountAsk::Administer(match self.rng.below(32) {
+            0 => AdminAsk::Change { name, change: AccountChange::Deleted },
+            1..9 => AdminAsk::Change { name, change: AccountChange::Suspended(self.rng.chance(15)) },
+            9..12 => AdminAsk::Change { name, change: AccountChange::Rank(rank) },
+            12..14 => AdminAsk::Change { name, change: AccountChange::Password(password) },
+            14..18 => AdminAsk::Invite { code, uses: 1, expires_ms: self.time_ms + self.rng.between(500, 8_000) },
+            18 => AdminAsk::Uninvite { which: invitation_id(&code.0).short() },
+            19 => AdminAsk::Invitations,
+            20 => AdminAsk::Accounts { after: String::new() },
+            21..26 => return AccountAsk::RemoveKey { name, which: key_id(&[self.key(true); 32]).short() },
+            _ => AdminAsk::Add { name, password, rank },
+        })
+    }
+
+    fn message_operation(&mut self) -> Act<'static> {
+        let (room, text) = (self.room(Permission::Write), self.text().into());
+        let room = self.prefer(&[room], &[RoomId::LOBBY]);
+        let dedup = self.rng.chance(5).then(|| DedupKey([self.rng.below(2) as u8; 16]));
+        let earlier =
+            self.message(room).map(|it| (it.item.seq, it.item.id(), it.text_at(Position(u64::MAX)).to_string()));
+        let roll = self.rng.below(if earlier.is_some() { 20 } else { 8 });
+        let (seq, id, quoted) = earlier.unwrap_or((Seq(0), String::new(), String::new()));
+        let amendment = match roll {
+            ..4 => return Act::Post { room, text, dedup },
+            4..10 => {
+                let key = if roll < 8 { self.pick(REPLACEMENT_KEYS).into() } else { id.into() };
+                return Act::Notify { room, notice: Notice { text, key, ..Notice::default() }.into(), dedup };
+            }
+            10..13 => Amendment::Text(text),
+            13..15 => Amendment::Deleted,
+            15 => self.pick(&[Amendment::Taken, Amendment::Settled, Amendment::Reaction("+1".into(), true)]),
+            _ => Amendment::Reminder { text: quoted.into(), every_ms: 60_000 },
+        };
+        Act::Amend { room, seq, amendment }
+    }
+
+    fn room_operation(&mut self) -> Act<'static> {
+        let (name, new_name, person) =
+            (self.room_name(0).as_str().into(), self.room_name(1).as_str().into(), self.pick(USERS).into());
+        let room = if self.rng.chance(70) { self.room(Permission::Moderate) } else { self.room(Permission::Read) };
+        match self.rng.below(32) {
+            ..4 => Act::Create { room: name, or_find: self.rng.chance(80) },
+            4..7 => Act::Join { room: name },
+            7..12 => Act::Gather { name: self.rng.chance(85).then_some(new_name), people: vec![person] },
+            12..15 => Act::Change { room, change: RoomChange::Name(self.pick(&[name, new_name])) },
+            15..17 => Act::Change { room, change: RoomChange::Archived(self.rng.chance(30)) },
+            17..19 => Act::Change { room, change: RoomChange::Deleted },
+            19 => Act::Topic { room, text: self.pick(WORDS).into() },
+            20 => Act::Leave { room },
+            _ => Act::Place { room, person, standing: self.rng.chance(70).then(|| self.pick(&Standing::ALL)) },
+        }
+    }
+
+    fn read_request(&mut self, id: u64) -> Ask {
+        let room =
+            if self.rng.chance(70) { self.room(Permission::Read) } else { self.room(|_| Permission::Administer) };
+        let name = self.room_name(0);
+        match self.rng.below(12) {
+            0 => Ask::Rooms { id, after: RoomId(0) },
+            1 => Ask::OwnRooms { id },
+            2 | 3 => Ask::Who { id, room },
+            4..7 => Ask::Lookup { id, name, fresh: self.rng.chance(50) },
+            7 => {
+                let (words, room) = (vec![self.pick(WORDS).to_string()], self.rng.chance(30).then_some(name));
+                Ask::Search { id, search: Search { words, room, ..Search::default() }, before: None }
+            }
+            8 | 9 => Ask::Subscribe { id, room, from: Begin::Last(5), until: Until::Forever },
+            _ => Ask::Subscribe {
+                id,
+                room,
+                from: Begin::Position(Position(1)),
+                until: self.pick(&[Until::Now, Until::Here]),
+            },
+        }
+    }
+
+    /// Sends an HTTP request with a credential of its own. Returns true if it starts a stream, which must be the last.
+    pub fn send_http_request(&mut self, is_local: bool) -> bool {
+        let (key, name) = (self.key(true), self.room_name(0));
+        let bound: Vec<String> =
+            self.checker.model.keys.get(&key).iter().flat_map(|key| key.rooms.keys().cloned()).collect();
+        let room = self.prefer(&bound, &[name]);
+        let bearer = |token: &str| format!("Authorization: Bearer {token}\r\n");
+        let anonymous = if is_local { Credential::Anonymous } else { Credential::Invalid };
+        let (credential, mut headers) = match self.rng.below(16) {
+            0 => (Credential::Invalid, "X-Forwarded-For: 192.0.2.1\r\n".to_string()),
+            1 => (anonymous, bearer("wrong")),
+            2 | 3 => (anonymous, String::new()),
+            4 | 5 => (Credential::ClusterToken, bearer(CLUSTER_TOKEN)),
+            _ => (Credential::Bearer(key), bearer(&KeySecret([key; 32]).token())),
+        };
+        self.client.sender.credentials = vec![credential];
+        headers += "Host: localhost\r\n";
+        if self.rng.chance(25) {
+            let (other, format, poll) = (self.room_name(1), self.pick(&["json", "sse", "ws"]), self.rng.below(2));
+            let rooms = if self.rng.chance(30) { format!("{room},{other}") } else { room };
+            headers += if format == "ws" { UPGRADE_HEADERS } else { "" };
+            self.client
+                .sent
+                .extend(format!("GET /{rooms}/{format}?since=all&poll={poll} HTTP/1.1\r\n{headers}\r\n").bytes());
+            return true;
+        }
+        let text = self.text();
+        let (path, body, key) = match (self.rng.below(5), self.pick(REPLACEMENT_KEYS)) {
+            (0, _) => (format!("/hooks/slack/{room}"), format!(r#"{{"text":"{text}"}}"#), ""),
+            (1, _) => ("/".to_string(), format!(r#"{{"topic":"{room}","message":"{text}"}}"#), ""),
+            (2, _) => (format!("/{room}"), text.clone(), ""),
+            (_, key) => (format!("/{room}/{key}"), text.clone(), key),
+        };
+        headers += if self.rng.chance(20) { "Idempotency-Key: 1\r\n" } else { "" };
+        self.client
+            .sent
+            .extend(format!("POST {path} HTTP/1.1\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len()).bytes());
+        let (sender, target) = (self.client.sender.clone(), Target::Name(room));
+        self.checker.requests.texts.insert(text, SentText { sender, target, replacement_key: key.to_string() });
+        false
+    }
+}
