@@ -189,6 +189,12 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
         expired.take(limits::PRUNED_PER_ENTRY).map(|(_, key)| key.clone()).collect()
     }
 
+    pub fn set_rank(&mut self, key: K, rank: u64) {
+        if let Some(entry) = self.entries.get(&key).cloned() {
+            self.insert(key, Entry { rank, ..entry });
+        }
+    }
+
     /// Gives all entries the same rank.
     pub fn set_ranks(&mut self, rank: u64) {
         self.entries.values_mut().for_each(|entry| entry.rank = rank);

@@ -14,7 +14,7 @@ use super::command::KeyId;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::talk::Name;
-use crate::types::{Lamport, RoomId, Seq};
+use crate::types::{Lamport, LogIndex, RoomId, Seq};
 
 /// A hash of a user name and a replacement key or message id. Messages of a room that share one replace each other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -142,9 +142,11 @@ impl Versions {
         }
     }
 
-    pub fn mark_quoted(&mut self, message: (RoomId, Seq)) {
+    /// Records that the entry `index` repeats a message's text. The version is tracked as long as that entry is kept.
+    pub fn mark_quoted(&mut self, message: (RoomId, Seq), index: LogIndex) {
         if let Some(version) = self.messages.get_mut(&message) {
             version.is_quoted = true;
+            self.messages.set_rank(message, index.0);
         }
     }
 

@@ -121,7 +121,9 @@ impl State {
         let owner = self.speaker(session).ok();
         // A private room of that name is what its people mean, and no business of others.
         match (self.rooms.resolve(owner, &name.folded), owner) {
-            (Ok(Some(room)), _) => return if or_find { Ok(found(room, false)) } else { Err(Code::RoomExists) },
+            (Ok(Some(room)), _) => {
+                return if or_find { self.find_readable(session, room.id) } else { Err(Code::RoomExists) };
+            }
             // The sender may not know that it is a guest now, and mean a private room of its account.
             (Ok(None), None) if or_find && self.sessions.get(session).is_some_and(|it| self.was_revoked(&it.key)) => {
                 return Err(Code::LoginNeeded);
@@ -130,8 +132,9 @@ impl State {
             // Only an explicit request reuses the name of a private room. A sender's request to find it does not.
             (Err(_), Some(account)) if !or_find => {
                 if let Some(successor) = self.rooms.successor(account, &name.folded)? {
+                    let outcome = self.find_readable(session, successor)?;
                     self.rooms.claim_name(account, successor);
-                    return self.rooms.get(successor).map(|room| found(room, false)).ok_or(Code::NoSuchRoom);
+                    return Ok(outcome);
                 }
             }
             (Err(code), _) => return Err(code),
@@ -143,6 +146,15 @@ impl State {
         let room = self.make_room(session, id, &Name::new(&name.shown, &name.folded), group)?;
         items.push(room.place(false));
         Ok(found(room, true))
+    }
+
+    /// Describes an existing room. The outcome has its topic, which a banned account may not read.
+    fn find_readable(&self, session: SessionId, room: RoomId) -> Result<Outcome, Code> {
+        let room = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
+        if self.is_hardened() {
+            may(self.auth, self.person_in(session)?, Wish::Read(room.into()))?;
+        }
+        Ok(found(room, false))
     }
 
     fn join(&mut self, id: SessionId, name: &Name, items: &mut Items) -> Result<Outcome, Code> {

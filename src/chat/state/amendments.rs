@@ -42,7 +42,7 @@ impl State {
                     let token = Some(session.key).filter(|key| self.accounts.is_token(key));
                     let creator = Creator { owner: author.owner, token };
                     self.reminders.set(self.clock.age_ms, (room, seq), reminder, creator)?;
-                    self.versions.mark_quoted((room, seq));
+                    self.versions.mark_quoted((room, seq), self.applied);
                 } else {
                     self.reminders.add(self.clock.age_ms, (room, seq), reminder)?;
                 }
@@ -56,7 +56,7 @@ impl State {
                 let entry = self.entry(author.owner, there.position.next());
                 // Below level 6 all entries have one owner and rank, so the lowest key is evicted.
                 self.edited.insert_evicting((room, seq), entry, limits::EDITED_MAX);
-                self.versions.mark_quoted((room, seq));
+                self.versions.mark_quoted((room, seq), self.applied);
                 self.update_reminders((room, seq), (&user, author.owner), text);
             }
             Amendment::Reaction(..) => {}
@@ -176,6 +176,7 @@ impl State {
             items.push(there.place(true));
             self.messages += 1;
             reminder.repeated_as(there.seq);
+            self.versions.mark_quoted((room, seq), self.applied);
             // Its place is free.
             let _ = self.reminders.add(self.clock.age_ms, (room, seq), reminder);
         }

@@ -284,6 +284,26 @@ fn deleting_a_message_hides_all_its_versions() {
 }
 
 #[test]
+fn deleting_hides_the_edit_of_a_version_that_retention_has_removed() {
+    let (mut log, [ann, ..]) = hardened();
+    log.store(ann, keyed("k", "first"));
+    let index = log.state.applied();
+    let edit = log.store(ann, Act::Amend { room: LOBBY, seq: Seq(1), amendment: Amendment::Text("secret".into()) });
+    log.apply(&Command::Leader(LeaderCommand::Trim { index }));
+    log.store(ann, keyed("k", "second"));
+    assert_eq!(log.amend(ann, LOBBY, 2, Amendment::Deleted), Outcome::Done);
+    assert!(log.is_hidden(&edit));
+}
+
+#[test]
+fn a_banned_account_does_not_get_the_topic_by_creating_the_room() {
+    let (mut log, [ann, bob, _]) = hardened();
+    let room = log.target(ann, "ops").unwrap();
+    log.place(ann, room, "bob", Some(Standing::Banned));
+    assert_eq!(log.target(bob, "ops"), Err(Code::NotPermitted));
+}
+
+#[test]
 fn a_reminder_follows_edits_and_replacements() {
     let (mut log, [ann, ..]) = hardened();
     log.store(ann, keyed("k", "old"));
