@@ -89,7 +89,7 @@ impl Applying {
 }
 
 impl Node {
-    /// The last entry by which a room may have lost its name.
+    /// Returns the last entry that may have changed which room a name means to a key.
     #[must_use]
     pub fn rooms_changed(&self) -> LogIndex {
         self.applying.rooms_changed
@@ -228,6 +228,10 @@ impl Node {
             Reply::None if matches!(command, Command::Leader(LeaderCommand::Admit { .. })) => self.admit_anew(),
             Reply::None => {}
             Reply::Account { ticket, result } => {
+                if result.is_ok() {
+                    // A key may now belong to another account, for which names mean other rooms.
+                    self.applying.rooms_changed = index;
+                }
                 self.applying.access_changes.accounts = true;
                 self.changed(ticket, result);
             }
@@ -262,6 +266,9 @@ impl Node {
 
     /// What an act changes for those who read.
     fn consequences(&mut self, index: LogIndex, act: &Act<'_>) {
+        if let Act::Gather { .. } | Act::Place { .. } | Act::Change { .. } = act {
+            self.applying.rooms_changed = index;
+        }
         match act {
             // It is named after its entry.
             Act::Gather { people, .. } => self.invite(RoomId(index.0), people),
@@ -272,7 +279,6 @@ impl Node {
                 }
             }
             Act::Change { room, .. } => {
-                self.applying.rooms_changed = index;
                 self.applying.access_changes.rooms.insert(*room);
             }
             // What was encoded of the room still says it.

@@ -212,3 +212,12 @@ fn an_account_cannot_respell_its_name_to_look_like_another() {
     let check = |shown| server.node.confusables.check_user(server.node.state(), &Name::new(shown, "aiice"));
     assert_eq!(["aIice", "Aiice"].map(check), [Err(Code::ConfusableName), Ok(())]);
 }
+
+#[test]
+fn cached_room_names_expire_when_a_key_moves_to_another_account() {
+    let mut server = server_with_ann();
+    assert_eq!(server.account_request(ANN, AccountAsk::Logout), Ok(()));
+    let before = server.node.rooms_changed();
+    assert_eq!(server.account_request(ANN, register("bob", "bob-password", 1)), Ok(()));
+    assert!(server.node.rooms_changed() > before);
+}
