@@ -1,0 +1,33 @@
+#!/bin/sh
+# Checks that the simulator's authorization mix finds known faults. Each patch in tests/sim/authorization/reverted_fixes
+# reverts one fix in a copy of the source. The seeds of `cargo test` must then fail with the patch's `Expect:` pattern.
+#   scripts/revert_fixes.sh [NAME ...]
+set -eu
+cd "$(dirname "$(readlink -f "$0")")/.."
+patches=$PWD/tests/sim/authorization/reverted_fixes
+work=$PWD/target/reverted-fixes
+# A separate build directory keeps the faulty programs away from the real ones.
+export CARGO_TARGET_DIR="$work/target"
+[ $# -gt 0 ] || set -- "$patches"/*.patch
+
+rm -rf "$work/source"
+mkdir -p "$work/source"
+cp -R Cargo.toml Cargo.lock README.md benches bin conf man src tests "$work/source"
+cd "$work/source"
+
+status=0
+for name; do
+    name=$(basename "$name" .patch)
+    log=$work/$name.log
+    patch --silent --force -p1 <"$patches/$name.patch"
+    cargo test --test simulator the_reference_model_permits >"$log" 2>&1 || true
+    failure=$(grep -m 1 '^authorization seed [0-9]* failed' "$log" | cut -d ';' -f 1)
+    if printf '%s\n' "$failure" | grep -Eq "$(sed -n 's/^Expect: //p' "$patches/$name.patch")"; then
+        printf '%s: %.160s\n' "$name" "$failure"
+    else
+        echo "$name: the expected failure did not occur; see $log" >&2
+        status=1
+    fi
+    patch --silent --force --reverse -p1 <"$patches/$name.patch"
+done
+exit $status
