@@ -1,6 +1,7 @@
 //! `syncnet`: the chat, `send`, `tail` and `search`. Arguments, wiring, exit codes.
 
 use std::io::{IsTerminal, Write};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use syncnet::programs::send;
 use syncnet::programs::tail;
 use syncnet::programs::time::Clock;
 use syncnet::programs::{self, Out, accounts, complain};
-use syncnet::talk::KeySecret;
+use syncnet::talk::{AccountAsk, KeySecret};
 use syncnet::tls::trust::Trust;
 
 /// The room of a chat that isn't told where to begin.
@@ -43,7 +44,7 @@ fn main() -> ExitCode {
 
 fn run(args: Args) -> u8 {
     let environment = Environment::of_process();
-    let (options, trust, has_token) = match options(&args, &environment) {
+    let (options, trust, source) = match options(&args, &environment) {
         Ok(found) => found,
         Err(error) => {
             complain(&error);
@@ -54,7 +55,7 @@ fn run(args: Args) -> u8 {
     let terminal = std::io::stdout().is_terminal();
     let draws = terminal && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
     let style = Style::new(draws, std::env::var_os("NO_COLOR").as_deref());
-    if has_token && !matches!(args.command, Command::Own(_)) {
+    if matches!(source, KeySource::Token) && !matches!(args.command, Command::Own(_)) {
         let timeout = programs::timeout(common.timeout, Some(SEND_TIMEOUT));
         if let Err((code, text)) = accounts::check_token(&options, &trust, timeout) {
             complain(&text);
@@ -68,7 +69,12 @@ fn run(args: Args) -> u8 {
             let user = Some(&*options.name).filter(|name| !name.is_empty());
             let asked = accounts::own(own, KeySecret(options.key), user, &machine);
             let told = asked.and_then(|(ask, said)| {
-                let told = accounts::ask(options, trust, ask, timeout)?;
+                let told = match (&ask, &source) {
+                    (AccountAsk::Login { .. } | AccountAsk::Register { .. }, KeySource::File(Some(path))) => {
+                        accounts::log_in(options, trust, ask, path, timeout)?
+                    }
+                    _ => accounts::ask(options, trust, ask, timeout)?,
+                };
                 Ok(accounts::show(&told, &said, common.json))
             });
             match told {
@@ -173,13 +179,18 @@ fn moments(from: Begin, until: Option<&str>) -> Result<(tail::Begin, Option<u64>
     Ok((begin, until))
 }
 
-/// Where the cluster is, who the user is, which servers are trusted, and whether a token speaks for the user.
-fn options(args: &Args, environment: &Environment) -> Result<(Options, Trust, bool), String> {
+enum KeySource {
+    Token,
+    File(Option<PathBuf>),
+}
+
+/// Where the cluster is, who the user is, which servers are trusted, and where the key comes from.
+fn options(args: &Args, environment: &Environment) -> Result<(Options, Trust, KeySource), String> {
     let settings = Settings::gather(&args.common, environment).map_err(|error| error.to_string())?;
     let trust = settings.trust().map_err(|error| error.to_string())?;
     // Whoever only reads holds no name, and needs no key.
     let reads = matches!(args.command, Command::Tail { .. });
-    let has_token = settings.token.is_some();
+    let source = if settings.token.is_some() { KeySource::Token } else { KeySource::File(settings.key_file.clone()) };
     let (key, note) = match settings.token {
         Some(token) => (token.0, None),
         None if reads => (key::existing(settings.key_file.as_deref()).unwrap_or_default(), None),
@@ -215,5 +226,5 @@ fn options(args: &Args, environment: &Environment) -> Result<(Options, Trust, bo
         secret: key::session_secret(),
         agent: concat!("syncnet ", env!("CARGO_PKG_VERSION")).to_string(),
     };
-    Ok((options, trust, has_token))
+    Ok((options, trust, source))
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::command::{KeyId, NewKey, PasswordHash};
-use super::grants::Grants;
+use super::grants::{Grant, Grants};
 use super::rights::Person;
 use super::shares::{Ledger, SharedTable};
 use crate::limits;
@@ -60,7 +60,7 @@ pub struct Accounts {
     keys: BTreeMap<KeyId, Key>,
     by_account: BTreeSet<(AccountId, KeyId)>,
     pub(super) grants: Grants,
-    /// Keys that ended other than by logging out.
+    /// Keys that ended other than by logging out. They may have leaked, so no account can have them again.
     pub(super) revoked: SharedTable<KeyId, ()>,
     /// The networks from which accounts were registered without an invitation.
     pub(super) owners: Ledger<AccountId>,
@@ -199,7 +199,6 @@ impl Accounts {
         let new = Key { account, label, reach, since_ms, used_ms, expires_ms };
         let is_new = before.as_ref() != Some(&new);
         self.keys.insert(*id, new);
-        self.revoked.remove(id);
         self.by_account.insert((account, *id));
         Ok(is_new)
     }
@@ -215,6 +214,11 @@ impl Accounts {
     /// Returns whether a key is a token rather than an unrestricted login key.
     pub(crate) fn is_token(&self, id: &KeyId) -> bool {
         self.grants.get(id).is_some()
+    }
+
+    /// Returns the room that each room name of a token is pinned to.
+    pub(crate) fn pins(&self, id: &KeyId) -> impl Iterator<Item = Option<RoomId>> + use<'_> {
+        self.grants.get(id).into_iter().flat_map(Grant::pins)
     }
 
     /// Extends keys of an account by the tokens that were derived from them, directly or not.

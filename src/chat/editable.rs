@@ -37,6 +37,10 @@ impl Editable {
         messages.any(|(_, message)| (message.room, message.seq) == (room, seq) && !is_expired(message, now_ms))
     }
 
+    pub fn has_posted_in(&self, account: AccountId, room: RoomId) -> bool {
+        self.by_author.get(&account).into_iter().flatten().any(|(_, message)| message.room == room)
+    }
+
     /// Finds one of the account's messages by its id.
     pub fn find(&self, account: AccountId, id: Lamport) -> Option<Said> {
         let messages = self.by_author.get(&account)?;

@@ -27,6 +27,11 @@ pub(crate) struct Grant {
 }
 
 impl Grant {
+    /// Returns the room that each element of the scope is pinned to.
+    pub fn pins(&self) -> impl Iterator<Item = Option<RoomId>> {
+        self.scope.rooms.iter().map(|room| pinned_room(room))
+    }
+
     fn unpinned(&self) -> impl Iterator<Item = Arc<str>> {
         self.scope.rooms.iter().filter(|room| pinned_room(room).is_none()).cloned()
     }

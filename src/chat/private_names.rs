@@ -12,6 +12,9 @@ use crate::types::{AccountId, RoomId};
 /// Added to the rank of a former name that the account has used, so that unwanted invitations cannot evict it.
 const USED_RANK: u64 = 1 << 63;
 
+/// Stands in `former` for a name that the account must settle because several rooms have had it.
+pub(super) const CONTESTED: RoomId = RoomId(0);
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct PrivateNames {
     /// (member, folded name, whether the member knows the room by its numbered name, room).

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::groups::Group;
 use super::names::Shown;
-use super::private_names::PrivateNames;
+use super::private_names::{CONTESTED, PrivateNames};
 use super::shares::Ledger;
 use crate::limits;
 use crate::ordered_table::OrderedTable;
@@ -311,8 +311,8 @@ impl Rooms {
     pub(super) fn resolve(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, Code> {
         let Some(account) = account else { return Ok(self.named(folded)) };
         let name = Arc::from(folded);
-        if self.private.former.get(&(account, Arc::clone(&name))).is_some() {
-            return Err(Code::RoomMoved);
+        if let Some(former) = self.private.former.get(&(account, Arc::clone(&name))) {
+            return Err(if *former == CONTESTED { Code::AmbiguousRoom } else { Code::RoomMoved });
         }
         match self.holder(account, &name) {
             Some(room) if room.name.folded == name && self.is_ambiguous(account, room) => Err(Code::AmbiguousRoom),
@@ -327,17 +327,23 @@ impl Rooms {
     /// As [`Rooms::resolve`], for a caller that creates nothing: a former name that no room has is simply not found.
     pub(crate) fn lookup(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, Code> {
         match (self.resolve(account, folded), account) {
-            (Err(Code::RoomMoved), Some(account)) if self.successor(account, &folded.into()) == Ok(None) => Ok(None),
+            (Err(_), Some(account)) if self.successor(account, &folded.into()) == Ok(None) => Ok(None),
             (resolved, _) => resolved,
         }
     }
 
     /// Returns the existing room that has a name for an account, whether or not the name is safe to use.
     pub(super) fn holder(&self, account: AccountId, name: &Arc<str>) -> Option<&Room> {
+        let own = self.private.rooms(account, name, false).next_back().and_then(|id| self.get(id));
+        // A name in use stays with its room even if it happens to be the numbered name of another.
+        if self.private.tracks_history && own.is_some_and(|own| !self.private.unconfirmed.contains(&(account, own.id)))
+        {
+            return own;
+        }
         let numbered = name.rsplit_once('~').and_then(|(_, id)| self.get(RoomId(id.parse().ok()?)));
         numbered
             .filter(|room| self.is_visible(Some(account), room) && *room.numbered_name() == **name)
-            .or_else(|| self.get(self.private.rooms(account, name, false).next_back()?))
+            .or(own)
             .or_else(|| self.named(name))
     }
 
@@ -363,7 +369,7 @@ impl Rooms {
             let holder = self.private.rooms(account, &name, false).next_back();
             if let Some(holder) = holder.filter(|holder| self.private.unconfirmed.contains(&(account, *holder))) {
                 self.set_numbered(account, holder, true);
-                self.private.retire(account, Arc::clone(&name), RoomId(0), false);
+                self.private.retire(account, Arc::clone(&name), CONTESTED, false);
             }
         }
     }

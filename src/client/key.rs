@@ -3,8 +3,8 @@
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
-use std::path::Path;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
 
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 
@@ -59,7 +59,7 @@ fn read_or_make(path: &Path) -> io::Result<Key> {
     // 1. Another client may do the same at this moment, and this one may be killed half-way: so the key is complete, on the
     //    disk, under a name of its own, before it gets the name under which others look for it.
     // 2. A hard link, unlike a rename, fails if the name exists: whoever comes second takes the key of the first.
-    let own = path.with_extension(format!("{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0)));
+    let own = temporary(path);
     let made = make(&own).and_then(|()| match fs::hard_link(&own, path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => rename_new(&own, path),
         linked => linked,
@@ -68,6 +68,42 @@ fn read_or_make(path: &Path) -> io::Result<Key> {
     match made {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(error),
         _ => read(path),
+    }
+}
+
+fn temporary(path: &Path) -> PathBuf {
+    path.with_extension(format!("{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0)))
+}
+
+/// A new key that is on disk beside the key file. It is discarded unless it is committed.
+pub(crate) struct Replacement {
+    pub key: Key,
+    temporary: PathBuf,
+    target: PathBuf,
+}
+
+impl Replacement {
+    pub fn prepare(key_file: &Path) -> io::Result<Replacement> {
+        let target = key_file.canonicalize()?;
+        let mut replacement = Replacement { key: Key::default(), temporary: temporary(&target), target };
+        make(&replacement.temporary)?;
+        replacement.key = read(&replacement.temporary)?;
+        // An administrator may log in for a service whose user owns the file.
+        let old = fs::metadata(&replacement.target)?;
+        std::os::unix::fs::chown(&replacement.temporary, Some(old.uid()), Some(old.gid()))?;
+        fs::set_permissions(&replacement.temporary, old.permissions())?;
+        Ok(replacement)
+    }
+
+    pub fn commit(self) -> io::Result<()> {
+        fs::rename(&self.temporary, &self.target)
+    }
+}
+
+impl Drop for Replacement {
+    fn drop(&mut self) {
+        // After a commit there is nothing to remove.
+        let _ = fs::remove_file(&self.temporary);
     }
 }
 

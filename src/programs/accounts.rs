@@ -1,8 +1,10 @@
 //! What `syncnet` and `syncnetctl` do about accounts: one question to the cluster, and its answer in words or JSON.
 
 mod administration;
+mod login;
 
 pub use administration::administer;
+pub use login::log_in;
 
 use std::io::{self, Read};
 use std::path::Path;

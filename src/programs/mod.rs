@@ -67,6 +67,7 @@ pub fn refusal_code(code: Code) -> u8 {
         Code::NameTaken
         | Code::NameOwned
         | Code::BadName
+        | Code::KeyRevoked
         | Code::ConfusableName
         | Code::WrongSecret
         | Code::LoginNeeded

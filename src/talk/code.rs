@@ -105,6 +105,8 @@ pub enum Code {
     AmbiguousRoom,
     /// The name is reserved, or looks like an existing name.
     ConfusableName,
+    /// The key was revoked, and can never be used for an account again.
+    KeyRevoked,
     /// A later program's: only its number is known.
     Other(u32),
 }
@@ -123,7 +125,7 @@ impl From<u32> for Code {
 
 impl Code {
     /// By their numbers.
-    const ALL: [Code; 48] = [
+    const ALL: [Code; 49] = [
         Code::NoSuchRoom,
         Code::RoomExists,
         Code::NameTaken,
@@ -172,6 +174,7 @@ impl Code {
         Code::RoomMoved,
         Code::AmbiguousRoom,
         Code::ConfusableName,
+        Code::KeyRevoked,
     ];
 
     /// The number under which it is written.
@@ -256,6 +259,7 @@ impl Code {
             Code::RoomMoved => "room_moved",
             Code::AmbiguousRoom => "ambiguous_room",
             Code::ConfusableName => "confusable_name",
+            Code::KeyRevoked => "key_revoked",
             Code::Other(_) => "unknown",
         }
     }
@@ -290,7 +294,9 @@ impl Code {
             Code::NotOpen => "no session is open on this connection; open one first",
             Code::Busy => "the server can't take more now; try again in a moment",
             Code::NotYet => "not every server can do that yet; syncnetctl status names those to upgrade",
-            Code::LoginNeeded => "log in with `syncnet login`: guests may not do that here",
+            Code::LoginNeeded => {
+                "log in with `syncnet login`: guests may not do that here, nor may a revoked or expired key"
+            }
             Code::NotPermitted => {
                 "this account, or the key that speaks for it, may not do that; ask an administrator of the cluster"
             }
@@ -300,7 +306,9 @@ impl Code {
             }
             Code::BadPassword => "a password has 8 to 256 bytes; choose another",
             Code::BadInvitation => "the invitation is missing, used up or too old; ask an administrator for another",
-            Code::HasAccount => "this key speaks for another account; log out first: syncnet logout",
+            Code::HasAccount => {
+                "this key is a token or belongs to another account; run `syncnet logout`, or unset SYNCNET_TOKEN"
+            }
             Code::NoSuchAccount => "there is no such account; syncnetctl user list shows all",
             Code::NoSuchKey => "there is no such key or invitation; list them to see which there are",
             Code::AccountsFull => {
@@ -339,6 +347,9 @@ impl Code {
             }
             Code::AmbiguousRoom => "that name could mean more than one room; use the NAME~ID form that /rooms lists",
             Code::ConfusableName => "the name is reserved or looks like an existing name; choose another",
+            Code::KeyRevoked => {
+                "this key was revoked; delete the key file (~/.local/state/syncnet/key) or unset SYNCNET_TOKEN, and log in again"
+            }
             Code::Other(_) => "refused for a reason that this program doesn't know; upgrade it",
         }
     }

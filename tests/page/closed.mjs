@@ -31,6 +31,14 @@ export default async function closed() {
     await ann.sees("still here");
     await bob.page.reload();
     await bob.sees("still here");
+
+    // A revoked login leaves neither its key nor its messages in the browser.
+    const key = () => ann.page.evaluate(() => localStorage.getItem("syncnet.key"));
+    const revoked = await key();
+    program("syncnetctl", ["token", "revoke", "ann", "browser", "--config", "cluster.toml"]);
+    await ann.page.waitForSelector("#password");
+    assert.notEqual(await key(), revoked);
+    assert.ok(!(await ann.page.content()).includes("still here"));
   } finally {
     await end();
   }

@@ -70,3 +70,21 @@ fn adding_an_existing_account_names_the_commands_that_change_it() {
         assert!(refused.stderr.contains(words), "{refused:?}");
     }
 }
+
+#[test]
+fn a_copied_key_does_not_regain_access_when_its_owner_logs_in_again() {
+    let cluster = cluster();
+    let endings: [(&dyn Fn() -> Ran, &str); 3] = [
+        (&|| operator(&cluster, &["token", "revoke", "ann", "laptop"]), "syncnet login"),
+        (&|| user(&cluster, "copy", "syncnet logout"), "syncnet login"),
+        (&|| operator(&cluster, &["user", "delete", "ann"]), "syncnet login --new"),
+    ];
+    for (end, login) in endings {
+        std::fs::copy(cluster.path("ann"), cluster.path("copy")).expect("a key file");
+        user(&cluster, "copy", "syncnet token list").code(0);
+        end().code(0);
+        user(&cluster, "ann", login).code(0);
+        user(&cluster, "ann", "syncnet token list").code(0);
+        user(&cluster, "copy", "syncnet token list").code(5);
+    }
+}

@@ -105,9 +105,10 @@ impl State {
             }
             Change::AddKey { account, key, .. } => self.add_key(*account, key, command.by, items),
             Change::RemoveKeys { account, keys } => {
+                let logs_out = matches!(command.by, By::Key(own) if self.accounts.key(&own).is_some() && !self.accounts.is_token(&own));
                 let is_changed = self.remove_keys(*account, keys, items)?;
-                // A client that logs out knows that it is a guest.
-                if let By::Key(own) = command.by {
+                // Released clients log in again with the key that they logged out.
+                if let (By::Key(own), true) = (command.by, logs_out) {
                     self.accounts.revoked.remove(&own);
                 }
                 Ok(is_changed)
@@ -185,6 +186,9 @@ impl State {
         }
         if key.is_some_and(|key| self.accounts.key(&key.id).is_some()) {
             return Err(Code::HasAccount);
+        }
+        if key.is_some_and(|key| self.was_revoked(&key.id)) {
+            return Err(Code::KeyRevoked);
         }
         // A guest keeps the name that it holds, also from others who want to register it. An administrator may take it.
         let is_free = key.is_some_and(|key| self.names.is_free_for(&name.folded, key.id));

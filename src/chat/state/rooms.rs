@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::super::command::KeyId;
 use super::super::groups::Group;
+use super::super::private_names::CONTESTED;
 use super::super::rights::{self, Person};
 use super::super::rooms::Room;
 use super::super::shares::{Owner, has_share};
@@ -97,9 +98,8 @@ impl State {
             None => {
                 let group = Group::of(Privacy::Direct, all);
                 let name = self.direct_name(&group);
-                let mut rooms = self.rooms.private.rooms(own, &name.folded, false).filter_map(|id| self.rooms.get(id));
-                if let Some(room) = rooms.rfind(|room| room.group.as_deref() == Some(&group)) {
-                    return Ok(found(room, false));
+                if let Some(existing) = self.reopen_direct(&name, &group) {
+                    return Ok(found(existing, false));
                 }
                 (name, group)
             }
@@ -107,6 +107,39 @@ impl State {
         let room = self.make_room(id, room, &name, group)?;
         items.push(room.place(false));
         Ok(found(room, true))
+    }
+
+    /// Finds the direct message of exactly these accounts, and brings back those who have left it.
+    fn reopen_direct(&mut self, name: &Name, group: &Group) -> Option<&Room> {
+        let members = |group: &Group| group.people().map(|(account, _)| account).collect::<Vec<_>>();
+        let indexed = members(group).into_iter().flat_map(|account| {
+            [false, true].map(|numbered| self.rooms.private.rooms(account, &name.folded, numbered))
+        });
+        let is_same = |other: &Group| other == group || (self.is_hardened() && members(other) == members(group));
+        let id = indexed
+            .flatten()
+            .find(|id| self.rooms.get(*id).and_then(|room| room.group.as_deref()).is_some_and(is_same))?;
+        for account in members(group) {
+            if !self.rooms.is_visible(Some(account), self.rooms.get(id)?) {
+                self.rooms.place(id, account, Some(Standing::Member)).ok()?;
+            }
+        }
+        self.rooms.get(id)
+    }
+
+    /// Makes a name ambiguous for a new member if the private room had it before a public room did, which the inviter's
+    /// view tells. Otherwise an outsider's public room would receive what new members send. A name in use stays.
+    fn contest_public_name(&mut self, inviter: AccountId, member: AccountId, id: RoomId) {
+        let Some(room) = self.rooms.get(id).filter(|room| room.privacy() == Privacy::Members) else { return };
+        let name = room.name.folded.clone();
+        let public = self.rooms.find(Some(member), &name).filter(|other| other.privacy() == Privacy::Everybody);
+        let Some(public) = public.filter(|_| self.is_hardened() && !room.is_numbered_for(inviter)) else { return };
+        let is_in_use = self.marks.of(member, public.id).is_some()
+            || self.editable.has_posted_in(member, public.id)
+            || self.accounts.keys_of(member).any(|(key, _)| self.accounts.pins(key).any(|pin| pin == Some(public.id)));
+        if !is_in_use {
+            self.rooms.private.retire(member, name, CONTESTED, false);
+        }
     }
 
     /// No other room can have such a name: others have no blanks.
@@ -140,8 +173,13 @@ impl State {
         }
         // Where everybody may come, a member is nothing special.
         let standing = standing.filter(|standing| privacy != Privacy::Everybody || *standing != Standing::Member);
+        // A direct message remembers who has left, so that the next one between its members continues it.
+        let standing = if privacy == Privacy::Direct { Some(Standing::Banned) } else { standing };
         if !self.rooms.place(room, person, standing)? {
             return Ok(Outcome::Done);
+        }
+        if theirs <= Some(Standing::Banned) && standing > Some(Standing::Banned) {
+            self.contest_public_name(own, person, room);
         }
         self.after_place(room, person);
         self.pin_tokens(room);

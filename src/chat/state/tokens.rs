@@ -24,11 +24,17 @@ impl State {
             if let Some(issuer) = issuer.and_then(|issuer| self.accounts.key(&issuer)) {
                 let expiries = [key.expires_ms, issuer.expires_ms].into_iter();
                 key.expires_ms = expiries.filter(|expiry| *expiry != 0).min().unwrap_or(0);
-                // Otherwise a token could widen another key, which would outlive the token.
-                if let Some(old) = self.accounts.key(&key.id) {
-                    let is_repeat = (old.account, &old.reach, old.expires_ms) == (account, &key.reach, key.expires_ms);
-                    return if is_repeat { Ok(false) } else { Err(Code::HasAccount) };
-                }
+            }
+            if self.accounts.revoked.get(&key.id).is_some() {
+                return Err(Code::KeyRevoked);
+            }
+            // Others may hold a copy of the key, so its rights never change, not even with the password.
+            if let Some(old) = self.accounts.key(&key.id) {
+                return match (old.account, &old.reach, old.expires_ms) == (account, &key.reach, key.expires_ms) {
+                    true if issuer.is_some() => Ok(false),
+                    true => self.accounts.add_key(account, &key, self.clock.time_ms).map(|_| true),
+                    false => Err(Code::HasAccount),
+                };
             }
             let valid = self
                 .accounts
@@ -50,7 +56,7 @@ impl State {
         }
         let is_changed = self.accounts.add_key(account, &key, self.clock.time_ms)?;
         self.restrict_key(key.id, issuer);
-        Ok(is_changed || self.is_hardened())
+        Ok(is_changed)
     }
 
     /// Revokes keys of an account, and the tokens derived from them. Returns false if it has none of them.
@@ -95,7 +101,7 @@ impl State {
     pub(super) fn restrict_key(&mut self, id: KeyId, issuer: Option<KeyId>) {
         let Some(key) = self.accounts.key(&id).filter(|_| self.is_hardened()).cloned() else { return };
         if issuer.is_none() && key.expires_ms == 0 && key.reach == Reach::default() {
-            return self.accounts.grants.remove(id);
+            return;
         }
         // Scripts must keep working after their author logs out.
         let issuer = issuer.filter(|issuer| self.accounts.is_token(issuer));

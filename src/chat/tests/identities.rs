@@ -367,6 +367,9 @@ fn a_member_can_leave_a_direct_message_and_no_other_takes_it_over() {
     assert_eq!(log.place(ann, room, "bob", None), refused(Code::NotPermitted));
     assert_eq!(log.place(bob, room, "bob", None), Outcome::Done);
     assert_eq!(log.amend(ann, room, 1, Amendment::Text("yes".into())), refused(Code::NotAuthor));
+    assert_eq!(log.say(bob, room, "gone"), refused(Code::NoSuchRoom));
+    assert_eq!(log.gather(bob, None, &["ann"]), Ok(room), "the next direct message continues it");
+    assert_eq!(log.place(bob, room, "bob", None), Outcome::Done);
     assert_eq!(log.place(ann, room, "ann", None), Outcome::Done);
     assert!(log.state.room(room).is_none());
 }
@@ -377,7 +380,7 @@ fn an_ambiguous_name_does_not_fall_to_the_room_that_remains() {
     log.gather(bob, Some("incident"), &["ann"]).unwrap();
     let real = log.gather(cy, Some("incident"), &["ann"]).unwrap();
     log.retitle(cy, real, "resolved");
-    assert_eq!(log.target(ann, "incident"), Err(Code::RoomMoved));
+    assert_eq!(log.target(ann, "incident"), Err(Code::AmbiguousRoom));
 }
 
 #[test]
@@ -409,9 +412,9 @@ fn a_revoked_key_keeps_no_session_and_creates_no_public_room_by_sending() {
     let guest = log.open("box", 1);
     assert_eq!(log.target(guest, "pay"), Err(Code::LoginNeeded));
 
-    log.change(By::Nobody, "ann", Change::AddKey { account, generation: 0, key: new_key(1) }).0.unwrap();
-    log.revoke(1);
-    let logged_out = log.open("box", 1);
+    log.change(By::Nobody, "ann", Change::AddKey { account, generation: 0, key: new_key(20) }).0.unwrap();
+    log.revoke(20);
+    let logged_out = log.open("laptop", 20);
     assert!(log.target(logged_out, "other").is_ok());
 }
 
@@ -446,4 +449,43 @@ fn occupying_the_keys_of_a_name_does_not_block_its_next_holder() {
     }
     let monitor = log.open("monitor", 9);
     assert!(is_posted(&log.does(monitor, keyed(&key, "disk full"))));
+}
+
+#[test]
+fn a_password_neither_widens_a_token_nor_revives_a_revoked_one() {
+    let (mut log, _) = hardened();
+    let log_in = |log: &mut Log, user: &str, n| {
+        log.change(By::Nobody, user, Change::AddKey { account: log.account(user).id, generation: 0, key: new_key(n) }).0
+    };
+    log.room_token(10, "lobby");
+    assert_eq!(log_in(&mut log, "ann", 10), Err(Code::HasAccount));
+    // The second time, the key is no longer known as a token.
+    (0..2).for_each(|_| log.revoke(10));
+    assert_eq!(["ann", "bob"].map(|user| log_in(&mut log, user, 10)), [Err(Code::KeyRevoked); 2]);
+    assert_eq!(log.issue(1, new_key(10)), Err(Code::KeyRevoked));
+    log.revoke(1);
+    assert_eq!(log_in(&mut log, "ann", 1), Ok(()), "released clients keep their key after a logout");
+}
+
+#[test]
+fn a_later_public_room_does_not_capture_the_name_for_new_members() {
+    for is_in_use in [false, true] {
+        let (mut log, [ann, bob, cy]) = hardened();
+        let private = log.gather(cy, Some("hr"), &[]).unwrap();
+        let public = log.target(bob, "hr").unwrap();
+        if is_in_use {
+            log.say(ann, public, "hello");
+        }
+        log.place(cy, private, "ann", Some(Standing::Member));
+        assert_eq!(log.target(ann, "hr"), if is_in_use { Ok(public) } else { Err(Code::AmbiguousRoom) });
+    }
+}
+
+#[test]
+fn a_numbered_name_does_not_capture_a_private_room_that_is_called_so() {
+    let (mut log, [ann, bob, _]) = hardened();
+    let literal = format!("v~{}", log.state.applied().0 + 2);
+    let own = log.gather(ann, Some(&literal), &[]).unwrap();
+    assert_eq!(format!("v~{}", log.gather(bob, Some("v"), &["ann"]).unwrap()), literal);
+    assert_eq!(log.target(ann, &literal), Ok(own));
 }

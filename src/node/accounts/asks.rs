@@ -71,7 +71,16 @@ impl Node {
             AccountAsk::Keys { name } => {
                 let account = self.account_of(conn, &name)?;
                 let own = self.key_of(conn);
-                let infos = accounts.keys_of(account.id).map(|(id, key)| key_info(id, key, own));
+                let infos = accounts.keys_of(account.id).map(|(id, key)| {
+                    let mut info = key_info(id, key, own);
+                    // A room's current name is shown only to a caller who may read the room.
+                    for (name, pin) in info.reach.rooms.iter_mut().zip(accounts.pins(id)) {
+                        if let Some(Ok(Some(room))) = pin.map(|room| self.room_for(conn, room)) {
+                            *name = room.name.folded.clone();
+                        }
+                    }
+                    info
+                });
                 return Ok(Some(AccountTold::Keys(infos.collect())));
             }
             AccountAsk::RemoveKey { name, which } => {

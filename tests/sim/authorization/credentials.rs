@@ -161,7 +161,7 @@ fn execute(
         (_, Change::Register { name, .. }) if model.account_named(&name.shown).is_some() => "accounts added again",
         (AccountAsk::Register { name, password, key, invitation }, Change::Register { invitation: spent, .. }) => {
             model.accounts.insert(AccountId(index.0), new_account(name, password, Rank::Member));
-            issue(model, AccountId(index.0), key, credential, context)?;
+            issue(model, AccountId(index.0), key, credential)?;
             if model.effective_auth(context) == Auth::Open && spent.is_none() {
                 return Ok("open registrations");
             }
@@ -174,13 +174,15 @@ fn execute(
             "accounts added"
         }
         (AccountAsk::Login { key, .. } | AccountAsk::AddKey(key), Change::AddKey { account, .. }) => {
-            issue(model, *account, key, credential, context)?
+            issue(model, *account, key, credential)?
         }
         (_, Change::RemoveKeys { account, keys }) => {
             for id in keys {
                 let number = key_number(*id)?;
                 if model.keys.get(&number).is_some_and(|key| key.account == *account) {
+                    let is_logout = credential == Credential::Key(number) && !model.keys[&number].is_token;
                     model.revoke(number);
+                    model.revoked.retain(|other| !is_logout || *other != number);
                 }
             }
             "keys revoked"
@@ -221,20 +223,13 @@ fn execute(
 }
 
 /// Adds a login key, or a token if `issuer` is a key.
-fn issue(
-    model: &mut Model,
-    account: AccountId,
-    offer: &KeyOffer,
-    issuer: Credential,
-    context: Context,
-) -> Result<&'static str, String> {
+fn issue(model: &mut Model, account: AccountId, offer: &KeyOffer, issuer: Credential) -> Result<&'static str, String> {
     let number = offer.secret.0[0];
-    if let Some(existing) = model.key(Credential::Key(number), context) {
+    ensure!(!model.revoked.contains(&number), "the revoked key {number} belongs to an account again");
+    if let Some(existing) = model.keys.get(&number) {
         ensure!(existing.account == account, "key {number} already belongs to another account");
-        // Only the password can turn a token into a login key.
-        if issuer != Credential::Anonymous {
-            return Ok("existing keys added again");
-        }
+        // Its rights stay as they are, so any use beyond them fails a later check.
+        return Ok(if issuer == Credential::Anonymous { "logins" } else { "existing keys added again" });
     }
     let mut key = Key {
         account,

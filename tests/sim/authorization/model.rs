@@ -87,11 +87,20 @@ pub struct Room {
     pub roles: BTreeMap<AccountId, Standing>,
     /// Members who got the room's current name from another user, and have not posted in it since.
     pub unconfirmed: BTreeSet<AccountId>,
+    /// Accounts that have posted in the room or have had a token for it.
+    pub users: BTreeSet<AccountId>,
 }
 
 impl Room {
     pub fn new(name: &str, kind: RoomKind) -> Room {
-        Room { name: name.to_lowercase(), kind, is_archived: false, roles: [].into(), unconfirmed: [].into() }
+        Room {
+            name: name.to_lowercase(),
+            kind,
+            is_archived: false,
+            roles: [].into(),
+            unconfirmed: [].into(),
+            users: [].into(),
+        }
     }
 
     pub fn has_member(&self, account: AccountId) -> bool {
@@ -113,6 +122,8 @@ pub struct Model {
     pub accounts: BTreeMap<AccountId, Account>,
     pub last_account_deletion: LogIndex,
     pub keys: BTreeMap<KeyNumber, Key>,
+    /// Keys that must never belong to an account again, oldest first.
+    pub revoked: Vec<KeyNumber>,
     pub invitations: BTreeMap<String, Invitation>,
     pub rooms: BTreeMap<RoomId, Room>,
     /// The private room that a name means, or last meant, for an account.
@@ -197,6 +208,7 @@ impl Model {
     /// Removes a key and the tokens derived from it.
     pub fn revoke(&mut self, number: KeyNumber) {
         self.keys.remove(&number);
+        self.revoked.push(number);
         while let Some((&child, _)) = self.keys.iter().find(|(_, key)| key.parent == Some(number)) {
             self.revoke(child);
         }
@@ -204,7 +216,7 @@ impl Model {
 
     pub fn delete_account(&mut self, account: AccountId) {
         self.accounts.remove(&account);
-        self.keys.retain(|_, key| key.account != account);
+        self.revoked.extend(self.keys.extract_if(.., |_, key| key.account == account).map(|(number, _)| number));
         self.private_names.retain(|(owner, _), _| *owner != account);
         for room in self.rooms.keys().copied().collect::<Vec<_>>() {
             self.assign(room, account, None);

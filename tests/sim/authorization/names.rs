@@ -67,8 +67,21 @@ pub fn introduce(model: &mut Model, id: RoomId, member: AccountId, actor: Option
     }
 }
 
+/// Blocks the name of an unused public room for an account that was invited to a private room that had the name first.
+pub fn contest(model: &mut Model, id: RoomId, member: AccountId, inviter: Option<AccountId>) {
+    let name = model.rooms[&id].name.clone();
+    if let Resolution::Room(other) = resolve(model, Some(member), &name)
+        && (model.rooms[&id].kind, model.rooms[&other].kind) == (RoomKind::Private, RoomKind::Public)
+        && resolve(model, inviter, &name) == Resolution::Room(id)
+        && !model.rooms[&other].users.contains(&member)
+    {
+        model.private_names.insert((member, name), RoomId(0));
+    }
+}
+
 /// Records that the account has posted in the room or issued a token for it. That does not resolve an ambiguity.
 pub fn confirm(model: &mut Model, room: RoomId, account: AccountId) {
+    model.rooms.entry(room).and_modify(|room| room.users.extend([account]));
     if resolve(model, Some(account), &model.rooms[&room].name) != Resolution::Ambiguous
         && let Some(room) = model.rooms.get_mut(&room)
     {

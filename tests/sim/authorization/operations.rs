@@ -80,9 +80,10 @@ fn create_private(
     actor.require(model, Permission::CreatePrivateRoom(&room.name))?;
     let members: Vec<_> =
         invited.iter().filter_map(|name| model.account_named(&name.shown)).chain(actor.account).collect();
-    if let Some(existing) = model.rooms.get(&id) {
+    if let Some(existing) = model.rooms.get_mut(&id) {
         let is_same = existing.kind == room.kind && existing.roles.keys().all(|account| members.contains(account));
         ensure!(is_same && name.is_none(), "a direct message to {members:?} led to the wrong room {id}");
+        existing.roles.values_mut().for_each(|role| *role = Standing::Member);
         return actor.require(model, Permission::Read(id)).map(|()| "direct messages found");
     }
     room.roles.extend(members.iter().map(|member| (*member, Standing::Member)));
@@ -116,12 +117,14 @@ fn assign_role(
         _ => Permission::ManageRoom(id),
     };
     actor.require(model, permission)?;
-    model.assign(id, account, role);
+    // A member who leaves a direct message returns with the next one.
+    model.assign(id, account, role.or((room.kind == RoomKind::Direct).then_some(Standing::Banned)));
     if role <= Some(Standing::Banned) {
         return Ok("members removed");
     }
     if !was_member {
         names::introduce(model, id, account, actor.account);
+        names::contest(model, id, account, actor.account);
     }
     Ok("roles assigned")
 }

@@ -46,5 +46,7 @@ pub struct Requests {
 
 /// Finds the pool key that has this hash.
 pub fn key_number(id: KeyId) -> Result<KeyNumber, String> {
-    (1..=KEYS).find(|number| key_id(&[*number; 32]) == id).ok_or_else(|| format!("no client has the key {id:?}"))
+    (1..=KeyNumber::MAX)
+        .find(|number| key_id(&[*number; 32]) == id)
+        .ok_or_else(|| format!("no client has the key {id:?}"))
 }

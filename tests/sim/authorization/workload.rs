@@ -54,8 +54,10 @@ impl Workload<'_> {
 
     /// Picks a key that probably does, or does not, belong to an account.
     pub fn key(&mut self, is_in_use: bool) -> KeyNumber {
-        let all: Vec<KeyNumber> = (1..=KEYS).collect();
-        let mut likely = all.clone();
+        // Revoked keys are useless, so the pool moves on. The last ones are still tried.
+        let revoked = &self.checker.model.revoked;
+        let mut likely: Vec<_> = (1..=KeyNumber::MAX).filter(|it| !revoked.contains(it)).take(KEYS.into()).collect();
+        let all: Vec<KeyNumber> = likely.iter().chain(revoked.iter().rev().take(8)).copied().collect();
         likely.retain(|number| self.checker.model.keys.contains_key(number) == is_in_use);
         self.prefer(&likely, &all)
     }

@@ -60,11 +60,7 @@ function you(chat) {
       const waits = chat.session.waiting.length > 0;
       const refused = waits ? "What you wrote still waits here. Log out when it is sent." : await chat.change({ type: "logout" });
       if (refused) return void (fault.textContent = refused);
-      // Nothing of this user is left for the next one.
-      chat.is_left = true;
-      for (const name of ["key", "name", "drafts", "read"]) always.set(name, null);
-      sessionStorage.clear();
-      location.replace("/");
+      chat.forget_user();
     }),
     fault,
   ];

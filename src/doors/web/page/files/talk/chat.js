@@ -71,7 +71,12 @@ export class Chat {
       opened: () => this.opened(),
       told: (sent, outcome) => this.told(sent, outcome),
       lost: () => by.note("Something that you did may not have come through. Look, and do it again."),
-      refused: (code, why) => by.stranger(code === "name_taken" || code === "name_owned" ? `${this.session.name} is taken. Choose another name, or log in if it is yours.` : why),
+      refused: (code, why) => {
+        // The account's own name is refused only to a key that was revoked.
+        const is_revoked = code === "login_needed" || (code === "name_owned" && always.get("account", "") === this.me);
+        if (is_revoked && always.get("account", "")) return this.forget_user();
+        by.stranger(code === "name_taken" || code === "name_owned" ? `${this.session.name} is taken. Choose another name, or log in if it is yours.` : why);
+      },
     });
     this.link = new Link({
       heard: (message) => this.heard(message),
@@ -106,6 +111,14 @@ export class Chat {
 
   get me() {
     return this.session.name;
+  }
+
+  /** Removes the user's key and data from this browser, and reloads. Nothing is left for the next user. */
+  forget_user() {
+    this.is_left = true;
+    for (const name of ["key", "name", "account", "drafts", "read"]) always.set(name, null);
+    sessionStorage.clear();
+    location.replace("/");
   }
 
   /** Puts a question to the server. Without an answer it is refused. @param {any} question @returns {Promise<any>} */
@@ -201,6 +214,10 @@ export class Chat {
       // Where there is an account of that name, the passphrase was wrong.
       if (!answer || !["name_owned", "name_taken", "has_account"].includes(made.code)) answer = made;
     }
+    if (answer.code === "key_revoked") {
+      always.set("key", (this.session.key = random(32)));
+      return this.come(name, password, invitation);
+    }
     if (answer.type === "refused") return answer.text;
     if (this.auth === "open") return this.session.call(name);
     // The next welcome says all that the account may know.
@@ -219,6 +236,8 @@ export class Chat {
       if (room.next && !room.is_cut) this.subscribe(room, { position: room.next });
     }
     this.ask({ type: "whoami" }).then((answer) => {
+      if (answer.code === "login_needed" && always.get("account", "")) return this.forget_user();
+      if (answer.name) always.set("account", answer.name);
       this.account = answer.name || null;
       this.is_administrator = answer.administrator ?? false;
     });
