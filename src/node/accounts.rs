@@ -147,6 +147,7 @@ impl Node {
         // A ticket does not cover the password, so these are never answered from an earlier result.
         let checks_password =
             matches!(request, AccountAsk::Login { .. } | AccountAsk::Administer(AdminAsk::Add { .. }));
+        let is_whoami = request == AccountAsk::Whoami;
         let response = match self.state.accounts().outcome_of(asker.ticket).filter(|_| !checks_password) {
             Some(outcome) => outcome.map(|()| Some(AccountTold::Done)),
             None => self.answer_account_ask(asker, request),
@@ -154,6 +155,9 @@ impl Node {
         match response {
             Ok(Some(told)) => self.reply(asker.conn, Answer::Account { id: asker.id, told }),
             Ok(None) => {}
+            Err(code @ Code::LoginNeeded) if is_whoami && self.postpone_rejection(asker.conn) => {
+                self.reply_untraced(asker.conn, Answer::Refused { id: asker.id, code, text: code.to_string() });
+            }
             Err(code) => self.refuse(asker.conn, asker.id, code),
         }
     }
@@ -248,6 +252,7 @@ impl Node {
                         (command.by.is_anonymous(), &command.change)
                     {
                         self.connections.identify(conn, Caller::Key(key.id));
+                        self.settle_rejection(conn, true);
                     }
                     self.reply(conn, Answer::Account { id, told: AccountTold::Done });
                 }

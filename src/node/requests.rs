@@ -251,6 +251,7 @@ impl Node {
     pub(super) fn gone(&mut self, conn: ConnId) {
         // Whoever it was may come back at another server.
         self.marks_at = self.marks_at.min(Some(self.now.tick.after(limits::MARKS_SOON)));
+        self.settle_rejection(conn, false);
         self.connections.close(conn);
         self.fanout.forget(conn);
         self.acks.remove(&conn);
