@@ -43,6 +43,21 @@ pub struct Key {
     pub expires_ms: u64,
 }
 
+impl Key {
+    pub(super) fn is_expired(&self, now_ms: u64) -> bool {
+        self.expires_ms != 0 && self.expires_ms <= now_ms
+    }
+}
+
+/// How a key left its account. The order of variants is part of the checkpoint format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum FormerKey {
+    RevokedToken,
+    RevokedLogin,
+    /// The only kind that can log in again, because released clients keep one key for all their logins.
+    LoggedOut,
+}
+
 /// Whoever knows its code may register.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Invitation {
@@ -60,8 +75,8 @@ pub struct Accounts {
     keys: BTreeMap<KeyId, Key>,
     by_account: BTreeSet<(AccountId, KeyId)>,
     pub(super) grants: Grants,
-    /// Keys that ended other than by logging out. They may have leaked, so no account can have them again.
-    pub(super) revoked: SharedTable<KeyId, ()>,
+    /// Keys that have left their account, which is the entry's owner. The rank is the log index at which they did.
+    pub(super) former_keys: SharedTable<KeyId, FormerKey>,
     /// The networks from which accounts were registered without an invitation.
     pub(super) owners: Ledger<AccountId>,
     /// By the hash of their code.
@@ -128,7 +143,7 @@ impl Accounts {
             return Person::Agent;
         }
         let grant = self.grants.get(key);
-        let key = self.keys.get(key).filter(|key| key.expires_ms == 0 || key.expires_ms > now_ms);
+        let key = self.keys.get(key).filter(|key| !key.is_expired(now_ms));
         match key.and_then(|key| Some((self.accounts.get(&key.account)?, &key.reach))) {
             Some((account, reach)) => Person::Account(account, grant.map_or(reach, |grant| &grant.scope)),
             None => Person::Guest,
@@ -179,8 +194,7 @@ impl Accounts {
         if self.keys_of(account).count() < limits::KEYS_PER_ACCOUNT_MAX {
             return Ok(None);
         }
-        let is_over = |key: &Key| key.expires_ms != 0 && key.expires_ms <= now_ms;
-        let over = self.keys_of(account).find(|(_, key)| is_over(key)).map(|(id, _)| *id);
+        let over = self.keys_of(account).find(|(_, key)| key.is_expired(now_ms)).map(|(id, _)| *id);
         over.map(Some).ok_or(Code::TooManyKeys)
     }
 
@@ -199,6 +213,7 @@ impl Accounts {
         let new = Key { account, label, reach, since_ms, used_ms, expires_ms };
         let is_new = before.as_ref() != Some(&new);
         self.keys.insert(*id, new);
+        self.former_keys.remove(id);
         self.by_account.insert((account, *id));
         Ok(is_new)
     }
@@ -209,6 +224,11 @@ impl Accounts {
             self.by_account.remove(&(key.account, *id));
             self.grants.remove(*id);
         }
+    }
+
+    /// Returns whether a key was revoked. It may have leaked, so no account can have it again.
+    pub(super) fn is_revoked(&self, id: &KeyId) -> bool {
+        self.former_keys.get(id).is_some_and(|kind| *kind != FormerKey::LoggedOut)
     }
 
     /// Returns whether a key is a token rather than an unrestricted login key.

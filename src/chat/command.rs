@@ -169,6 +169,10 @@ pub enum Change {
     Unban {
         network: Network,
     },
+    /// Removes the caller's key. Unlike a revoked one, a login key may then log in again. Needs feature level 6.
+    LogOut {
+        account: AccountId,
+    },
 }
 
 /// A key on its way to its account.
@@ -219,6 +223,8 @@ impl AccountCommand<'_> {
             Change::AddKey { key, .. } if !self.is_recorded() => {
                 format!("created the token \"{}\" ({}, scope {})", key.label, key.id.short(), key.reach.scope.name())
             }
+            Change::LogOut { .. } => self.logout_text(),
+            Change::RemoveKeys { .. } if self.removes_own_key() && !self.is_recorded() => self.logout_text(),
             Change::RemoveKeys { keys, .. } if !self.is_recorded() => {
                 let ids: Vec<String> = keys.iter().map(KeyId::short).collect();
                 format!("revoked {} ({})", count(keys.len(), "key"), ids.join(", "))
@@ -239,6 +245,22 @@ impl AccountCommand<'_> {
             Change::Uninvite { code } => format!("ended the invitation {}", code.short()),
             Change::Ban { network, .. } => format!("banned {network}"),
             Change::Unban { network } => format!("let {network} in again"),
+        }
+    }
+
+    /// Returns whether the command removes the key that sent it, and no other.
+    pub(super) fn removes_own_key(&self) -> bool {
+        match (&self.change, self.by) {
+            (Change::RemoveKeys { keys, .. }, By::Key(own)) => keys[..] == [own],
+            (Change::LogOut { .. }, By::Key(_)) => true,
+            _ => false,
+        }
+    }
+
+    fn logout_text(&self) -> String {
+        match self.by {
+            By::Key(key) => format!("logged out ({})", key.short()),
+            _ => "logged out".to_string(),
         }
     }
 }

@@ -347,6 +347,16 @@ impl Rooms {
             .or_else(|| self.named(name))
     }
 
+    /// Returns the private rooms that an account may mean, or last meant, by a name.
+    pub(super) fn private_meanings(&self, account: AccountId, folded: &str) -> impl Iterator<Item = RoomId> {
+        let name = Arc::from(folded);
+        let current = match self.holder(account, &name) {
+            Some(room) => (room.privacy() != Privacy::Everybody).then_some(room.id),
+            None => self.private.rooms(account, &name, true).next(),
+        };
+        current.into_iter().chain(self.private.former.get(&(account, name)).copied())
+    }
+
     pub(super) fn is_visible(&self, account: Option<AccountId>, room: &Room) -> bool {
         room.privacy() == Privacy::Everybody
             || account.is_some_and(|account| self.by_person.contains(&(account, room.id)))

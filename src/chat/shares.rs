@@ -38,6 +38,27 @@ pub(crate) fn has_share(own: usize, total: usize, capacity: usize) -> bool {
     total < unreserved || (total < capacity && own < capacity / limits::SHARE_DIVISOR)
 }
 
+/// The limits of a table whose entries are also counted by the network that they came from.
+pub(super) struct Quota {
+    capacity: usize,
+    per_remote_user: u32,
+}
+
+impl Quota {
+    pub const ROOMS: Quota = Quota { capacity: limits::ROOMS_MAX, per_remote_user: limits::ROOMS_PER_ORIGIN_MAX };
+    pub const SESSIONS: Quota =
+        Quota { capacity: limits::SESSIONS_MAX, per_remote_user: limits::SESSIONS_PER_ORIGIN_MAX };
+
+    /// Returns whether a user at `origin` may add an entry, given how many the user, the network and all users hold.
+    /// `own` is `None` below feature level 6, where a whole network counts as one user.
+    pub fn allows(&self, origin: Origin, own: Option<usize>, of_network: u32, total: usize) -> bool {
+        let Some(own) = own else { return of_network < self.per_remote_user };
+        has_share(own, total, self.capacity)
+            && (origin == Origin(0) || own < self.per_remote_user as usize)
+            && (of_network as usize) < self.capacity / limits::NETWORK_DIVISOR
+    }
+}
+
 /// Counts occurrences. Keys with a count of zero are not stored.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Counts<K>(BTreeMap<K, usize>);
@@ -139,6 +160,10 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
 
     pub fn get(&self, key: &K) -> Option<&V> {
         self.entries.get(key).map(|entry| &entry.value)
+    }
+
+    pub fn entry(&self, key: &K) -> Option<&Entry<V>> {
+        self.entries.get(key)
     }
 
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {

@@ -221,7 +221,7 @@ impl State {
             ("author_names", self.versions.tenures.len(), limits::AUTHOR_NAMES_MAX),
             ("former_room_names", self.rooms.private.former.len(), limits::FORMER_NAMES_MAX),
             ("vacated_room_names", self.rooms.private.vacated.len(), limits::VACATED_NAMES_MAX),
-            ("revoked_keys", self.accounts.revoked.len(), limits::REVOKED_KEYS_MAX),
+            ("revoked_keys", self.accounts.former_keys.len(), limits::REVOKED_KEYS_MAX),
             ("account_changes", self.accounts.recent().count(), limits::CHANGES_REMEMBERED_MAX),
         ]
     }

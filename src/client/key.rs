@@ -84,15 +84,23 @@ pub(crate) struct Replacement {
 
 impl Replacement {
     pub fn prepare(key_file: &Path) -> io::Result<Replacement> {
+        Replacement::with(key_file, random())
+    }
+
+    fn with(key_file: &Path, key: Key) -> io::Result<Replacement> {
         let target = key_file.canonicalize()?;
-        let mut replacement = Replacement { key: Key::default(), temporary: temporary(&target), target };
-        make(&replacement.temporary)?;
-        replacement.key = read(&replacement.temporary)?;
+        let replacement = Replacement { key, temporary: temporary(&target), target };
+        create(&replacement.temporary, &key)?;
         // An administrator may log in for a service whose user owns the file.
         let old = fs::metadata(&replacement.target)?;
         std::os::unix::fs::chown(&replacement.temporary, Some(old.uid()), Some(old.gid()))?;
         fs::set_permissions(&replacement.temporary, old.permissions())?;
         Ok(replacement)
+    }
+
+    /// Replaces the file with an identical copy. Only trying shows that it is not, for example, a mount point.
+    pub fn is_possible(key_file: &Path) -> bool {
+        read(key_file).and_then(|key| Replacement::with(key_file, key)).and_then(Replacement::commit).is_ok()
     }
 
     pub fn commit(self) -> io::Result<()> {
@@ -113,8 +121,12 @@ fn rename_new(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 fn make(path: &Path) -> io::Result<()> {
+    create(path, &random())
+}
+
+fn create(path: &Path, key: &Key) -> io::Result<()> {
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
-    file.write_all(&random())?;
+    file.write_all(key)?;
     file.sync_all()
 }
 

@@ -150,6 +150,12 @@ impl Node {
         let resolved = self.state.rooms().lookup(self.account_on(conn), folded);
         let found = resolved.ok().flatten();
         match self.may(conn, Wish::Read(found.map_or(Place::named(folded), Place::from))) {
+            Ok(())
+                if found.is_some()
+                    && self.key_of(conn).is_some_and(|key| self.state.may_mean_private_room(&key, folded)) =>
+            {
+                Err(Code::LoginNeeded)
+            }
             Ok(()) => resolved,
             Err(Code::NoSuchRoom) => Ok(None),
             Err(code) => Err(code),

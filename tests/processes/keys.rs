@@ -74,10 +74,11 @@ fn adding_an_existing_account_names_the_commands_that_change_it() {
 #[test]
 fn a_copied_key_does_not_regain_access_when_its_owner_logs_in_again() {
     let cluster = cluster();
-    let endings: [(&dyn Fn() -> Ran, &str); 3] = [
+    let endings: [(&dyn Fn() -> Ran, &str); 4] = [
         (&|| operator(&cluster, &["token", "revoke", "ann", "laptop"]), "syncnet login"),
         (&|| user(&cluster, "copy", "syncnet logout"), "syncnet login"),
         (&|| operator(&cluster, &["user", "delete", "ann"]), "syncnet login --new"),
+        (&|| user(&cluster, "ann", "syncnet logout"), "syncnet login --new cy"),
     ];
     for (end, login) in endings {
         std::fs::copy(cluster.path("ann"), cluster.path("copy")).expect("a key file");

@@ -222,3 +222,23 @@ fn history_shows_no_replacement_by_another_author_and_no_version_of_a_deleted_me
     }
     assert_eq!(history(), ["rejected", "approved"]);
 }
+
+#[test]
+fn a_script_on_a_logged_out_machine_does_not_publish_to_the_name_of_a_private_room() {
+    let cluster = Cluster::start(Options { alone: true, ..Options::default() });
+    syncnet(&cluster, "ann", &["login", "--new", "ann"]);
+    let token = syncnet(&cluster, "ann", &["token", "new", "--scope", "all", "test"]);
+    Raw::open(&cluster, "server1", "ann", &token).act(Act::Gather { name: Some("pay".into()), people: Vec::new() });
+    syncnet(&cluster, "ann", &["logout"]);
+    let send = |words: &[&str]| {
+        let mut command = cluster.command("syncnet", &[&["send", "-u", "script"], words, &["text"]].concat());
+        command.env("SYNCNET_KEY_FILE", cluster.path("ann"));
+        run(command, "")
+    };
+    let is_rejected = |words| send(words).code(1).stderr.contains("syncnet login");
+    assert!(is_rejected(&["pay"]));
+    cluster.syncnet(&["send", "-u", "eve", "pay", "a public namesake"], "").code(0);
+    assert!(is_rejected(&["pay"]));
+    assert!(is_rejected(&["--no-create", "pay"]));
+    send(&["news"]).code(0);
+}

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::super::accounts::FormerKey;
 use super::super::command::KeyId;
 use super::super::grants::Grant;
 use super::super::recent::Said;
@@ -36,7 +37,7 @@ enum Record {
     Tenure(Arc<str>, Entry<Tenure>),
     ReminderCreator((RoomId, Seq), Creator),
     VacatedName(Arc<str>, Entry<()>),
-    RevokedKey(KeyId, Entry<()>),
+    FormerKey(KeyId, Entry<FormerKey>),
 }
 
 impl Records {
@@ -59,7 +60,7 @@ impl Records {
             .chain(each(state.versions.tenures.iter(), Record::Tenure))
             .chain(each(creators, Record::ReminderCreator))
             .chain(each(state.rooms.private.vacated.iter(), Record::VacatedName))
-            .chain(each(state.accounts.revoked.iter(), Record::RevokedKey));
+            .chain(each(state.accounts.former_keys.iter(), Record::FormerKey));
         pieces(records.take_while(|_| state.is_hardened()), limits::IMAGE_RECORDS_MAX).map(Records)
     }
 
@@ -111,11 +112,11 @@ impl Record {
                 .then(|| state.versions.tenures.insert_evicting(name, entry, limits::AUTHOR_NAMES_MAX)),
             Record::VacatedName(name, entry) => is_room_name(&name)
                 .then(|| state.rooms.private.vacated.insert_evicting(name, entry, limits::VACATED_NAMES_MAX)),
-            Record::RevokedKey(key, entry) => state
+            Record::FormerKey(key, entry) => state
                 .accounts
                 .key(&key)
                 .is_none()
-                .then(|| state.accounts.revoked.insert_evicting(key, entry, limits::REVOKED_KEYS_MAX)),
+                .then(|| state.accounts.former_keys.insert_evicting(key, entry, limits::REVOKED_KEYS_MAX)),
             Record::ReminderCreator(message, creator) => {
                 let is_set = state.reminders.all().any(|(_, room, seq, _)| (room, seq) == message);
                 (is_set && state.reminders.creators.insert(message, creator).is_none()).then_some(())

@@ -1,6 +1,6 @@
 //! What becomes of a change of accounts, keys or invitations.
 
-use super::super::accounts::{Account, Invitation, holder_of};
+use super::super::accounts::{Account, FormerKey, Invitation, holder_of};
 use super::super::bans::Ban;
 use super::super::command::{AccountCommand, By, Change, KeyId, NewKey};
 use super::super::rights::{Person, RECORD, Wish, may};
@@ -54,6 +54,11 @@ impl State {
             Some(_) => Ok(()),
             None => Err(Code::WrongPassword),
         };
+        // A change that was checked against the old password must not undo a reset, not even for an administrator.
+        let needs_proof = |account| {
+            administers.is_err()
+                || (self.is_hardened() && matches!(person, Person::Account(own, _) if own.id == account))
+        };
         match &command.change {
             Change::Register { rank, key, invitation, .. } => {
                 if administers.is_ok() {
@@ -69,11 +74,12 @@ impl State {
                 }
             }
             Change::AddKey { account, generation, .. } if command.by == By::Nobody => proved(*account, *generation),
-            Change::Password { account, generation, .. } if own(*account).is_ok() && administers.is_err() => {
+            Change::Password { account, generation, .. } if own(*account).is_ok() && needs_proof(*account) => {
                 proved(*account, *generation)
             }
-            // Whoever has a key may give it up, whatever else it may do.
-            Change::RemoveKeys { keys, .. } if matches!(&command.by, By::Key(own) if keys[..] == [*own]) => Ok(()),
+            // Any key may remove itself, whatever its scope.
+            _ if command.removes_own_key() => Ok(()),
+            Change::LogOut { .. } => Err(Code::LoginNeeded),
             Change::AddKey { account, .. } | Change::RemoveKeys { account, .. } | Change::Password { account, .. } => {
                 own(*account)
             }
@@ -104,15 +110,11 @@ impl State {
                 self.register(account, command.by, key.as_ref(), invitation.as_ref(), items)
             }
             Change::AddKey { account, key, .. } => self.add_key(*account, key, command.by, items),
-            Change::RemoveKeys { account, keys } => {
-                let logs_out = matches!(command.by, By::Key(own) if self.accounts.key(&own).is_some() && !self.accounts.is_token(&own));
-                let is_changed = self.remove_keys(*account, keys, items)?;
-                // Released clients log in again with the key that they logged out.
-                if let (By::Key(own), true) = (command.by, logs_out) {
-                    self.accounts.revoked.remove(&own);
-                }
-                Ok(is_changed)
-            }
+            Change::RemoveKeys { account, keys } => self.remove_keys(*account, keys, FormerKey::RevokedLogin, items),
+            Change::LogOut { account } => match command.by {
+                By::Key(own) => self.remove_keys(*account, &[own], FormerKey::LoggedOut, items),
+                _ => Err(Code::LoginNeeded),
+            },
             Change::Password { account, hash, .. } => {
                 let account = self.accounts.get_mut(*account).ok_or(Code::NoSuchAccount)?;
                 // Each hash has a salt of its own: the same is that of an earlier try.
@@ -138,7 +140,8 @@ impl State {
                 let Some(account) = self.accounts.get(*account) else { return Ok(false) };
                 let (id, name) = (account.id, account.name.clone());
                 self.end_sessions(|session| session.name.folded == name.folded, items);
-                self.retire_keys(id, &self.accounts.keys_of(id).map(|(key, _)| *key).collect::<Vec<_>>());
+                let keys: Vec<KeyId> = self.accounts.keys_of(id).map(|(key, _)| *key).collect();
+                self.retire_keys(id, &keys, FormerKey::RevokedLogin);
                 self.leave_groups(id, items);
                 self.accounts.remove(id);
                 self.marks.forget_account(id);
@@ -187,7 +190,7 @@ impl State {
         if key.is_some_and(|key| self.accounts.key(&key.id).is_some()) {
             return Err(Code::HasAccount);
         }
-        if key.is_some_and(|key| self.was_revoked(&key.id)) {
+        if key.is_some_and(|key| self.accounts.is_revoked(&key.id)) {
             return Err(Code::KeyRevoked);
         }
         // A guest keeps the name that it holds, also from others who want to register it. An administrator may take it.

@@ -119,14 +119,13 @@ impl State {
         items: &mut Items,
     ) -> Result<Outcome, Code> {
         let owner = self.speaker(session).ok();
+        if or_find {
+            self.check_former_key(session, name)?;
+        }
         // A private room of that name is what its people mean, and no business of others.
         match (self.rooms.resolve(owner, &name.folded), owner) {
             (Ok(Some(room)), _) => {
                 return if or_find { self.find_readable(session, room.id) } else { Err(Code::RoomExists) };
-            }
-            // The sender may not know that it is a guest now, and mean a private room of its account.
-            (Ok(None), None) if or_find && self.sessions.get(session).is_some_and(|it| self.was_revoked(&it.key)) => {
-                return Err(Code::LoginNeeded);
             }
             (Ok(None), _) => {}
             // Only an explicit request reuses the name of a private room. A sender's request to find it does not.
@@ -148,6 +147,11 @@ impl State {
         Ok(found(room, true))
     }
 
+    fn check_former_key(&self, session: SessionId, room: &Name) -> Result<(), Code> {
+        let key = &self.sessions.get(session).ok_or(Code::NoSuchSession)?.key;
+        if self.may_mean_private_room(key, &room.folded) { Err(Code::LoginNeeded) } else { Ok(()) }
+    }
+
     /// Describes an existing room. The outcome has its topic, which a banned account may not read.
     fn find_readable(&self, session: SessionId, room: RoomId) -> Result<Outcome, Code> {
         let room = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
@@ -159,8 +163,9 @@ impl State {
 
     fn join(&mut self, id: SessionId, name: &Name, items: &mut Items) -> Result<Outcome, Code> {
         let person = self.speaker(id).ok();
-        let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
         let room = self.rooms.lookup(person, &name.folded)?.ok_or(Code::NoSuchRoom)?.id;
+        self.check_former_key(id, name)?;
+        let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
         let room = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?;
         if session.is_in(room.id) {
             return Ok(found(room, false));

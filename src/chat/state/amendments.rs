@@ -133,12 +133,16 @@ impl State {
 
     /// Makes the reminders of all versions of a message repeat its new text.
     pub(super) fn update_reminders(&mut self, (room, seq): (RoomId, Seq), editor: (&str, Owner), text: &str) {
-        if self.reminders.creators.range(messages_of(room)).next().is_some() {
+        if self.has_reminders(room) {
             self.versions
                 .linked(room, seq)
                 .into_iter()
                 .for_each(|seq| self.reminders.set_text((room, seq), editor, text));
         }
+    }
+
+    pub(super) fn has_reminders(&self, room: RoomId) -> bool {
+        self.reminders.creators.range(messages_of(room)).next().is_some()
     }
 
     /// Returns whether the creator of a reminder could still post in its room.

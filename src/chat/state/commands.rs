@@ -2,11 +2,11 @@
 
 use super::super::command::{LeaderCommand, Open, ServerCommand};
 use super::super::rights::{Person, Wish, may};
-use super::super::shares::{Owner, has_share};
+use super::super::shares::{Owner, Quota};
 use super::{Items, Reply, State};
 use crate::limits;
 use crate::talk::{Auth, Code, Name};
-use crate::types::{LogIndex, Origin, SessionId};
+use crate::types::{LogIndex, SessionId};
 
 impl State {
     pub(super) fn server_command(&mut self, command: &ServerCommand) -> Reply {
@@ -64,15 +64,8 @@ impl State {
             return Err(Code::SessionsFull);
         }
         let owner = Owner::of(person, key, *origin);
-        let has_share = if self.is_hardened() {
-            let own = self.sessions.owners.count(owner);
-            has_share(own, self.sessions.len(), limits::SESSIONS_MAX)
-                && (*origin == Origin(0) || own < limits::SESSIONS_PER_ORIGIN_MAX as usize)
-                && (self.sessions.from(*origin) as usize) < limits::SESSIONS_MAX / limits::NETWORK_DIVISOR
-        } else {
-            self.sessions.from(*origin) < limits::SESSIONS_PER_ORIGIN_MAX
-        };
-        if !has_share {
+        let own = self.is_hardened().then(|| self.sessions.owners.count(owner));
+        if !Quota::SESSIONS.allows(*origin, own, self.sessions.from(*origin), self.sessions.len()) {
             return Err(Code::TooManySessions);
         }
         let name = match person {

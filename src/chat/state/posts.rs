@@ -121,7 +121,9 @@ impl State {
             self.versions.insert((room, target.seq), entry(key));
         }
         self.versions.insert((room, posted.seq), entry(Slot::of(user, &posted.lamport.message_id())));
-        self.update_reminders((room, posted.seq), (user, author.owner), &notice.plain());
+        if self.has_reminders(room) {
+            self.update_reminders((room, posted.seq), (user, author.owner), &notice.plain());
+        }
         self.versions.compact(room, key);
     }
 }

@@ -7,12 +7,12 @@ use super::super::groups::Group;
 use super::super::private_names::CONTESTED;
 use super::super::rights::{self, Person};
 use super::super::rooms::Room;
-use super::super::shares::{Owner, has_share};
+use super::super::shares::{Owner, Quota};
 use super::acts::found;
 use super::{Items, State};
 use crate::limits;
 use crate::talk::{Code, Name, Outcome, Privacy, RoomChange, Standing};
-use crate::types::{AccountId, Origin, Position, RoomId, SessionId};
+use crate::types::{AccountId, Position, RoomId, SessionId};
 
 impl State {
     /// Who speaks in a session.
@@ -41,15 +41,8 @@ impl State {
         if self.rooms.len() >= limits::ROOMS_MAX {
             return Err(Code::RoomsFull);
         }
-        let has_share = if self.is_hardened() {
-            let own = self.rooms.owners.count(owner);
-            has_share(own, self.rooms.len(), limits::ROOMS_MAX)
-                && (maker == Origin(0) || own < limits::ROOMS_PER_ORIGIN_MAX as usize)
-                && (self.rooms.made_from(maker) as usize) < limits::ROOMS_MAX / limits::NETWORK_DIVISOR
-        } else {
-            self.rooms.made_from(maker) < limits::ROOMS_PER_ORIGIN_MAX
-        };
-        if !has_share {
+        let own = self.is_hardened().then(|| self.rooms.owners.count(owner));
+        if !Quota::ROOMS.allows(maker, own, self.rooms.made_from(maker), self.rooms.len()) {
             return Err(Code::TooManyOwnRooms);
         }
         // Entry 1 is never a command, so that no room can get the lobby's id; if it were, this keeps the lobby.

@@ -1,8 +1,9 @@
 //! Issuing and revoking keys, and pinning tokens to their rooms.
 
+use super::super::accounts::FormerKey;
 use super::super::command::{By, KeyId, NewKey};
 use super::super::grants::Grant;
-use super::super::shares::Owner;
+use super::super::shares::{Entry, Owner};
 use super::{Items, State};
 use crate::limits;
 use crate::talk::{Code, Reach};
@@ -25,7 +26,7 @@ impl State {
                 let expiries = [key.expires_ms, issuer.expires_ms].into_iter();
                 key.expires_ms = expiries.filter(|expiry| *expiry != 0).min().unwrap_or(0);
             }
-            if self.accounts.revoked.get(&key.id).is_some() {
+            if self.accounts.is_revoked(&key.id) {
                 return Err(Code::KeyRevoked);
             }
             // Others may hold a copy of the key, so its rights never change, not even with the password.
@@ -36,10 +37,7 @@ impl State {
                     false => Err(Code::HasAccount),
                 };
             }
-            let valid = self
-                .accounts
-                .keys_of(account)
-                .filter(|(_, key)| key.expires_ms == 0 || key.expires_ms > self.clock.time_ms);
+            let valid = self.accounts.keys_of(account).filter(|(_, key)| !key.is_expired(self.clock.time_ms));
             if issuer.is_some_and(|issuer| self.accounts.is_token(&issuer))
                 && valid.count() >= limits::KEYS_PER_ACCOUNT_MAX - limits::KEYS_RESERVED
             {
@@ -52,32 +50,40 @@ impl State {
         if self.accounts.key(&key.id).is_none()
             && let Some(expired) = self.accounts.key_too_many(account, self.clock.time_ms)?
         {
-            self.remove_keys(account, &[expired], items)?;
+            self.remove_keys(account, &[expired], FormerKey::RevokedLogin, items)?;
         }
         let is_changed = self.accounts.add_key(account, &key, self.clock.time_ms)?;
         self.restrict_key(key.id, issuer);
         Ok(is_changed)
     }
 
-    /// Revokes keys of an account, and the tokens derived from them. Returns false if it has none of them.
-    pub(super) fn remove_keys(&mut self, account: AccountId, keys: &[KeyId], items: &mut Items) -> Result<bool, Code> {
+    /// Removes keys of an account, and the tokens derived from them. Returns false if it has none of them.
+    pub(super) fn remove_keys(
+        &mut self,
+        account: AccountId,
+        keys: &[KeyId],
+        logins: FormerKey,
+        items: &mut Items,
+    ) -> Result<bool, Code> {
         let name = self.accounts.get(account).ok_or(Code::NoSuchAccount)?.name.folded.clone();
         let is_owned = |key: &KeyId| self.accounts.key(key).is_some_and(|key| key.account == account);
         let revoked = self.accounts.with_derived(account, keys.iter().copied().filter(is_owned).collect());
         self.end_sessions(|session| session.name.folded == name && revoked.contains(&session.key), items);
-        self.retire_keys(account, &revoked);
+        self.retire_keys(account, &revoked, logins);
         revoked.iter().for_each(|key| self.accounts.remove_key(key));
         Ok(!revoked.is_empty())
     }
 
-    /// Remembers keys as revoked, and ends the sessions that they still have under other names than the account's.
-    pub(super) fn retire_keys(&mut self, account: AccountId, keys: &[KeyId]) {
+    /// Remembers tokens as revoked and login keys as `logins`, and ends the sessions that they still have under other
+    /// names than the account's.
+    pub(super) fn retire_keys(&mut self, account: AccountId, keys: &[KeyId], logins: FormerKey) {
         if !self.is_hardened() {
             return;
         }
         for key in keys {
-            let entry = self.entry(Owner::Account(account), ());
-            self.accounts.revoked.insert_evicting(*key, entry, limits::REVOKED_KEYS_MAX);
+            let kind = if self.accounts.is_token(key) { FormerKey::RevokedToken } else { logins };
+            let entry = self.entry(Owner::Account(account), kind);
+            self.accounts.former_keys.insert_evicting(*key, entry, limits::REVOKED_KEYS_MAX);
         }
         let aliases = self.sessions.all().filter(|session| keys.contains(&session.key));
         for session in aliases.cloned().collect::<Vec<_>>() {
@@ -92,9 +98,25 @@ impl State {
         }
     }
 
-    /// Returns whether the key of a guest belonged to an account until it expired or was revoked.
-    pub(super) fn was_revoked(&self, key: &KeyId) -> bool {
-        self.is_hardened() && (self.accounts.key(key).is_some() || self.accounts.revoked.get(key).is_some())
+    /// Returns whether a guest who names a room may mean a private room of the account that its key
+    /// belonged to. A script does not notice that it has become a guest.
+    pub(crate) fn may_mean_private_room(&self, key: &KeyId, folded: &str) -> bool {
+        let is_unused = self.rooms.named(folded).is_none();
+        match self.accounts.former_keys.entry(key) {
+            Some(&Entry { owner: Owner::Account(account), rank, value })
+                if value != FormerKey::RevokedToken && self.accounts.get(account).is_some() =>
+            {
+                // The answer must not reveal rooms that were created later.
+                self.rooms.private_meanings(account, folded).any(|room| room.0 <= rank)
+            }
+            // A token may never have seen the account's rooms, so the answer must not depend on them.
+            Some(_) => is_unused,
+            None => {
+                is_unused
+                    && self.is_hardened()
+                    && self.accounts.key(key).is_some_and(|key| key.is_expired(self.clock.time_ms))
+            }
+        }
     }
 
     /// Records a key as a token, unless it is an unrestricted login key, and pins it to those of its rooms that exist.

@@ -3,6 +3,7 @@
 use super::accounts::new_key;
 use super::rooms::{is_posted, people};
 use super::*;
+use crate::chat::command::PasswordHash;
 use crate::talk::{Amendment, Auth, Notice, Rank, Reach, RoomChange, Scope, Standing};
 use crate::types::FeatureLevel;
 
@@ -45,6 +46,10 @@ impl Log {
     fn revoke(&mut self, n: u8) {
         let change = Change::RemoveKeys { account: self.account("ann").id, keys: vec![key(n)] };
         assert_eq!(self.change(By::Key(key(n)), "ann", change).0, Ok(()));
+    }
+
+    fn log_out(&mut self, n: u8) {
+        assert_eq!(self.change(By::Key(key(n)), "ann", Change::LogOut { account: self.account("ann").id }).0, Ok(()));
     }
 
     fn room_token(&mut self, n: u8, room: &str) -> SessionId {
@@ -401,8 +406,8 @@ fn the_name_of_a_public_room_does_not_pass_to_a_private_one_unasked() {
 }
 
 #[test]
-fn a_revoked_key_keeps_no_session_and_creates_no_public_room_by_sending() {
-    let (mut log, [ann, ..]) = hardened();
+fn a_former_login_key_keeps_no_session_and_publishes_nothing_meant_for_a_private_room() {
+    let (mut log, [ann, bob, _]) = hardened();
     let pay = log.gather(ann, Some("pay"), &[]).unwrap();
     let alias = log.try_open("alias", 1, 10).unwrap();
     log.join(alias, "pay");
@@ -413,9 +418,41 @@ fn a_revoked_key_keeps_no_session_and_creates_no_public_room_by_sending() {
     assert_eq!(log.target(guest, "pay"), Err(Code::LoginNeeded));
 
     log.change(By::Nobody, "ann", Change::AddKey { account, generation: 0, key: new_key(20) }).0.unwrap();
-    log.revoke(20);
+    log.log_out(20);
     let logged_out = log.open("laptop", 20);
-    assert!(log.target(logged_out, "other").is_ok());
+    assert_eq!(log.target(logged_out, "pay"), Err(Code::LoginNeeded));
+
+    log.change(By::Nobody, "ann", Change::AddKey { account, generation: 0, key: new_key(21) }).0.unwrap();
+    let ann = log.open("ann", 21);
+    log.gather(ann, Some("later"), &[]).unwrap();
+    log.retitle(ann, pay, "pay2");
+    log.target(bob, "pay").unwrap();
+    for session in [guest, logged_out] {
+        assert_eq!(log.target(session, "pay"), Err(Code::LoginNeeded), "a public namesake");
+        assert!(["later", "other"].iter().all(|name| log.target(session, name).is_ok()));
+    }
+}
+
+#[test]
+fn a_revoked_token_cannot_probe_for_private_rooms() {
+    let (mut log, [ann, ..]) = hardened();
+    log.gather(ann, Some("pay"), &[]).unwrap();
+    log.room_token(10, "lobby");
+    log.log_out(10);
+    let guest = log.open("box", 10);
+    assert_eq!(["pay", "other"].map(|name| log.target(guest, name)), [Err(Code::LoginNeeded); 2]);
+    assert_eq!(log.issue(1, new_key(10)), Err(Code::KeyRevoked));
+}
+
+#[test]
+fn a_delayed_password_change_of_an_administrator_does_not_undo_a_reset() {
+    let (mut log, _) = hardened();
+    let account = log.account("ann").id;
+    log.change(By::Operator, "ann", Change::Rank { account, rank: Rank::Administrator }).0.unwrap();
+    let set = |generation, hash: &str| Change::Password { account, generation, hash: Some(PasswordHash(hash.into())) };
+    log.change(By::Operator, "ann", set(0, "reset")).0.unwrap();
+    assert_eq!(log.change(By::Key(key(1)), "ann", set(0, "delayed")).0, Err(Code::WrongPassword));
+    assert_eq!(log.change(By::Key(key(1)), "ann", set(1, "new")).0, Ok(()));
 }
 
 #[test]
@@ -463,8 +500,11 @@ fn a_password_neither_widens_a_token_nor_revives_a_revoked_one() {
     (0..2).for_each(|_| log.revoke(10));
     assert_eq!(["ann", "bob"].map(|user| log_in(&mut log, user, 10)), [Err(Code::KeyRevoked); 2]);
     assert_eq!(log.issue(1, new_key(10)), Err(Code::KeyRevoked));
-    log.revoke(1);
+    log.log_out(1);
     assert_eq!(log_in(&mut log, "ann", 1), Ok(()), "released clients keep their key after a logout");
+    log.revoke(1);
+    log.log_out(1);
+    assert_eq!(["ann", "bob"].map(|user| log_in(&mut log, user, 1)), [Err(Code::KeyRevoked); 2]);
 }
 
 #[test]

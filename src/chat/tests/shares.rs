@@ -153,3 +153,18 @@ fn invitations_do_not_push_an_accounts_rooms_off_its_list() {
     let rooms: Vec<RoomId> = log.state.rooms_of(log.account("ann").id).map(|room| room.id).collect();
     assert_eq!((rooms.len(), rooms[32]), (201, own));
 }
+
+#[test]
+fn one_network_holds_at_most_half_of_the_sessions_however_many_accounts_it_has() {
+    let (mut log, _) = hardened();
+    let mut opened = 0;
+    for n in 100..150 {
+        let (user, key) = (format!("user{n}"), Some(new_key(n)));
+        let register =
+            Change::Register { name: name(&user), password: None, rank: Rank::Member, key, invitation: None };
+        log.change(By::Operator, &user, register).0.unwrap();
+        opened += exhaust(|_| log.open_from_office(&user, n)).0;
+    }
+    assert_eq!(opened as usize, limits::SESSIONS_MAX / 2);
+    assert!(log.try_open("ann", 1, 10).is_ok());
+}

@@ -43,7 +43,11 @@ impl Node {
                 let (by, _) = self.author(conn);
                 let (account, name) = self.own_account(conn)?;
                 let By::Key(key) = by else { return Err(Code::LoginNeeded) };
-                let change = Change::RemoveKeys { account, keys: vec![key] };
+                let change = if self.state.is_hardened() {
+                    Change::LogOut { account }
+                } else {
+                    Change::RemoveKeys { account, keys: vec![key] }
+                };
                 self.give(asker, by, &name, &name, change)?;
             }
             AccountAsk::Password { old, new } => {
@@ -125,7 +129,7 @@ impl Node {
                     return Ok(Some(AccountTold::Done));
                 }
                 let account = account?;
-                let (id, name) = (account.id, account.name.shown.to_string());
+                let (id, generation, name) = (account.id, account.generation, account.name.shown.to_string());
                 let (by, author) = self.author(conn);
                 let change = match change {
                     AccountChange::Rank(rank) => Change::Rank { account: id, rank },
@@ -136,7 +140,7 @@ impl Node {
                         return Err(Code::NotPermitted);
                     }
                     AccountChange::Password(password) => {
-                        let change = Change::Password { account: id, generation: 0, hash: None };
+                        let change = Change::Password { account: id, generation, hash: None };
                         if !password.0.is_empty() {
                             check_password(&password)?;
                             let next = Next::Propose(asker.command(by, &author, &name, change));

@@ -1,4 +1,5 @@
-//! Logging in with a new key. The old one may have been copied, and must not regain access with the next login.
+//! Logging in and out with a key file. The file may have been copied, so each login gets a new key and logging out
+//! revokes it.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,6 +10,7 @@ use crate::programs::asking::{Asker, Failed};
 use crate::programs::{complain, refusal_code};
 use crate::talk::{AccountAsk, AccountTold, Code, KeySecret};
 use crate::tls::trust::Trust;
+use crate::wire::auth::key_id;
 
 /// Sends a login or registration, and replaces the key in `key_file` unless it is still needed.
 ///
@@ -49,5 +51,24 @@ pub fn log_in(
         complain(&format!("cannot replace the key file {}: {error}; using the existing key", key_file.display()));
     }
     cluster.ask(Question::Account(request))?;
+    Ok(AccountTold::Done)
+}
+
+/// Revokes the key in `key_file`. If the next login could not replace the file, the key is only logged out.
+///
+/// # Errors
+/// [`Failed`].
+pub fn log_out(
+    options: Options,
+    trust: Trust,
+    key_file: &Path,
+    timeout: Option<Duration>,
+) -> Result<AccountTold, Failed> {
+    let revoke = AccountAsk::RemoveKey { name: String::new(), which: key_id(&options.key).short() };
+    let mut cluster = Asker::start(options, trust, timeout)?;
+    // A restricted token or a suspended account cannot revoke keys, but can log out.
+    if !Replacement::is_possible(key_file) || cluster.try_ask(Question::Account(revoke))?.is_err() {
+        cluster.ask(Question::Account(AccountAsk::Logout))?;
+    }
     Ok(AccountTold::Done)
 }

@@ -23,7 +23,7 @@ pub fn apply(
     };
     let mut error = None;
     for (sender, request) in requests.accounts.iter().rev() {
-        if sender.credentials.contains(&credential) && is_request_for(model, request, credential, &command.change) {
+        if sender.credentials.contains(&credential) && is_request_for(model, request, &command.change) {
             let context = Context { file_auth: sender.file_auth, time_ms };
             match authorize(model, request, (credential, context), &command.change, sender.applied) {
                 Ok(()) => return execute(model, request, (credential, context), &command.change, index),
@@ -35,7 +35,7 @@ pub fn apply(
 }
 
 /// Returns whether the change in the log is what the request asks for.
-fn is_request_for(model: &Model, request: &AccountAsk, credential: Credential, change: &Change) -> bool {
+fn is_request_for(model: &Model, request: &AccountAsk, change: &Change) -> bool {
     let is_key = |offer: &KeyOffer, key: &NewKey| *offer.label == *key.label && key_id(&offer.secret.0) == key.id;
     let is_hash = |password: &Hidden, hash: &Option<PasswordHash>| {
         *hash == (!password.0.is_empty()).then(|| password_hash(password))
@@ -54,7 +54,7 @@ fn is_request_for(model: &Model, request: &AccountAsk, credential: Credential, c
             is_key(offer, key) && **name == *stored.shown && is_hash(password, hash) && has_code
         }
         (AccountAsk::AddKey(offer), Change::AddKey { key, .. }) => is_key(offer, key),
-        (AccountAsk::Logout, Change::RemoveKeys { keys, .. }) => is_only_key(keys, credential),
+        (AccountAsk::Logout, Change::LogOut { .. }) => true,
         (AccountAsk::RemoveKey { which, .. }, Change::RemoveKeys { keys, .. }) => {
             keys.iter().all(|id| id.short() == *which)
         }
@@ -118,7 +118,8 @@ fn authorize(
             ensure!(is_free(name), "registration of the taken or confusable name {name}");
         }
         (AccountAsk::AddKey(_), Change::AddKey { account, .. }) => require(Permission::ManageAccount(*account))?,
-        // Any key may revoke itself.
+        // Any key may remove itself.
+        (_, Change::LogOut { .. }) => {}
         (_, Change::RemoveKeys { keys, .. }) if is_only_key(keys, credential) => {}
         (AccountAsk::RemoveKey { .. }, Change::RemoveKeys { account, .. }) => {
             require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
@@ -178,13 +179,13 @@ fn execute(
         }
         (_, Change::RemoveKeys { account, keys }) => {
             for id in keys {
-                let number = key_number(*id)?;
-                if model.keys.get(&number).is_some_and(|key| key.account == *account) {
-                    let is_logout = credential == Credential::Key(number) && !model.keys[&number].is_token;
-                    model.revoke(number);
-                    model.revoked.retain(|other| !is_logout || *other != number);
-                }
+                model.remove_key(*account, key_number(*id)?, false);
             }
+            "keys revoked"
+        }
+        (_, Change::LogOut { account }) => {
+            let Credential::Key(number) = credential else { return Err("a logout without a key".to_string()) };
+            model.remove_key(*account, number, true);
             "keys revoked"
         }
         (
@@ -246,6 +247,7 @@ fn issue(model: &mut Model, account: AccountId, offer: &KeyOffer, issuer: Creden
         (key.is_token, key.parent) = (true, issuer.is_token.then_some(parent));
         kind = if issuer.is_token { "tokens issued by tokens" } else { "tokens issued" };
     }
+    model.former_logins.remove(&number);
     model.keys.insert(number, key);
     Ok(kind)
 }

@@ -124,6 +124,8 @@ pub struct Model {
     pub keys: BTreeMap<KeyNumber, Key>,
     /// Keys that must never belong to an account again, oldest first.
     pub revoked: Vec<KeyNumber>,
+    /// For each former login key, its account's `private_names` at the time when it was removed.
+    pub former_logins: BTreeMap<KeyNumber, BTreeMap<(AccountId, String), RoomId>>,
     pub invitations: BTreeMap<String, Invitation>,
     pub rooms: BTreeMap<RoomId, Room>,
     /// The private room that a name means, or last meant, for an account.
@@ -205,12 +207,17 @@ impl Model {
         }
     }
 
-    /// Removes a key and the tokens derived from it.
-    pub fn revoke(&mut self, number: KeyNumber) {
+    /// Removes a key of the account and the tokens derived from it. Only a login key that logs out may return.
+    pub fn remove_key(&mut self, account: AccountId, number: KeyNumber, is_logout: bool) {
+        let Some(key) = self.keys.get(&number).filter(|key| key.account == account).cloned() else { return };
         self.keys.remove(&number);
-        self.revoked.push(number);
+        self.revoked.extend((key.is_token || !is_logout).then_some(number));
+        if !key.is_token {
+            let names = self.private_names.iter().filter(|((owner, _), _)| *owner == account);
+            self.former_logins.insert(number, names.map(|(name, room)| (name.clone(), *room)).collect());
+        }
         while let Some((&child, _)) = self.keys.iter().find(|(_, key)| key.parent == Some(number)) {
-            self.revoke(child);
+            self.remove_key(account, child, false);
         }
     }
 

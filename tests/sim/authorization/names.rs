@@ -45,6 +45,13 @@ pub fn means(model: &Model, credential: Credential, name: &str, room: RoomId, co
         || resolve(model, key.map(|key| key.account), &name) == Resolution::Room(room)
 }
 
+/// Returns whether the credential is a former login key that knew the name as a private room, as its account still does.
+pub fn meant_private_room(model: &Model, credential: Credential, name: &str) -> bool {
+    let Credential::Key(number) = credential else { return false };
+    let mut known = model.former_logins.get(&number).into_iter().flatten();
+    known.any(|(key, room)| key.1 == name.to_lowercase() && model.private_names.get(key) == Some(room))
+}
+
 /// Frees a name, because the account is about to give it to a room explicitly.
 pub fn reclaim(model: &mut Model, account: Option<AccountId>, name: &str) {
     if let Some(id) = account {

@@ -27,6 +27,11 @@ impl Actor {
 /// Applies an operation other than a message or amendment, and returns the name under which it is counted.
 pub fn apply(model: &mut Model, actor: Actor, act: &Act<'_>, outcome: &Outcome) -> Result<&'static str, String> {
     match (act, outcome) {
+        (Act::Create { room, or_find: true } | Act::Join { room }, _)
+            if names::meant_private_room(model, actor.credential, &room.shown) =>
+        {
+            Err(format!("the former login of {actor:?} sent to a public room instead of the private {}", room.shown))
+        }
         (Act::Create { room: name, or_find }, &Outcome::Room { room, created: true, .. }) => {
             create_public(model, actor, room, &name.shown.to_lowercase(), *or_find)
         }
