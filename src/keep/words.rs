@@ -3,14 +3,16 @@
 use std::io;
 
 use super::keeper::Keeper;
+use super::replay::assemble;
 use crate::cluster::message::EntryKind;
 use crate::limits;
 use crate::log::disk::{Disk, is_full};
 use crate::log::index::entries::IndexedSegment;
-use crate::log::index::words::{WordFileWriter, file_name};
+use crate::log::index::words::{WordFile, WordFileWriter, file_name};
 use crate::log::segment::FOLDER;
 use crate::log::{ReadAnswer, ReadRequest};
-use crate::types::{GroupId, LogIndex};
+use crate::talk::Privacy;
+use crate::types::{GroupId, LogIndex, RoomId};
 
 /// What is left to do.
 #[derive(Debug, Default)]
@@ -19,6 +21,8 @@ pub(super) struct Wording {
     shape: Option<u64>,
     /// Segments without a word file, ascending.
     left: Vec<IndexedSegment>,
+    /// Rooms that are known to be public, ascending. A room's privacy never changes.
+    public: Vec<RoomId>,
     /// The one that is being made, and its next entry.
     making: Option<(IndexedSegment, LogIndex, WordFileWriter)>,
 }
@@ -33,11 +37,17 @@ impl<D: Disk> Keeper<D> {
             let names = self.disk.list(FOLDER)?;
             let has = |indexed: &IndexedSegment| {
                 let name = file_name(indexed.segment.base);
-                names.iter().any(|other| name.ends_with(other.as_str()))
+                // After a start, a file may be of an older version.
+                let is_current = || WordFile::open(&self.disk, self.directory, indexed.segment).is_ok();
+                let is_checked = self.wording.shape.is_some() && !self.wording.left.contains(indexed);
+                names.iter().any(|other| name.ends_with(other.as_str())) && (is_checked || is_current())
             };
             let making = self.wording.making.as_ref().map(|(indexed, ..)| *indexed);
             self.wording.left = indexed.into_iter().filter(|it| Some(*it) != making && !has(it)).collect();
             self.wording.shape = Some(shape);
+            if !self.wording.left.is_empty() {
+                self.wording.public = self.public_rooms().unwrap_or_default();
+            }
         }
         let made = self.wording.making.take();
         let made = made.or_else(|| self.wording.left.pop().map(|it| (it, it.first, WordFileWriter::new(it))));
@@ -48,7 +58,7 @@ impl<D: Disk> Keeper<D> {
         for entry in &entries {
             next = entry.index.next();
             if entry.kind == EntryKind::Command {
-                writer.entry(entry.index, &entry.payload);
+                writer.add(entry.index, &entry.payload, |room| self.wording.public.binary_search(&room).is_ok());
             }
         }
         if next > indexed.last {
@@ -60,5 +70,13 @@ impl<D: Disk> Keeper<D> {
             self.wording.making = Some((indexed, next, writer));
         }
         Ok(true)
+    }
+
+    /// Returns the public rooms of the newest checkpoint. Missing some makes word files larger, but not wrong.
+    fn public_rooms(&self) -> Option<Vec<RoomId>> {
+        let id = self.checkpoints.list().last()?.id;
+        let (_, state) = assemble(self.checkpoints.open_stream(&id).ok()?, id.at.index).ok()?;
+        let public = state.rooms().after(RoomId(0)).filter(|room| room.privacy() == Privacy::Everybody);
+        Some(public.map(|room| room.id).collect())
     }
 }

@@ -20,7 +20,8 @@ pub type Term = u32;
 pub struct Sought {
     words: Vec<String>,
     user: Option<String>,
-    room: Option<RoomId>,
+    /// The rooms to search, ascending. `None`: all.
+    rooms: Option<Vec<RoomId>>,
     since_ms: u64,
     /// What was said then, or later, isn't wanted.
     before: (Lamport, u64),
@@ -38,7 +39,17 @@ impl Sought {
         terms.extend(room.map(|room| term(Kind::Room, &room.0.to_le_bytes())));
         words.iter().for_each(|word| each_word(word, |word| terms.push(term(Kind::Word, word.as_bytes()))));
         let before = (before.unwrap_or(Lamport(u64::MAX)), search.until_ms.unwrap_or(u64::MAX));
-        Sought { words, user, room, since_ms: search.since_ms, before, terms }
+        Sought { words, user, rooms: room.map(|room| vec![room]), since_ms: search.since_ms, before, terms }
+    }
+
+    /// Limits the search to these rooms, which are in ascending order. The words in other rooms are then not compared,
+    /// so they do not affect how long the search takes.
+    pub(crate) fn restrict_to(&mut self, rooms: Vec<RoomId>) {
+        self.rooms = Some(rooms);
+    }
+
+    pub(crate) fn covers(&self, room: RoomId) -> bool {
+        self.rooms.as_ref().is_none_or(|rooms| rooms.binary_search(&room).is_ok())
     }
 
     /// All of them stand for what is in an entry, if a message in it is wanted.
@@ -68,7 +79,7 @@ impl Sought {
             let Some(said) = said(&command) else { continue };
             let is_wanted = stamp.lamport < self.before.0
                 && (self.since_ms..self.before.1).contains(&stamp.time_ms)
-                && self.room.is_none_or(|room| room == said.room)
+                && self.covers(said.room)
                 && self.user.as_ref().is_none_or(|user| *user == fold(said.user))
                 && {
                     let texts = said.texts.map(fold);
@@ -84,9 +95,15 @@ impl Sought {
 
 /// Gives the terms of an entry, some of them several times.
 pub fn terms(payload: &[u8], mut add: impl FnMut(Term)) {
+    terms_by_room(payload, |_, term| add(term));
+}
+
+/// As [`terms`], with the room of each term's message.
+pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, Term)) {
     let Ok(commands) = open(payload) else { return };
     for (_, command) in commands.map_while(Result::ok) {
         let Some(said) = said(&command) else { continue };
+        let mut add = |term| add(said.room, term);
         add(term(Kind::User, fold(said.user).as_bytes()));
         add(term(Kind::Room, &said.room.0.to_le_bytes()));
         for text in said.texts {

@@ -67,9 +67,10 @@ fn every_message_is_found_with_and_without_word_files() {
     house.disk.remove(&words_of(full[1])).unwrap();
     check(&mut house);
     assert_eq!(house.log_files(".wrd"), full[2..]);
-    // All are made anew, also after the next start.
+    // All are made anew, also after the next start. So is one of an older version.
+    house.disk.open(&words_of(full[2])).unwrap().write_at(&[1], 8).unwrap();
     let mut house = house.again();
     house.list();
-    assert_eq!(house.log_files(".wrd"), full);
     check(&mut house);
+    assert_eq!(house.log_files(".wrd"), full);
 }

@@ -1,17 +1,23 @@
 //! The word file of a full segment, `log/<LSN>.wrd`: in which stretches of its entries each term stands, so that a search reads little of the log. It
 //! is made after the index file, and made anew from the log if it is lost; without it, the whole segment is read.
 //!
+//! Public rooms share the first section of terms, and every other room has its own. A search skips the sections of rooms
+//! that its user may not read, or its duration would reveal their words.
+//!
 //! ```text
 //! block 0, 4096 bytes:
 //!  0 8 bytes "SYNCWRD\n"    16 u64 position of the segment   40 u64 last entry   64 u64 entries in a stretch
-//!  8 u32 version: 1         24 u64 bytes of the segment      48 u64 terms
+//!  8 u32 version: 2         24 u64 bytes of the segment      48 u64 terms        72 u64 sections
 //! 12 u32 check              32 u64 first entry               56 u64 places
 //! then blocks of 4096 bytes, each: u32 check, u32 0, 4088 bytes of
-//!  terms      u32 term, u32 the first of its places; ascending   511
-//!  places     u16 stretch, ascending for each term               2044
+//!  terms      u32 term, u32 the first of its places; ascending in each section   511
+//!  places     u16 stretch, ascending for each term                               2044
+//!  sections   u64 room or 0 for public rooms, u32 the end of its terms           340
 //! ```
 
+use std::collections::BTreeMap;
 use std::io;
+use std::ops::Range;
 
 use super::blocks::{BLOCK, BLOCK_HEAD, BlockWriter, Blocks, blank, head_check};
 use super::entries::IndexedSegment;
@@ -19,16 +25,19 @@ use crate::limits::{WORD_PLACES_MAX, WORD_STRETCH_BYTES};
 use crate::log::checked_file::{self, FileError, put_u32, put_u64, u32_at, u64_at};
 use crate::log::disk::{Disk, DiskFile};
 use crate::log::segment::{FOLDER, Segment};
-use crate::types::{DirectoryId, LogIndex, Lsn};
-use crate::wire::search::{Term, terms};
+use crate::types::{DirectoryId, LogIndex, Lsn, RoomId};
+use crate::wire::search::{Term, terms_by_room};
 
 const MAGIC: &[u8; 8] = b"SYNCWRD\n";
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 const SUFFIX: &str = ".wrd";
 const TERM: usize = 8;
 const TERMS: u64 = ((BLOCK - BLOCK_HEAD) / TERM) as u64;
 const PLACE: usize = 2;
 const PLACES: u64 = ((BLOCK - BLOCK_HEAD) / PLACE) as u64;
+const SECTION: usize = 12;
+const SECTIONS: u64 = ((BLOCK - BLOCK_HEAD) / SECTION) as u64;
+const PUBLIC: RoomId = RoomId(0);
 
 /// The word file of the segment that begins at `base`, relative to the data directory.
 #[must_use]
@@ -50,6 +59,8 @@ struct Head {
     places: u64,
     /// Entries in a stretch.
     stretch: u64,
+    /// 0 if the segment has too many terms to be indexed.
+    sections: u64,
 }
 
 /// An open word file.
@@ -81,6 +92,7 @@ impl<F: DiskFile> WordFile<F> {
             terms: u64_at(&bytes, 48),
             places: u64_at(&bytes, 56),
             stretch: u64_at(&bytes, 64),
+            sections: u64_at(&bytes, 72),
         };
         if !is_ours || head.stretch == 0 || head.last < head.first || head.terms.max(head.places) > u64::from(u32::MAX)
         {
@@ -94,26 +106,54 @@ impl<F: DiskFile> WordFile<F> {
     /// # Errors
     /// [`FileError`].
     pub fn stretches(&mut self, terms: &[Term]) -> Result<Vec<(LogIndex, LogIndex)>, FileError> {
-        let Head { first, last, stretch, .. } = self.head;
-        let mut found: Option<Vec<u16>> = None;
-        for &term in terms {
-            let places = self.places(term)?;
-            let both = match found {
-                Some(found) => found.into_iter().filter(|place| places.binary_search(place).is_ok()).collect(),
-                None => places,
-            };
-            found = Some(both);
-        }
-        let all = || (0..=(last.0 - first.0) / stretch).map(|place| place as u16).collect();
-        let range = |place: u16| {
-            let from = first.0 + u64::from(place) * stretch;
-            (LogIndex(from), LogIndex((from + stretch - 1).min(last.0)))
-        };
-        Ok(found.unwrap_or_else(all).into_iter().map(range).collect())
+        self.stretches_in(terms, |_| true)
     }
 
-    fn places(&mut self, term: Term) -> Result<Vec<u16>, FileError> {
-        let (mut low, mut high) = (0, self.head.terms);
+    /// As [`WordFile::stretches`], for the public rooms and those that `is_searched` accepts.
+    pub(crate) fn stretches_in(
+        &mut self,
+        terms: &[Term],
+        is_searched: impl Fn(RoomId) -> bool,
+    ) -> Result<Vec<(LogIndex, LogIndex)>, FileError> {
+        let Head { first, last, stretch, sections, .. } = self.head;
+        let range = |place: u64| {
+            let from = first.0 + place * stretch;
+            (LogIndex(from), LogIndex((from + stretch - 1).min(last.0)))
+        };
+        let Some((&term, others)) = terms.split_first().filter(|_| sections > 0) else {
+            return Ok((0..=(last.0 - first.0) / stretch).map(range).collect());
+        };
+        let (mut found, mut start) = (Vec::new(), 0);
+        for number in 0..sections {
+            let (room, end) = self.section(number)?;
+            let section = std::mem::replace(&mut start, end)..end;
+            if room == PUBLIC || is_searched(room) {
+                let mut common = self.places(&section, term)?;
+                for &other in others {
+                    if common.is_empty() {
+                        break;
+                    }
+                    let places = self.places(&section, other)?;
+                    common.retain(|place| places.binary_search(place).is_ok());
+                }
+                found.append(&mut common);
+            }
+        }
+        found.sort_unstable();
+        found.dedup();
+        Ok(found.into_iter().map(u64::from).map(range).collect())
+    }
+
+    /// Returns the room of a section and the end of its terms.
+    fn section(&mut self, number: u64) -> Result<(RoomId, u64), FileError> {
+        let start = 1 + self.head.terms.div_ceil(TERMS) + self.head.places.div_ceil(PLACES);
+        let block = self.blocks.get(start + number / SECTIONS)?;
+        let at = BLOCK_HEAD + (number % SECTIONS) as usize * SECTION;
+        Ok((RoomId(u64_at(block, at)), u64::from(u32_at(block, at + 8))))
+    }
+
+    fn places(&mut self, section: &Range<u64>, term: Term) -> Result<Vec<u16>, FileError> {
+        let (mut low, mut high) = (section.start, section.end);
         while low < high {
             let middle = low.midpoint(high);
             if self.term(middle)?.0 < term {
@@ -122,7 +162,7 @@ impl<F: DiskFile> WordFile<F> {
                 high = middle;
             }
         }
-        if low == self.head.terms {
+        if low >= section.end {
             return Ok(Vec::new());
         }
         let (found, from) = self.term(low)?;
@@ -154,7 +194,10 @@ pub struct WordFileWriter {
     indexed: IndexedSegment,
     /// Entries in a stretch.
     stretch: u64,
-    places: Vec<(Term, u16)>,
+    /// The number of each room's section. Empty once the segment has turned out to have too many terms.
+    sections: BTreeMap<RoomId, u16>,
+    /// (section, term, stretch).
+    places: Vec<(u16, Term, u16)>,
     /// How many of them are in order, each once.
     sorted: usize,
 }
@@ -164,21 +207,62 @@ impl WordFileWriter {
     pub fn new(indexed: IndexedSegment) -> WordFileWriter {
         let entries = indexed.last.0 + 1 - indexed.first.0.min(indexed.last.0);
         let stretches = (indexed.segment.size / WORD_STRETCH_BYTES).clamp(1, 1 << 16);
-        WordFileWriter { indexed, stretch: entries.div_ceil(stretches).max(1), places: Vec::new(), sorted: 0 }
+        WordFileWriter {
+            indexed,
+            stretch: entries.div_ceil(stretches).max(1),
+            sections: [(PUBLIC, 0)].into(),
+            places: Vec::new(),
+            sorted: 0,
+        }
     }
 
     /// Adds what is in an entry of the segment, in any order.
     pub fn entry(&mut self, index: LogIndex, payload: &[u8]) {
+        self.add(index, payload, |_| false);
+    }
+
+    /// As [`WordFileWriter::entry`], but puts the rooms that are known to be public into one section.
+    pub(crate) fn add(&mut self, index: LogIndex, payload: &[u8], is_public: impl Fn(RoomId) -> bool) {
+        if self.sections.is_empty() {
+            return;
+        }
         let place = (index.0.saturating_sub(self.indexed.first.0) / self.stretch) as u16;
-        terms(payload, |term| self.places.push((term, place)));
+        let (mut last_room, mut section) = (PUBLIC, 0);
+        terms_by_room(payload, |room, term| {
+            if std::mem::replace(&mut last_room, room) != room {
+                let next = self.sections.len() as u16;
+                section = if is_public(room) { 0 } else { *self.sections.entry(room).or_insert(next) };
+            }
+            self.places.push((section, term, place));
+        });
+        if self.sections.len() > usize::from(u16::MAX) || !self.compact() {
+            *self = WordFileWriter { sections: BTreeMap::new(), ..WordFileWriter::new(self.indexed) };
+        }
+    }
+
+    /// Lengthens the stretches until the places fit into memory. Returns false if even one place per term is too many.
+    fn compact(&mut self) -> bool {
         if self.places.len() > (2 * self.sorted).max(WORD_PLACES_MAX / 4) {
             self.sort();
+            if self.terms().count() > WORD_PLACES_MAX {
+                return false;
+            }
             while self.places.len() > WORD_PLACES_MAX {
                 self.stretch *= 2;
-                self.places.iter_mut().for_each(|(_, place)| *place /= 2);
+                self.places.iter_mut().for_each(|(.., place)| *place /= 2);
                 self.sort();
             }
         }
+        true
+    }
+
+    /// Returns the section, the term and the first place of each term. The places must be sorted.
+    fn terms(&self) -> impl Iterator<Item = (u16, Term, u32)> {
+        self.places.chunk_by(|one, next| (one.0, one.1) == (next.0, next.1)).scan(0u32, |at, places| {
+            let start = *at;
+            *at += places.len() as u32;
+            places.first().map(|&(section, term, _)| (section, term, start))
+        })
     }
 
     fn sort(&mut self) {
@@ -194,20 +278,24 @@ impl WordFileWriter {
     pub fn finish<D: Disk>(mut self, disk: &D, directory: DirectoryId) -> io::Result<()> {
         self.sort();
         let base = self.indexed.segment.base;
-        let starts = self.places.chunk_by(|one, next| one.0 == next.0).scan(0u32, |at, places| {
-            let start = *at;
-            *at += places.len() as u32;
-            places.first().map(|(term, _)| (*term, start))
-        });
-        let terms: Vec<(Term, u32)> = starts.collect();
+        let mut sections = vec![(PUBLIC, 0u32); self.sections.len()];
+        self.sections.iter().for_each(|(room, number)| sections[usize::from(*number)].0 = *room);
+        self.terms().zip(1..).for_each(|((number, ..), end)| sections[usize::from(number)].1 = end);
         let mut head = blank();
         head[..8].copy_from_slice(MAGIC);
         put_u32(&mut head, 8, VERSION);
         let (first, last) = (self.indexed.first.0, self.indexed.last.0);
-        let (all, places) = (terms.len() as u64, self.places.len() as u64);
-        for (at, value) in
-            (16..).step_by(8).zip([base.0, self.indexed.segment.size, first, last, all, places, self.stretch])
-        {
+        let (all, places) = (self.terms().count() as u64, self.places.len() as u64);
+        for (at, value) in (16..).step_by(8).zip([
+            base.0,
+            self.indexed.segment.size,
+            first,
+            last,
+            all,
+            places,
+            self.stretch,
+            sections.len() as u64,
+        ]) {
             put_u64(&mut head, at, value);
         }
         let check = head_check(directory, base, &head);
@@ -215,13 +303,19 @@ impl WordFileWriter {
         let (name, temporary) = (file_name(base), format!("{}.tmp", file_name(base)));
         let file = checked_file::create_anew(disk, &temporary)?;
         let mut out = BlockWriter::new(&file, directory, base, head);
-        out.rows(terms.iter().map(|(term, start)| {
+        out.rows(self.terms().map(|(_, term, start)| {
             let mut row = [0; TERM];
-            put_u32(&mut row, 0, *term);
-            put_u32(&mut row, 4, *start);
+            put_u32(&mut row, 0, term);
+            put_u32(&mut row, 4, start);
             row
         }))?;
-        out.rows(self.places.iter().map(|(_, place)| place.to_le_bytes()))?;
+        out.rows(self.places.iter().map(|(.., place)| place.to_le_bytes()))?;
+        out.rows(sections.into_iter().map(|(room, end)| {
+            let mut row = [0; SECTION];
+            put_u64(&mut row, 0, room.0);
+            put_u32(&mut row, 8, end);
+            row
+        }))?;
         out.flush()?;
         checked_file::put_in_place(disk, &file, &temporary, &name)
     }
@@ -234,7 +328,7 @@ mod tests {
     use crate::log::disk::simulated::SimDisk;
     use crate::rng::Rng;
     use crate::talk::{Act, Head as ActHead, Numbered, Search};
-    use crate::types::{Blob, GroupId, RoomId};
+    use crate::types::{Blob, GroupId};
     use crate::wire::command::encode;
     use crate::wire::entry::payload;
     use crate::wire::search::Sought;
@@ -242,7 +336,11 @@ mod tests {
     const DIRECTORY: DirectoryId = DirectoryId(7);
 
     fn said(text: &str) -> Blob {
-        let act = Act::Post { room: RoomId(1), text: text.into(), dedup: None };
+        posted_in(1, text)
+    }
+
+    fn posted_in(room: u64, text: &str) -> Blob {
+        let act = Act::Post { room: RoomId(room), text: text.into(), dedup: None };
         payload(
             &Stamp::default(),
             &encode(&Command::Act(Numbered { head: ActHead::default(), user: "ann".into(), act })),
@@ -252,6 +350,38 @@ mod tests {
     fn indexed(size: u64, last: u64) -> IndexedSegment {
         let segment = Segment { base: Lsn(4096), size };
         IndexedSegment { segment, group: GroupId::ROOT, first: LogIndex(101), last: LogIndex(last) }
+    }
+
+    /// Indexes one entry per stretch. Rooms below 10 are public.
+    fn file_of(entries: &[Blob]) -> WordFile<<SimDisk as Disk>::File> {
+        let disk = SimDisk::new();
+        disk.create_folder(FOLDER).unwrap();
+        let indexed = indexed(entries.len() as u64 * WORD_STRETCH_BYTES, 100 + entries.len() as u64);
+        let mut writer = WordFileWriter::new(indexed);
+        (101..).zip(entries).for_each(|(index, entry)| writer.add(LogIndex(index), entry, |room| room.0 < 10));
+        writer.finish(&disk, DIRECTORY).unwrap();
+        WordFile::open(&disk, DIRECTORY, indexed.segment).unwrap()
+    }
+
+    #[test]
+    fn words_in_unreadable_rooms_cause_no_reads() {
+        let mut rng = Rng::new(5);
+        let messages: Vec<_> = (0..3000).map(|_| (rng.between(1, 500), rng.below(20).to_string())).collect();
+        let mut file = file_of(&Vec::from_iter(messages.iter().map(|(room, word)| posted_in(*room, word))));
+        for n in 1..=20 {
+            let (word, is_readable) = (n.to_string(), |room: u64| room < 10 || room.is_multiple_of(n));
+            let matches = (101..).map(LogIndex).zip(&messages).filter(|(_, it)| is_readable(it.0) && it.1 == word);
+            let expected: Vec<_> = matches.map(|(index, _)| (index, index)).collect();
+            let sought = Sought::new(&Search { words: vec![word], ..Search::default() }, None, None);
+            assert_eq!(file.stretches_in(sought.terms(), |room| is_readable(room.0)).unwrap(), expected);
+        }
+    }
+
+    #[test]
+    fn a_segment_with_too_many_different_words_is_read_whole() {
+        let text = |n: usize| (n << 12..(n + 1) << 12).map(|word| format!("{word:x} ")).collect::<String>();
+        let entries: Vec<_> = (0..(WORD_PLACES_MAX >> 12) * 5 / 4).map(|n| said(&text(n))).collect();
+        assert_eq!(file_of(&entries).stretches(&[1]).unwrap().len(), entries.len());
     }
 
     #[test]

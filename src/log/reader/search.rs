@@ -75,7 +75,7 @@ impl<D: Disk> LogReader<D> {
     /// The stretches of a segment that may hold what is wanted; `None` if nothing says so. A damaged word file is removed, to be made anew.
     fn stretches(&self, indexed: IndexedSegment, sought: &Sought) -> Option<Vec<(LogIndex, LogIndex)>> {
         let file = WordFile::open(&self.disk, self.directory, indexed.segment);
-        let stretches = file.and_then(|mut file| file.stretches(sought.terms()));
+        let stretches = file.and_then(|mut file| file.stretches_in(sought.terms(), |room| sought.covers(room)));
         if stretches.as_ref().is_err_and(|error| !error.is_missing()) {
             // If that can't be done either, the whole segment is read each time.
             let _ = self.disk.remove(&file_name(indexed.segment.base));
