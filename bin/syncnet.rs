@@ -73,9 +73,6 @@ fn run(args: Args) -> u8 {
                     (AccountAsk::Login { .. } | AccountAsk::Register { .. }, KeySource::File(Some(path))) => {
                         accounts::log_in(options, trust, ask, path, timeout)?
                     }
-                    (AccountAsk::Logout, KeySource::File(Some(path))) => {
-                        accounts::log_out(options, trust, path, timeout)?
-                    }
                     _ => accounts::ask(options, trust, ask, timeout)?,
                 };
                 Ok(accounts::show(&told, &said, common.json))

@@ -84,6 +84,8 @@ pub(crate) struct Replacement {
 
 impl Replacement {
     pub fn prepare(key_file: &Path) -> io::Result<Replacement> {
+        // A mounted file cannot be replaced. Trying it with a copy shows that before the new key is in use.
+        Replacement::with(key_file, read(key_file)?)?.commit()?;
         Replacement::with(key_file, random())
     }
 
@@ -96,11 +98,6 @@ impl Replacement {
         std::os::unix::fs::chown(&replacement.temporary, Some(old.uid()), Some(old.gid()))?;
         fs::set_permissions(&replacement.temporary, old.permissions())?;
         Ok(replacement)
-    }
-
-    /// Replaces the file with an identical copy. Only trying shows that it is not, for example, a mount point.
-    pub fn is_possible(key_file: &Path) -> bool {
-        read(key_file).and_then(|key| Replacement::with(key_file, key)).and_then(Replacement::commit).is_ok()
     }
 
     pub fn commit(self) -> io::Result<()> {

@@ -4,7 +4,7 @@ mod administration;
 mod login;
 
 pub use administration::administer;
-pub use login::{log_in, log_out};
+pub use login::log_in;
 
 use std::io::{self, Read};
 use std::path::Path;

@@ -72,20 +72,29 @@ fn adding_an_existing_account_names_the_commands_that_change_it() {
 }
 
 #[test]
-fn a_copied_key_does_not_regain_access_when_its_owner_logs_in_again() {
+fn a_copy_of_a_revoked_key_does_not_regain_access_when_its_owner_logs_in_again() {
     let cluster = cluster();
-    let endings: [(&dyn Fn() -> Ran, &str); 4] = [
-        (&|| operator(&cluster, &["token", "revoke", "ann", "laptop"]), "syncnet login"),
-        (&|| user(&cluster, "copy", "syncnet logout"), "syncnet login"),
+    let endings: [(&dyn Fn() -> Ran, &str); 3] = [
+        (&|| operator(&cluster, &["token", "revoke", "ann", "laptop"]), "syncnet login --label laptop"),
+        (&|| user(&cluster, "copy", "syncnet token revoke laptop"), "syncnet login"),
         (&|| operator(&cluster, &["user", "delete", "ann"]), "syncnet login --new"),
-        (&|| user(&cluster, "ann", "syncnet logout"), "syncnet login --new cy"),
     ];
     for (end, login) in endings {
         std::fs::copy(cluster.path("ann"), cluster.path("copy")).expect("a key file");
         user(&cluster, "copy", "syncnet token list").code(0);
         end().code(0);
-        user(&cluster, "ann", login).code(0);
+        assert!(user(&cluster, "ann", login).code(0).stderr.contains("replaced the revoked key"));
         user(&cluster, "ann", "syncnet token list").code(0);
         user(&cluster, "copy", "syncnet token list").code(5);
+    }
+}
+
+#[test]
+fn logging_in_and_out_at_one_cluster_keeps_the_login_at_another() {
+    let [first, second] = [cluster(), cluster()];
+    std::os::unix::fs::symlink(first.path("ann"), second.path("shared")).expect("a writable directory");
+    for line in ["syncnet login ann", "syncnet logout", "syncnet login bob"] {
+        user(&second, "shared", line).code(0);
+        user(&first, "ann", "syncnet token list").code(0);
     }
 }
