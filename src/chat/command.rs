@@ -223,8 +223,10 @@ impl AccountCommand<'_> {
             Change::AddKey { key, .. } if !self.is_recorded() => {
                 format!("created the token \"{}\" ({}, scope {})", key.label, key.id.short(), key.reach.scope.name())
             }
-            Change::LogOut { .. } => self.logout_text(),
-            Change::RemoveKeys { .. } if self.removes_own_key() && !self.is_recorded() => self.logout_text(),
+            Change::LogOut { .. } => match self.by {
+                By::Key(key) => format!("logged out ({})", key.short()),
+                _ => "logged out".to_string(),
+            },
             Change::RemoveKeys { keys, .. } if !self.is_recorded() => {
                 let ids: Vec<String> = keys.iter().map(KeyId::short).collect();
                 format!("revoked {} ({})", count(keys.len(), "key"), ids.join(", "))
@@ -254,13 +256,6 @@ impl AccountCommand<'_> {
             (Change::RemoveKeys { keys, .. }, By::Key(own)) => keys[..] == [own],
             (Change::LogOut { .. }, By::Key(_)) => true,
             _ => false,
-        }
-    }
-
-    fn logout_text(&self) -> String {
-        match self.by {
-            By::Key(key) => format!("logged out ({})", key.short()),
-            _ => "logged out".to_string(),
         }
     }
 }

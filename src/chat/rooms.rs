@@ -11,7 +11,7 @@ use super::shares::Ledger;
 use crate::limits;
 use crate::ordered_table::OrderedTable;
 use crate::talk::{Code, Name, Privacy, Standing};
-use crate::types::{AccountId, Origin, Position, RoomId, Seq};
+use crate::types::{AccountId, LogIndex, Origin, Position, RoomId, Seq};
 
 /// A room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -176,6 +176,8 @@ pub struct Rooms {
     makers: BTreeMap<Origin, u32>,
     /// Maintained from feature level 6.
     pub(super) owners: Ledger<RoomId>,
+    /// The log index at which each renamed room got its name. Maintained from feature level 6.
+    pub(super) renamed: BTreeMap<RoomId, LogIndex>,
     pub(super) private: PrivateNames,
 }
 
@@ -212,6 +214,7 @@ impl Rooms {
             self.private.remove(person, &room);
         }
         self.owners.release(id);
+        self.renamed.remove(&id);
         if let Some(made) = self.makers.get_mut(&room.maker) {
             *made -= 1;
             if *made == 0 {

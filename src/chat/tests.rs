@@ -3,6 +3,7 @@
 mod accounts;
 mod identities;
 mod image;
+mod outsiders;
 mod random;
 mod rooms;
 mod shares;

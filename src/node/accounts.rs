@@ -147,7 +147,6 @@ impl Node {
         // A ticket does not cover the password, so these are never answered from an earlier result.
         let checks_password =
             matches!(request, AccountAsk::Login { .. } | AccountAsk::Administer(AdminAsk::Add { .. }));
-        let is_whoami = request == AccountAsk::Whoami;
         let response = match self.state.accounts().outcome_of(asker.ticket).filter(|_| !checks_password) {
             Some(outcome) => outcome.map(|()| Some(AccountTold::Done)),
             None => self.answer_account_ask(asker, request),
@@ -155,9 +154,6 @@ impl Node {
         match response {
             Ok(Some(told)) => self.reply(asker.conn, Answer::Account { id: asker.id, told }),
             Ok(None) => {}
-            Err(code @ Code::LoginNeeded) if is_whoami && self.postpone_rejection(asker.conn) => {
-                self.reply_untraced(asker.conn, Answer::Refused { id: asker.id, code, text: code.to_string() });
-            }
             Err(code) => self.refuse(asker.conn, asker.id, code),
         }
     }
@@ -191,7 +187,10 @@ impl Node {
             (Next::Acknowledge, Some(_)) => {
                 return self.reply(asker.conn, Answer::Account { id: asker.id, told: AccountTold::Done });
             }
-            (Next::Acknowledge, None) => Err(Code::NameOwned),
+            (Next::Acknowledge, None) => {
+                self.record_rejection(super::CredentialKind::Password, Some(asker.origin));
+                Err(Code::NameOwned)
+            }
             (Next::Propose(_), _) if !hashed.is_right => Err(Code::WrongPassword),
             // Hashing failed. Going on would leave the account without a password.
             (Next::Propose(_), _) if hashed.made.is_none() => Err(Code::Busy),
@@ -251,8 +250,7 @@ impl Node {
                     if let (true, Change::AddKey { key, .. } | Change::Register { key: Some(key), .. }) =
                         (command.by.is_anonymous(), &command.change)
                     {
-                        self.connections.identify(conn, Caller::Key(key.id));
-                        self.settle_rejection(conn, true);
+                        self.set_caller(conn, Caller::Key(key.id));
                     }
                     self.reply(conn, Answer::Account { id, told: AccountTold::Done });
                 }

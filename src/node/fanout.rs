@@ -150,6 +150,11 @@ impl Fanout {
         all.flat_map(|(conn, cursors)| cursors.iter().map(|cursor| (*conn, cursor.channel.0))).collect()
     }
 
+    /// Returns the rooms that a connection subscribes to.
+    pub(super) fn rooms_of(&self, conn: ConnId) -> Vec<RoomId> {
+        self.cursors.get(&conn).into_iter().flat_map(|cursors| cursors.iter()).map(|cursor| cursor.channel.0).collect()
+    }
+
     /// Returns the connections that subscribe to a room.
     pub(super) fn subscribers(&self, room: RoomId) -> Vec<ConnId> {
         self.streams.range(all_of(room)).flat_map(|(_, stream)| stream.subscribers.keys().copied()).collect()

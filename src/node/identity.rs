@@ -162,6 +162,14 @@ impl Node {
         }
     }
 
+    /// Returns the rooms that a connection may read, in ascending order.
+    pub(super) fn readable_rooms(&self, conn: ConnId) -> Vec<RoomId> {
+        let person = self.person(conn);
+        let auth = self.auth_on(conn, person);
+        let rooms = self.state.rooms().after(RoomId(0));
+        rooms.filter(|room| may(auth, person, Wish::Read((*room).into())).is_ok()).map(|room| room.id).collect()
+    }
+
     /// Whether there may be a room that somebody may read.
     pub(super) fn may_read_any(&self, conn: ConnId) -> Result<(), Code> {
         match self.may(conn, Wish::Read(Place::named(""))) {
@@ -182,8 +190,25 @@ impl Node {
     }
 
     /// Ends the connections that follow a room without the right to read it. Their clients come again, and are told why.
-    pub(super) fn review_readers(&mut self) {
+    fn review_readers(&mut self) {
         for (conn, room) in self.fanout.subscriptions() {
+            self.review_reader(conn, room);
+        }
+    }
+
+    /// Changes who a connection authenticates as.
+    pub(super) fn set_caller(&mut self, conn: ConnId, caller: Caller) {
+        self.connections.identify(conn, caller);
+        self.review_identity(conn);
+    }
+
+    /// Makes the subscriptions of a connection depend on its new identity.
+    pub(super) fn review_identity(&mut self, conn: ConnId) {
+        let rooms = self.fanout.rooms_of(conn);
+        if !rooms.is_empty() {
+            self.watch_key(conn);
+        }
+        if let Some(room) = rooms.into_iter().find(|room| !matches!(self.room_for(conn, *room), Ok(Some(_)))) {
             self.review_reader(conn, room);
         }
     }

@@ -263,7 +263,6 @@ impl Node {
         // What became of commands in between is in the state now.
         self.connections.doubt_all(self.now.tick);
         // So are the rights that readers have lost.
-        self.end_revoked_streams();
-        self.review_readers();
+        self.review();
     }
 }

@@ -506,12 +506,8 @@ impl Node {
     }
 
     fn reply(&mut self, conn: ConnId, response: Answer) {
-        self.trace_refusal(conn, &response);
-        self.reply_untraced(conn, response);
-    }
-
-    fn reply_untraced(&mut self, conn: ConnId, response: Answer) {
         self.counted.told(&response);
+        self.trace_refusal(conn, &response);
         self.effects.push_back(Effect::Reply(conn, response));
     }
 

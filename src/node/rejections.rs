@@ -1,8 +1,6 @@
 //! Counts and logs rejected credentials. Only the kind and the source are recorded: even a user name may be a
 //! mistyped password.
 
-use std::collections::BTreeSet;
-
 use super::pace::Pace;
 use super::{Level, Node};
 use crate::figures::Page;
@@ -31,8 +29,6 @@ pub(super) struct Rejections {
     all_lines: Pace<()>,
     /// Rejections since the last log line.
     suppressed: u64,
-    /// Connections with a postponed rejection: see [`Node::postpone_rejection`].
-    postponed: BTreeSet<ConnId>,
 }
 
 impl Default for Rejections {
@@ -42,7 +38,6 @@ impl Default for Rejections {
             lines_by_source: Pace::new(Span(0)),
             all_lines: Pace::new(limits::REJECTION_LOG_INTERVAL),
             suppressed: 0,
-            postponed: BTreeSet::new(),
         }
     }
 }
@@ -70,19 +65,6 @@ impl Node {
         self.record_rejection(kind, self.connections.get(conn).map(|connection| connection.origin));
     }
 
-    /// Postpones recording the first rejected `whoami` of a connection, because clients ask this before they log in.
-    /// Returns false if it must be recorded now.
-    pub(super) fn postpone_rejection(&mut self, conn: ConnId) -> bool {
-        !self.is_http(conn) && self.has_bad_key(conn) && self.access.rejections.postponed.insert(conn)
-    }
-
-    /// Drops a postponed rejection if the client has logged in, and records it otherwise.
-    pub(super) fn settle_rejection(&mut self, conn: ConnId, has_logged_in: bool) {
-        if self.access.rejections.postponed.remove(&conn) && !has_logged_in {
-            self.record_rejection(CredentialKind::Token, Some(self.origin_of(conn)));
-        }
-    }
-
     fn has_bad_key(&self, conn: ConnId) -> bool {
         // On an open cluster an unknown key is an ordinary guest's, except over HTTP.
         let is_guest = |key| self.auth() == Auth::Open && self.state.accounts().key(&key).is_none();
@@ -92,7 +74,7 @@ impl Node {
     /// Counts a rejection, and logs it within the rate limit. `origin` is `None` if the client has disconnected.
     pub(crate) fn record_rejection(&mut self, kind: CredentialKind, origin: Option<Origin>) {
         let (now, interval) = (self.now.tick, limits::REJECTION_LOG_INTERVAL);
-        let Rejections { counts, lines_by_source, all_lines, suppressed, .. } = &mut self.access.rejections;
+        let Rejections { counts, lines_by_source, all_lines, suppressed } = &mut self.access.rejections;
         counts[kind as usize] += 1;
         if lines_by_source.wait(now, &(kind, origin)).or(all_lines.wait(now, &())).is_some() {
             *suppressed += 1;

@@ -251,7 +251,6 @@ impl Node {
     pub(super) fn gone(&mut self, conn: ConnId) {
         // Whoever it was may come back at another server.
         self.marks_at = self.marks_at.min(Some(self.now.tick.after(limits::MARKS_SOON)));
-        self.settle_rejection(conn, false);
         self.connections.close(conn);
         self.fanout.forget(conn);
         self.acks.remove(&conn);
@@ -286,14 +285,14 @@ impl Node {
         // Without a secret anybody can compute the operator key, so only a direct local connection may use it.
         let is_trusted = !self.config.secrets.is_empty() || self.origin_of(conn) == Origin(0);
         if is_trusted && auth::is_operator(&self.config.name, &self.config.secrets, &key.0) {
-            self.connections.identify(conn, Caller::Operator);
+            self.set_caller(conn, Caller::Operator);
             return self.welcome(conn);
         }
         let id = auth::key_id(&key.0);
         // Where there are no accounts it makes no difference.
         let is_plain = self.state.accounts().is_unused() && self.auth() == Auth::Open;
         if is_plain || self.state.accounts().key(&id).is_some() {
-            self.connections.identify(conn, Caller::Key(id));
+            self.set_caller(conn, Caller::Key(id));
             return self.welcome(conn);
         }
         // It may have been given a moment ago, at another server.
@@ -409,6 +408,7 @@ impl Node {
         // What is known of an earlier session of the connection is said before.
         self.send_acks(conn);
         self.reply(conn, Answer::Opened { session, last, name });
+        self.review_identity(conn);
     }
 
     /// Commands of a connection may be lost: ask the client to send them again.
@@ -541,7 +541,7 @@ impl Node {
                 if codec.is_some_and(is_of_web) && self.state.accounts().key(&key).is_none() {
                     return self.refuse(conn, 0, if fresh { Code::LoginNeeded } else { Code::Busy });
                 }
-                self.connections.identify(conn, Caller::Key(key));
+                self.set_caller(conn, Caller::Key(key));
                 self.welcome(conn);
             }
             Question::Attach { session, secret } => {

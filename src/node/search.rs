@@ -45,7 +45,11 @@ impl Node {
                 self.refuse(conn, id, Code::Busy);
             }
             Ok(room) => {
-                let sought = Arc::new(Sought::new(search, room, before));
+                let mut sought = Sought::new(search, room, before);
+                if room.is_none() && !self.state.accounts().is_unused() {
+                    sought.restrict_to(self.readable_rooms(conn));
+                }
+                let sought = Arc::new(sought);
                 self.searches.insert(conn, Searching { id, user, sought, hits: Vec::new(), bytes: 0 });
                 self.search_before(conn, self.state.applied().next());
             }

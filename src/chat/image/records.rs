@@ -14,7 +14,7 @@ use super::super::state::State;
 use super::super::versions::{Slot, Tenure, Version};
 use super::{ImageError, pieces};
 use crate::limits;
-use crate::types::{AccountId, Lamport, Position, RoomId, Seq, SessionId};
+use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq, SessionId};
 
 /// A batch of table entries in a checkpoint. Its contents are not part of the library's API.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -38,6 +38,7 @@ enum Record {
     ReminderCreator((RoomId, Seq), Creator),
     VacatedName(Arc<str>, Entry<()>),
     FormerKey(KeyId, Entry<FormerKey>),
+    Renamed(RoomId, LogIndex),
 }
 
 impl Records {
@@ -60,7 +61,8 @@ impl Records {
             .chain(each(state.versions.tenures.iter(), Record::Tenure))
             .chain(each(creators, Record::ReminderCreator))
             .chain(each(state.rooms.private.vacated.iter(), Record::VacatedName))
-            .chain(each(state.accounts.former_keys.iter(), Record::FormerKey));
+            .chain(each(state.accounts.former_keys.iter(), Record::FormerKey))
+            .chain(state.rooms.renamed.iter().map(|(room, index)| Record::Renamed(*room, *index)));
         pieces(records.take_while(|_| state.is_hardened()), limits::IMAGE_RECORDS_MAX).map(Records)
     }
 
@@ -117,6 +119,9 @@ impl Record {
                 .key(&key)
                 .is_none()
                 .then(|| state.accounts.former_keys.insert_evicting(key, entry, limits::REVOKED_KEYS_MAX)),
+            Record::Renamed(room, index) => {
+                (state.rooms.get(room).is_some() && state.rooms.renamed.insert(room, index).is_none()).then_some(())
+            }
             Record::ReminderCreator(message, creator) => {
                 let is_set = state.reminders.all().any(|(_, room, seq, _)| (room, seq) == message);
                 (is_set && state.reminders.creators.insert(message, creator).is_none()).then_some(())

@@ -101,8 +101,12 @@ impl State {
         if !self.accounts.is_unused()
             && let Some(text) = act.said().filter(|text| text.contains('@'))
         {
-            // Accounts that cannot read the room never see the count: see `Node::info`.
-            let named = marks::names(text).filter_map(|name| self.accounts.named(&name));
+            // A hidden mention would evict one that the account can see, and so reveal itself.
+            let can_see = |account| {
+                !is_hardened || self.rooms.get(room).is_some_and(|room| self.rooms.is_visible(Some(account), room))
+            };
+            let named =
+                marks::names(text).filter_map(|name| self.accounts.named(&name)).filter(|account| can_see(account.id));
             named.for_each(|account| self.marks.name(account.id, room, seq));
         }
         Ok(posted.outcome())

@@ -120,17 +120,21 @@ impl State {
         self.rooms.get(id)
     }
 
-    /// Makes a name ambiguous for a new member if the private room had it before a public room did, which the inviter's
-    /// view tells. Otherwise an outsider's public room would receive what new members send. A name in use stays.
+    /// Makes a name ambiguous for a new member if the private room had it before a public room did. Otherwise an
+    /// outsider's public room would receive what new members send. A name in use stays.
     fn contest_public_name(&mut self, inviter: AccountId, member: AccountId, id: RoomId) {
         let Some(room) = self.rooms.get(id).filter(|room| room.privacy() == Privacy::Members) else { return };
         let name = room.name.folded.clone();
         let public = self.rooms.find(Some(member), &name).filter(|other| other.privacy() == Privacy::Everybody);
-        let Some(public) = public.filter(|_| self.is_hardened() && !room.is_numbered_for(inviter)) else { return };
+        let Some(public) = public.filter(|_| self.is_hardened()) else { return };
+        let named_at = |room: RoomId| self.rooms.renamed.get(&room).map_or(room.0, |index| index.0);
+        // Only the inviter's view tells of renames before feature level 6.
+        let was_first = named_at(id) < named_at(public.id) || !room.is_numbered_for(inviter);
         let is_in_use = self.marks.of(member, public.id).is_some()
             || self.editable.has_posted_in(member, public.id)
             || self.accounts.keys_of(member).any(|(key, _)| self.accounts.pins(key).any(|pin| pin == Some(public.id)));
-        if !is_in_use {
+        // A renamed room may have been in use under another name.
+        if was_first && (!is_in_use || self.rooms.renamed.contains_key(&public.id)) {
             self.rooms.private.retire(member, name, CONTESTED, false);
         }
     }
@@ -270,6 +274,9 @@ impl State {
                     && self.rooms.named(&name.folded).is_some_and(|other| other.id != room);
                 if is_public_name || self.rooms.holder(own, &name.folded).is_some_and(|other| other.id != room) {
                     return Err(Code::RoomExists);
+                }
+                if self.is_hardened() && there.name.folded != name.folded {
+                    self.rooms.renamed.insert(room, self.applied);
                 }
                 self.vacate_name(own, room);
                 self.rooms.rename(room, name);

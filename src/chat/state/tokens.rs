@@ -101,21 +101,15 @@ impl State {
     /// Returns whether a guest who names a room may mean a private room of the account that its key
     /// belonged to. A script does not notice that it has become a guest.
     pub(crate) fn may_mean_private_room(&self, key: &KeyId, folded: &str) -> bool {
-        let is_unused = self.rooms.named(folded).is_none();
         match self.accounts.former_keys.entry(key) {
-            Some(&Entry { owner: Owner::Account(account), rank, value })
-                if value != FormerKey::RevokedToken && self.accounts.get(account).is_some() =>
-            {
+            // A token may never have seen the account's rooms, so the answer must not depend on them.
+            Some(Entry { value: FormerKey::RevokedToken, .. }) => true,
+            None => self.is_hardened() && self.accounts.key(key).is_some_and(|key| key.is_expired(self.clock.time_ms)),
+            Some(&Entry { owner: Owner::Account(account), rank, .. }) if self.accounts.get(account).is_some() => {
                 // The answer must not reveal rooms that were created later.
                 self.rooms.private_meanings(account, folded).any(|room| room.0 <= rank)
             }
-            // A token may never have seen the account's rooms, so the answer must not depend on them.
-            Some(_) => is_unused,
-            None => {
-                is_unused
-                    && self.is_hardened()
-                    && self.accounts.key(key).is_some_and(|key| key.is_expired(self.clock.time_ms))
-            }
+            Some(_) => self.rooms.named(folded).is_none(),
         }
     }
 

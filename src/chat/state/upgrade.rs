@@ -6,7 +6,7 @@ use super::super::reminders::Creator;
 use super::super::shares::Owner;
 use super::State;
 use super::posts::Author;
-use crate::types::{FeatureLevel, Lamport, Origin, RoomId};
+use crate::types::{FeatureLevel, Lamport, Origin, RoomId, SessionId};
 
 impl State {
     pub(super) fn raise(&mut self, level: FeatureLevel) {
@@ -33,6 +33,7 @@ impl State {
             let Some(session) = self.sessions.get(id) else { continue };
             let author = Author::of(self.accounts.person(&session.key, self.clock.time_ms), session);
             self.sessions.owners.charge(id, author.owner);
+            self.leave_hidden_rooms(id);
         }
         let remote = self.rooms.after(RoomId(0)).filter(|room| room.maker != Origin(0));
         for (room, origin) in remote.map(|room| (room.id, room.maker)).collect::<Vec<_>>() {
@@ -47,5 +48,18 @@ impl State {
             ((room, seq), Creator { owner: account.map_or(Owner::Unknown, |id| Owner::Account(*id)), token: None })
         });
         self.reminders.creators = creators.collect();
+    }
+
+    /// Removes a session from the private rooms in which it stayed, under an alias, after its key was revoked.
+    fn leave_hidden_rooms(&mut self, id: SessionId) {
+        let account = self.speaker(id).ok();
+        let Some(session) = self.sessions.get_mut(id) else { return };
+        let is_hidden = |room: &RoomId| self.rooms.get(*room).is_none_or(|room| !self.rooms.is_visible(account, room));
+        for room in session.rooms().iter().copied().filter(is_hidden).collect::<Vec<_>>() {
+            session.leave(room);
+            if let Some(room) = self.rooms.get_mut(room) {
+                room.exit(&session.name.folded);
+            }
+        }
     }
 }

@@ -30,11 +30,11 @@ impl Log {
     }
 
     /// Returns the room to which a send by name would go.
-    fn target(&mut self, session: SessionId, room: &str) -> Result<RoomId, Code> {
+    pub(super) fn target(&mut self, session: SessionId, room: &str) -> Result<RoomId, Code> {
         self.create_room(session, room, true)
     }
 
-    fn retitle(&mut self, session: SessionId, room: RoomId, to: &str) {
+    pub(super) fn retitle(&mut self, session: SessionId, room: RoomId, to: &str) {
         assert_eq!(self.does(session, Act::Change { room, change: RoomChange::Name(name(to)) }), Outcome::Done);
     }
 
@@ -434,13 +434,13 @@ fn a_former_login_key_keeps_no_session_and_publishes_nothing_meant_for_a_private
 }
 
 #[test]
-fn a_revoked_token_cannot_probe_for_private_rooms() {
+fn a_revoked_token_finds_no_room_as_a_guest() {
     let (mut log, [ann, ..]) = hardened();
     log.gather(ann, Some("pay"), &[]).unwrap();
     log.room_token(10, "lobby");
     log.log_out(10);
     let guest = log.open("box", 10);
-    assert_eq!(["pay", "other"].map(|name| log.target(guest, name)), [Err(Code::LoginNeeded); 2]);
+    assert_eq!(["pay", "other", "lobby"].map(|name| log.target(guest, name)), [Err(Code::LoginNeeded); 3]);
     assert_eq!(log.issue(1, new_key(10)), Err(Code::KeyRevoked));
 }
 

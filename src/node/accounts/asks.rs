@@ -207,10 +207,16 @@ impl Node {
         self.confusables.check_account(&self.state, &name, false)?;
         let is_counted = self.state.is_hardened() && asker.origin != Origin(0);
         let by = if is_counted { By::Network(asker.origin) } else { By::Nobody };
-        let shown = name.shown.clone();
+        let (key, accounts) = (new_key(key)?, self.state.accounts());
+        // A repeat changes nothing, so it must not report success for another password.
+        let owner = accounts.key(&key.id).and_then(|key| accounts.get(key.account));
+        let check = owner.filter(|owner| owner.name.folded == name.folded).map(|_| (&name, password.clone()));
+        if check.is_some() {
+            self.count_attempt(asker, Some(&name))?;
+        }
         let change =
-            Change::Register { name, password: None, rank: Rank::Member, key: Some(new_key(key)?), invitation };
-        self.hash(asker, None, Some(password), Next::Propose(asker.command(by, &shown, &shown, change)))
+            Change::Register { name: name.clone(), password: None, rank: Rank::Member, key: Some(key), invitation };
+        self.hash(asker, check, Some(password), Next::Propose(asker.command(by, &name.shown, &name.shown, change)))
     }
 
     /// Creates an account for an administrator. An existing account may be another user's, so it is never changed:

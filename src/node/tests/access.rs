@@ -137,6 +137,8 @@ fn streams_of_public_rooms_end_when_their_token_expires_or_is_revoked() {
     for (codec, requests) in [
         (Codec::Native(2), [identify.clone(), SUBSCRIBE]),
         (Codec::Page, [open(TOKEN), SUBSCRIBE]),
+        (Codec::Native(2), [SUBSCRIBE, identify.clone()]),
+        (Codec::Page, [SUBSCRIBE, open(TOKEN)]),
         (http, [identify.clone(), SUBSCRIBE]),
         (http, [identify, missing_room]),
     ] {
@@ -178,6 +180,20 @@ fn operators_are_disconnected_when_a_secret_is_removed() {
     assert!(!server.effects.contains(&Effect::Close(ANN)));
     server.step(Input::Secrets(vec![new]));
     assert!(server.effects.contains(&Effect::Close(ANN)));
+}
+
+#[test]
+fn a_subscription_does_not_pass_to_an_identity_that_may_not_read() {
+    let mut server = with_token(0);
+    Arc::make_mut(&mut server.node.config).chat.auth = Auth::Closed;
+    let operator = KeySecret(crate::wire::auth::operator_key("test", None));
+    for ask in [Ask::Identify { key: operator }, SUBSCRIBE, Ask::Identify { key: TOKEN }] {
+        server.step(Input::Client(ANN, ask));
+    }
+    assert_eq!(server.node.fanout.subscriptions(), [(ANN, RoomId::LOBBY)]);
+    server.step(Input::Client(ANN, Ask::Identify { key: KeySecret([9; 32]) }));
+    server.run(0);
+    assert_eq!(server.node.fanout.subscriptions(), []);
 }
 
 fn is_served(server: &mut Alone, ask: Ask) -> bool {

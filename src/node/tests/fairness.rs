@@ -56,6 +56,15 @@ fn one_user_cannot_occupy_all_searches() {
 }
 
 #[test]
+fn a_search_covers_only_readable_rooms() {
+    let (mut server, _) = crowded(true);
+    let audit = server.node.state().rooms().after(RoomId::LOBBY).next().unwrap().id;
+    server.step(Input::Client(OTHER, Ask::Search { id: 1, search: Search::default(), before: None }));
+    let Some(Effect::Read(ReadRequest::Search { sought, .. })) = server.effects.pop() else { panic!("no search") };
+    assert!(sought.covers(RoomId::LOBBY) && !sought.covers(audit));
+}
+
+#[test]
 fn one_user_cannot_occupy_all_waiting_reads() {
     let lookup = Ask::Lookup { id: 1, name: "nothing".into(), fresh: true };
     // Each of these cancels the one before, for which the cluster goes on waiting.

@@ -223,19 +223,7 @@ fn cached_room_names_expire_when_a_key_moves_to_another_account() {
 }
 
 #[test]
-fn checking_a_key_counts_as_a_rejection_unless_a_login_follows() {
-    for (checks, logs_in, rejections) in [(1, true, 0), (1, false, 1), (3, true, 2)] {
-        let mut server = server_with_ann();
-        Arc::make_mut(&mut server.node.config).chat.auth = crate::talk::Auth::Closed;
-        server.hello(EVE);
-        server.step(Input::Client(EVE, Ask::Identify { key: KeySecret([2; 32]) }));
-        assert_eq!(server.pipeline(EVE, 0, vec![AccountAsk::Whoami; checks]), vec![Err(Code::LoginNeeded); checks]);
-        if logs_in {
-            assert_eq!(server.account_request(EVE, login("ann", "ann-password", 3)), Ok(()));
-        }
-        server.step(Input::ClientGone(EVE));
-        let mut page = crate::figures::Page::default();
-        server.node.figures(&mut page);
-        assert!(page.into_text().contains(&format!("rejected_total{{kind=\"token\"}} {rejections}\n")));
-    }
+fn repeating_a_registration_needs_the_same_password() {
+    let requests = vec![register("ann", "ann-password", 1), register("ann", "other-password", 1)];
+    assert_eq!(server_with_ann().pipeline(ANN, 0, requests), [Ok(()), Err(Code::WrongPassword)]);
 }

@@ -89,6 +89,7 @@ pub struct Room {
     pub unconfirmed: BTreeSet<AccountId>,
     /// Accounts that have posted in the room or have had a token for it.
     pub users: BTreeSet<AccountId>,
+    pub was_renamed: bool,
 }
 
 impl Room {
@@ -100,6 +101,7 @@ impl Room {
             roles: [].into(),
             unconfirmed: [].into(),
             users: [].into(),
+            was_renamed: false,
         }
     }
 
@@ -124,10 +126,13 @@ pub struct Model {
     pub keys: BTreeMap<KeyNumber, Key>,
     /// Keys that must never belong to an account again, oldest first.
     pub revoked: Vec<KeyNumber>,
+    pub revoked_tokens: BTreeSet<KeyNumber>,
     /// For each former login key, its account's `private_names` at the time when it was removed.
     pub former_logins: BTreeMap<KeyNumber, BTreeMap<(AccountId, String), RoomId>>,
     pub invitations: BTreeMap<String, Invitation>,
     pub rooms: BTreeMap<RoomId, Room>,
+    /// The rooms in the order in which they got their names. A room's last entry counts.
+    pub naming_order: Vec<RoomId>,
     /// The private room that a name means, or last meant, for an account.
     pub private_names: BTreeMap<(AccountId, String), RoomId>,
     /// Names that public rooms had. An invitation does not take them over.
@@ -212,7 +217,9 @@ impl Model {
         let Some(key) = self.keys.get(&number).filter(|key| key.account == account).cloned() else { return };
         self.keys.remove(&number);
         self.revoked.extend((key.is_token || !is_logout).then_some(number));
-        if !key.is_token {
+        if key.is_token {
+            self.revoked_tokens.insert(number);
+        } else {
             let names = self.private_names.iter().filter(|((owner, _), _)| *owner == account);
             self.former_logins.insert(number, names.map(|(name, room)| (name.clone(), *room)).collect());
         }

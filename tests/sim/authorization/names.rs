@@ -45,11 +45,13 @@ pub fn means(model: &Model, credential: Credential, name: &str, room: RoomId, co
         || resolve(model, key.map(|key| key.account), &name) == Resolution::Room(room)
 }
 
-/// Returns whether the credential is a former login key that knew the name as a private room, as its account still does.
+/// Returns whether the credential is a revoked token, or a former login key that knew the name as a private room, as its
+/// account still does.
 pub fn meant_private_room(model: &Model, credential: Credential, name: &str) -> bool {
     let Credential::Key(number) = credential else { return false };
     let mut known = model.former_logins.get(&number).into_iter().flatten();
-    known.any(|(key, room)| key.1 == name.to_lowercase() && model.private_names.get(key) == Some(room))
+    model.revoked_tokens.contains(&number)
+        || known.any(|(key, room)| key.1 == name.to_lowercase() && model.private_names.get(key) == Some(room))
 }
 
 /// Frees a name, because the account is about to give it to a room explicitly.
@@ -77,10 +79,11 @@ pub fn introduce(model: &mut Model, id: RoomId, member: AccountId, actor: Option
 /// Blocks the name of an unused public room for an account that was invited to a private room that had the name first.
 pub fn contest(model: &mut Model, id: RoomId, member: AccountId, inviter: Option<AccountId>) {
     let name = model.rooms[&id].name.clone();
+    let order = |room| model.naming_order.iter().rposition(|other| *other == room);
     if let Resolution::Room(other) = resolve(model, Some(member), &name)
         && (model.rooms[&id].kind, model.rooms[&other].kind) == (RoomKind::Private, RoomKind::Public)
-        && resolve(model, inviter, &name) == Resolution::Room(id)
-        && !model.rooms[&other].users.contains(&member)
+        && (order(id) < order(other) || resolve(model, inviter, &name) == Resolution::Room(id))
+        && (model.rooms[&other].was_renamed || !model.rooms[&other].users.contains(&member))
     {
         model.private_names.insert((member, name), RoomId(0));
     }

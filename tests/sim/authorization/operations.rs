@@ -30,7 +30,7 @@ pub fn apply(model: &mut Model, actor: Actor, act: &Act<'_>, outcome: &Outcome) 
         (Act::Create { room, or_find: true } | Act::Join { room }, _)
             if names::meant_private_room(model, actor.credential, &room.shown) =>
         {
-            Err(format!("the former login of {actor:?} sent to a public room instead of the private {}", room.shown))
+            Err(format!("the former key of {actor:?} found a public room by the name {}", room.shown))
         }
         (Act::Create { room: name, or_find }, &Outcome::Room { room, created: true, .. }) => {
             create_public(model, actor, room, &name.shown.to_lowercase(), *or_find)
@@ -71,6 +71,7 @@ fn create_public(
     let mut room = Room::new(name, RoomKind::Public);
     room.roles.extend(actor.account.map(|account| (account, Standing::Owner)));
     model.rooms.insert(id, room);
+    model.naming_order.push(id);
     Ok("public rooms created")
 }
 
@@ -95,6 +96,7 @@ fn create_private(
     room.roles.extend(name.and(actor.account).map(|account| (account, Standing::Owner)));
     names::reclaim(model, actor.account, &room.name);
     model.rooms.insert(id, room);
+    model.naming_order.push(id);
     for member in members {
         names::introduce(model, id, member, actor.account);
     }
@@ -143,7 +145,10 @@ fn change_room(model: &mut Model, actor: Actor, id: RoomId, change: &RoomChange)
         RoomChange::Name(name) => {
             let (name, before) = (name.shown.to_lowercase(), model.rooms[&id].clone());
             names::reclaim(model, actor.account, &name);
-            model.rooms.entry(id).and_modify(|room| room.name = name);
+            if name != before.name {
+                model.naming_order.push(id);
+                model.rooms.entry(id).and_modify(|room| (room.name, room.was_renamed) = (name, true));
+            }
             for member in before.roles.keys().filter(|member| before.has_member(**member)) {
                 names::introduce(model, id, *member, actor.account);
             }

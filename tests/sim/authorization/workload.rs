@@ -110,6 +110,12 @@ impl Workload<'_> {
 
     /// Sends a few native or WebSocket requests in one write.
     pub fn send_requests(&mut self) {
+        if self.rng.chance(2) {
+            // Subscriptions and the session stay while the connection changes its identity.
+            let key = self.key(true);
+            self.client.present(Credential::Key(key));
+            self.client.send(&Ask::Identify { key: KeySecret([key; 32]) });
+        }
         let has_account = self.checker.model.keys.contains_key(&self.client.key);
         let is_operator = self.client.sender.credentials.contains(&Credential::Operator);
         let is_about_accounts = self.rng.chance(if has_account && !is_operator { 12 } else { 40 });
