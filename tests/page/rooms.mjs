@@ -46,6 +46,19 @@ export default async function rooms() {
     await until("eve finds nothing", () => eve.page.evaluate(() => document.querySelector("#count").textContent === "Nothing is found."));
     assert.equal(await eve.page.locator("#rooms button", { hasText: "plans" }).count(), 0);
 
+    // Neither a direct message nor a public room captures the links to it.
+    program("syncnet", ["login", "--new", "plans"]);
+    program("syncnet", ["send", "plans/2", "hello"]);
+    program("syncnet", ["send", "--to", "jonas", "hello"]);
+    program("syncnet", ["logout"]);
+    await jonas.page.locator("#rooms").getByText("@plans").waitFor();
+    for (const link of ["plans", "plans/2"]) {
+      const tab = await jonas.context.newPage();
+      await tab.goto(`http://127.0.0.1:${http[1]}/#${link}`);
+      await tab.getByText("the merger is on friday").first().waitFor();
+      await tab.close();
+    }
+
     // A message is said otherwise, agreed with, and removed.
     await mara.says("it is on thursdya");
     await jonas.sees("thursdya");
@@ -83,7 +96,7 @@ export default async function rooms() {
     // Whoever leaves a private room is out of it.
     await jonas.page.click("#title");
     await jonas.page.click(".box button:has-text('Leave')");
-    await until("it is gone", async () => !(await jonas.page.textContent("#rooms")).includes("plans") && (await jonas.title()) === "lobby");
+    await until("it is gone", async () => (await jonas.page.locator("#rooms").getByText("plans", { exact: true }).count()) === 0 && (await jonas.title()) === "lobby");
     await jonas.goes("ops");
 
     // An alert fires, is taken by a guest, and is over, all in one line.

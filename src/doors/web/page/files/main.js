@@ -155,9 +155,11 @@ const messages = new Messages({
 
 /** What the page's address says: a room, and a place in it. @returns {{room: string, position?: number}} */
 function place() {
-  const path = decoded(location.hash.slice(1) || location.pathname.slice(1));
-  const [, room, position] = /^(.+)\/(\d+)$/.exec(path) ?? [];
-  if (room && !chat.named(path)) return { room, position: Number(position) };
+  const encoded = location.hash.slice(1) || location.pathname.slice(1);
+  const path = decoded(encoded);
+  // Links encode a slash in a name, so a room called "plans/2" does not capture the link to a message in "plans".
+  const [, room, position] = /^(.+)\/(\d+)$/.exec(encoded)?.map(decoded) ?? [];
+  if (room && (chat.named(room) || !chat.named(path))) return { room, position: Number(position) };
   return { room: path.startsWith("join=") || path === "cluster" ? "" : path };
 }
 

@@ -56,7 +56,9 @@ function find(chat, people, search, typed) {
   const begun = typed.toLowerCase();
   const rooms = [...chat.rooms.values()].filter((room) => room.title(chat.me).toLowerCase().includes(begun));
   const order = (/** @type {import("../talk/rooms.js").Room} */ room) => [urgency(room), room.items.at(-1)?.time ?? 0];
-  rooms.sort((one, other) => order(other)[0] - order(one)[0] || order(other)[1] - order(one)[1]);
+  // The exact name comes first, or another user could put a room in its place by posting there.
+  const exact = chat.named(typed);
+  rooms.sort((one, other) => Number(other === exact) - Number(one === exact) || order(other)[0] - order(one)[0] || order(other)[1] - order(one)[1]);
   const found = rooms.slice(0, SHOWN).map((room) => /** @type {Choice} */ ({
     icon: room.privacy === "everybody" ? "room" : room.privacy === "members" ? "lock" : "", label: room.title(chat.me),
     small: room.unread ? `${room.unread} new` : room.archived ? "archived" : "", choose: () => chat.open(room),
@@ -64,7 +66,7 @@ function find(chat, people, search, typed) {
   if (!typed) return found;
   const is_word = !/\s/.test(typed);
   if (chat.account) {
-    const known = people.filter((name) => name !== chat.me && name.toLowerCase().includes(begun) && !rooms.some((room) => room.title(chat.me) === name));
+    const known = people.filter((name) => name !== chat.me && name.toLowerCase().includes(begun) && !rooms.some((room) => room.title(chat.me) === `@${name}`));
     found.push(...known.slice(0, SHOWN).map((name) => /** @type {Choice} */ ({ icon: "", label: name, small: "talk alone", choose: () => chat.talk_to(name) })));
   }
   if (is_word && !chat.named(typed)) {

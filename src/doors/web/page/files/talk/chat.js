@@ -313,7 +313,7 @@ export class Chat {
   /** @param {string} name */
   named(name) {
     const wanted = name.toLowerCase();
-    return [...this.rooms.values()].find((room) => room.title(this.me).toLowerCase() === wanted || room.name.toLowerCase() === wanted);
+    return [...this.rooms.values()].find((room) => room.name.toLowerCase() === wanted);
   }
 
   /**

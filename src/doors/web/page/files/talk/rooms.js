@@ -96,7 +96,7 @@ export class Room {
   /** What it is called for its reader. @param {string} me */
   title(me) {
     if (this.privacy !== "direct") return this.name;
-    return this.name.split(" & ").filter((/** @type {string} */ name) => name !== me).join(", ") || this.name;
+    return this.name.split(" & ").filter((/** @type {string} */ name) => name !== me).map((/** @type {string} */ name) => `@${name}`).join(", ") || this.name;
   }
 
   /** Takes an item, and says what has changed. "older": all before the first have come. @param {Item} item @returns {News} */
