@@ -76,4 +76,9 @@ fn main() {
         let [usual, tenfold, limit] = columns.each_ref().map(|samples| samples.median_us(row));
         println!("| {name} | {usual} | {tenfold} | {limit} |");
     }
+    // These grow tenfold with a user's private rooms. A scan of all of them for each one would make that a hundredfold.
+    for name in ["create all own private rooms, in total", "list rooms, one page", "list own rooms"] {
+        let row = columns[0].0.iter().position(|(other, _)| other == name).expect("a measured request");
+        assert!(columns[2].median_us(row) < 30 * columns[1].median_us(row), "superlinear: {name}");
+    }
 }
