@@ -73,6 +73,10 @@ fn run(args: Args) -> u8 {
                     (AccountAsk::Login { .. } | AccountAsk::Register { .. }, KeySource::File(Some(path))) => {
                         accounts::log_in(options, trust, ask, path, timeout)?
                     }
+                    (AccountAsk::Login { .. } | AccountAsk::Register { .. } | AccountAsk::Logout, KeySource::Token) => {
+                        complain("SYNCNET_TOKEN is set: this command acts on that token, not on the key file");
+                        accounts::ask(options, trust, ask, timeout)?
+                    }
                     _ => accounts::ask(options, trust, ask, timeout)?,
                 };
                 Ok(accounts::show(&told, &said, common.json))

@@ -231,6 +231,12 @@ impl Accounts {
         self.former_keys.get(id).is_some_and(|kind| *kind != FormerKey::LoggedOut)
     }
 
+    /// Returns whether a key is a token that was revoked or has expired. Unlike a login key, it never becomes a guest.
+    pub(crate) fn is_ended_token(&self, id: &KeyId, now_ms: u64) -> bool {
+        self.former_keys.get(id) == Some(&FormerKey::RevokedToken)
+            || (self.is_token(id) && self.key(id).is_some_and(|key| key.is_expired(now_ms)))
+    }
+
     /// Returns whether a key is a token rather than an unrestricted login key.
     pub(crate) fn is_token(&self, id: &KeyId) -> bool {
         self.grants.get(id).is_some()

@@ -173,6 +173,11 @@ pub enum Change {
     LogOut {
         account: AccountId,
     },
+    /// Sets the password and revokes all keys except the caller's, also those that logged out. Needs feature level 6.
+    PasswordAndRevoke {
+        account: AccountId,
+        hash: Option<PasswordHash>,
+    },
 }
 
 /// A key on its way to its account.
@@ -237,6 +242,7 @@ impl AccountCommand<'_> {
             Change::RemoveKeys { keys, .. } => format!("took {} from {name}", count(keys.len(), "key")),
             Change::Password { hash: Some(_), .. } => format!("gave {name} another password"),
             Change::Password { hash: None, .. } => format!("took the password from {name}"),
+            Change::PasswordAndRevoke { .. } => format!("reset the password of {name} and revoked their keys"),
             Change::Rank { rank, .. } => format!("made {name} {}", rank.name()),
             Change::Suspend { is_suspended: true, .. } => format!("suspended {name}"),
             Change::Suspend { is_suspended: false, .. } => format!("let {name} in again"),

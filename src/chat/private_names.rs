@@ -83,7 +83,7 @@ impl PrivateNames {
     }
 
     /// Direct messages are addressed by their members, not by name.
-    fn tracks(&self, room: &Room) -> bool {
+    pub fn tracks(&self, room: &Room) -> bool {
         self.tracks_history && room.privacy() == Privacy::Members
     }
 }

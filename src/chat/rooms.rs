@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
+use super::grants::pinned_room;
 use super::groups::Group;
 use super::names::Shown;
 use super::private_names::{CONTESTED, PrivateNames};
+use super::rights::Person;
 use super::shares::Ledger;
 use crate::limits;
 use crate::ordered_table::OrderedTable;
@@ -328,11 +330,23 @@ impl Rooms {
     }
 
     /// As [`Rooms::resolve`], for a caller that creates nothing: a former name that no room has is simply not found.
-    pub(crate) fn lookup(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, Code> {
+    pub(crate) fn lookup(&self, principal: Person<'_>, folded: &str) -> Result<Option<&Room>, Code> {
+        if let Some(room) = self.pinned(principal, folded) {
+            return Ok(Some(room));
+        }
+        let account = if let Person::Account(account, _) = principal { Some(account.id) } else { None };
         match (self.resolve(account, folded), account) {
             (Err(_), Some(account)) if self.successor(account, &folded.into()) == Ok(None) => Ok(None),
             (resolved, _) => resolved,
         }
+    }
+
+    /// Returns the public room of that name if the principal is a token for that room alone. Such a token keeps working
+    /// when an invitation makes the name ambiguous for its account.
+    pub(super) fn pinned(&self, principal: Person<'_>, folded: &str) -> Option<&Room> {
+        let Person::Account(_, reach) = principal else { return None };
+        let [only] = &reach.rooms[..] else { return None };
+        self.named(folded).filter(|room| pinned_room(only) == Some(room.id))
     }
 
     /// Returns the existing room that has a name for an account, whether or not the name is safe to use.
@@ -384,6 +398,22 @@ impl Rooms {
                 self.set_numbered(account, holder, true);
                 self.private.retire(account, Arc::clone(&name), CONTESTED, false);
             }
+        }
+    }
+
+    /// Blocks the name of a private room that a member knows by its numbered name although no other room has the name.
+    /// Otherwise the next public room of that name would take it.
+    pub(super) fn contest_vacant_name(&mut self, id: RoomId, member: Option<AccountId>) {
+        let Some(room) = self.get(id).filter(|room| self.private.tracks(room)) else { return };
+        let name = Arc::clone(&room.name.folded);
+        let is_vacant = |account: &AccountId| {
+            member.is_none_or(|member| member == *account)
+                && self.private.former.get(&(*account, Arc::clone(&name))).is_none()
+                && self.holder(*account, &name).is_none()
+        };
+        let numbered = room.group.iter().flat_map(|group| &group.numbered_for).copied();
+        for account in numbered.filter(is_vacant).collect::<Vec<_>>() {
+            self.private.retire(account, Arc::clone(&name), CONTESTED, false);
         }
     }
 

@@ -174,6 +174,11 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
         self.entries.range(range).map(|(key, _)| key.clone())
     }
 
+    pub fn keys_of(&self, owner: Owner) -> Vec<K> {
+        let own = self.by_owner.range((owner, 0, K::default())..).take_while(|(other, ..)| *other == owner);
+        own.map(|(.., key)| key.clone()).collect()
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = (K, Entry<V>)> {
         self.entries.iter().map(|(key, entry)| (key.clone(), entry.clone()))
     }

@@ -16,8 +16,8 @@ use crate::chat::command::{AccountCommand, By, Change, Command, PasswordHash};
 use crate::chat::rights::{Person, Wish};
 use crate::limits;
 use crate::rng::Rng;
-use crate::talk::{AccountAsk, AccountTold, AdminAsk, Answer, Code, Hidden, Name};
-use crate::types::{ConnId, Origin, Span, Tick};
+use crate::talk::{AccountAsk, AccountChange, AccountTold, AdminAsk, Answer, Code, Hidden, Name};
+use crate::types::{ConnId, FeatureLevel, Origin, Span, Tick};
 use passwords::{HashJobs, Next};
 use rate_limits::{Budget, RateLimits};
 
@@ -112,11 +112,19 @@ impl Desk {
 
 impl Node {
     pub(super) fn take_account_ask(&mut self, conn: ConnId, id: u64, once: u64, ask: AccountAsk) {
-        if self.state.level() < ACCOUNTS {
-            if self.behind(ACCOUNTS).is_empty() {
+        let level = match ask {
+            AccountAsk::Administer(AdminAsk::Change { change: AccountChange::PasswordAndRevoke(_), .. })
+                if self.may(conn, Wish::Administer).is_ok() =>
+            {
+                FeatureLevel::HARDENED
+            }
+            _ => ACCOUNTS,
+        };
+        if self.state.level() < level {
+            if self.behind(level).is_empty() {
                 return self.refuse(conn, id, Code::Busy);
             }
-            let text = self.held_back(ACCOUNTS);
+            let text = self.held_back(level);
             return self.reply(conn, Answer::Refused { id, code: Code::NotYet, text });
         }
         let ticket = match once {
@@ -195,7 +203,10 @@ impl Node {
             // Hashing failed. Going on would leave the account without a password.
             (Next::Propose(_), _) if hashed.made.is_none() => Err(Code::Busy),
             (Next::Propose(mut command), _) => {
-                if let Change::Register { password: hash, .. } | Change::Password { hash, .. } = &mut command.change {
+                if let Change::Register { password: hash, .. }
+                | Change::Password { hash, .. }
+                | Change::PasswordAndRevoke { hash, .. } = &mut command.change
+                {
                     *hash = hashed.made;
                 }
                 self.send_change(asker, command)

@@ -42,9 +42,14 @@ impl Node {
         self.connections.get(conn).is_some_and(|connection| matches!(connection.codec, None | Some(Codec::Web(_))))
     }
 
-    /// Returns the mode for a connection. HTTP has no guest keys: an invalid token grants nothing, in any mode.
+    /// Returns the mode for a connection. An invalid token grants nothing in any mode, and over HTTP every key is a token.
     fn auth_on(&self, conn: ConnId, person: Person<'_>) -> Auth {
-        if person == Person::Guest && self.is_http(conn) { Auth::Closed } else { self.auth() }
+        let is_ended = |key| self.state.accounts().is_ended_token(&key, self.now.wall_ms);
+        if person == Person::Guest && (self.is_http(conn) || self.key_of(conn).is_some_and(is_ended)) {
+            Auth::Closed
+        } else {
+            self.auth()
+        }
     }
 
     /// Checks an operation against the rules that apply cannot enforce, because it knows only the replicated mode.
@@ -147,7 +152,7 @@ impl Node {
 
     /// The same of the room that they mean by a name.
     pub(super) fn room_named_for(&self, conn: ConnId, folded: &str) -> Result<Option<&Room>, Code> {
-        let resolved = self.state.rooms().lookup(self.account_on(conn), folded);
+        let resolved = self.state.rooms().lookup(self.person(conn), folded);
         let found = resolved.ok().flatten();
         match self.may(conn, Wish::Read(found.map_or(Place::named(folded), Place::from))) {
             Ok(())

@@ -67,7 +67,7 @@ impl Node {
 
     fn has_bad_key(&self, conn: ConnId) -> bool {
         // On an open cluster an unknown key is an ordinary guest's, except over HTTP.
-        let is_guest = |key| self.auth() == Auth::Open && self.state.accounts().key(&key).is_none();
+        let is_guest = |key| self.auth() == Auth::Open && !self.state.accounts().is_ended_token(&key, self.now.wall_ms);
         self.is_http(conn) || self.key_of(conn).is_some_and(|key| !self.is_valid_key(&key) && !is_guest(key))
     }
 

@@ -159,6 +159,12 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
             let said = "has another password; existing logins and tokens stay valid (--revoke-keys revokes them)";
             change(name, AccountChange::Password(password), said)
         }
+        Admin::PasswordAndRevoke { name, password } => {
+            let password = given(password, &name)?;
+            let said = "has another password; all logins and tokens are revoked, except one that ran this command. \
+                        Delete key files that may have leaked before logging in again";
+            change(name, AccountChange::PasswordAndRevoke(password), said)
+        }
         Admin::Delete { name } => change(name, AccountChange::Deleted, "has no account any more"),
         Admin::Invite { uses, days } => {
             let code = code();
@@ -175,7 +181,7 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
         Admin::Revoke { name, which } => {
             return Ok(Some((AccountAsk::RemoveKey { name, which }, "revoked".to_string())));
         }
-        Admin::Audit { .. } | Admin::AllKeys | Admin::PasswordAndRevoke { .. } => return Ok(None),
+        Admin::Audit { .. } | Admin::AllKeys => return Ok(None),
     };
     Ok(Some((AccountAsk::Administer(ask), said)))
 }

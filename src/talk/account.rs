@@ -216,6 +216,8 @@ pub enum AccountChange {
     Password(Hidden),
     /// It is no more, and its name is free.
     Deleted,
+    /// Sets the password and revokes all keys except the caller's, in one step. Needs feature level 6.
+    PasswordAndRevoke(Hidden),
 }
 
 /// An answer about accounts.

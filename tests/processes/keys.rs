@@ -74,10 +74,15 @@ fn adding_an_existing_account_names_the_commands_that_change_it() {
 #[test]
 fn a_copy_of_a_revoked_key_does_not_regain_access_when_its_owner_logs_in_again() {
     let cluster = cluster();
-    let endings: [(&dyn Fn() -> Ran, &str); 3] = [
+    let reset = || {
+        user(&cluster, "copy", "syncnet logout").code(0);
+        operator(&cluster, &["user", "password", "ann", "--password-file", "password", "--revoke-keys"])
+    };
+    let endings: [(&dyn Fn() -> Ran, &str); 4] = [
         (&|| operator(&cluster, &["token", "revoke", "ann", "laptop"]), "syncnet login --label laptop"),
         (&|| user(&cluster, "copy", "syncnet token revoke laptop"), "syncnet login"),
         (&|| operator(&cluster, &["user", "delete", "ann"]), "syncnet login --new"),
+        (&reset, "syncnet login --password-file password"),
     ];
     for (end, login) in endings {
         std::fs::copy(cluster.path("ann"), cluster.path("copy")).expect("a key file");

@@ -195,6 +195,8 @@ fn a_post_for_a_private_room_never_reaches_a_public_room_of_the_same_name() {
     cluster.ask("server1", &get("/ops/publish?message=before", &token));
     ann.act(Act::Change { room, change: RoomChange::Name("old".into()) });
     assert!(syncnet(&cluster, "ann", &["token", "list", "--json"]).contains(r#"["old"]"#));
+    let listed = crate::accounts::operator(&cluster, &["token", "list", "ann", "--json"]).code(0);
+    assert!(listed.stdout.contains(r#"["(hidden)"]"#), "{listed:?}");
     for (token, code) in [(&token, "room_moved"), (&bound, "not_permitted")] {
         let response = cluster.ask("server1", &get("/ops/publish?message=after", token));
         assert!(response.contains(code), "{response}");

@@ -2,7 +2,7 @@
 
 use super::super::accounts::{Account, FormerKey, Invitation, holder_of};
 use super::super::bans::Ban;
-use super::super::command::{AccountCommand, By, Change, KeyId, NewKey};
+use super::super::command::{AccountCommand, By, Change, KeyId, NewKey, PasswordHash};
 use super::super::rights::{Person, RECORD, Wish, may};
 use super::super::sessions::Session;
 use super::super::shares::{Owner, has_share};
@@ -84,6 +84,7 @@ impl State {
                 own(*account)
             }
             Change::Rank { .. }
+            | Change::PasswordAndRevoke { .. }
             | Change::Suspend { .. }
             | Change::Delete { .. }
             | Change::Invite { .. }
@@ -115,13 +116,10 @@ impl State {
                 By::Key(own) => self.remove_keys(*account, &[own], FormerKey::LoggedOut, items),
                 _ => Err(Code::LoginNeeded),
             },
-            Change::Password { account, hash, .. } => {
-                let account = self.accounts.get_mut(*account).ok_or(Code::NoSuchAccount)?;
-                // Each hash has a salt of its own: the same is that of an earlier try.
-                let is_new = account.password != *hash;
-                account.password = hash.clone();
-                account.generation = account.generation.wrapping_add(u32::from(is_new));
-                Ok(is_new)
+            Change::Password { account, hash, .. } => self.set_password(*account, hash),
+            Change::PasswordAndRevoke { account, hash } => {
+                self.set_password(*account, hash)?;
+                self.revoke_all(*account, command.by, items).map(|()| true)
             }
             Change::Rank { account, rank } => {
                 let account = self.accounts.get_mut(*account).ok_or(Code::NoSuchAccount)?;
@@ -161,6 +159,15 @@ impl State {
             }
             Change::Unban { network } => Ok(self.bans.remove(network)),
         }
+    }
+
+    fn set_password(&mut self, account: AccountId, hash: &Option<PasswordHash>) -> Result<bool, Code> {
+        let account = self.accounts.get_mut(account).ok_or(Code::NoSuchAccount)?;
+        // Each hash has a salt of its own: the same is that of an earlier try.
+        let is_new = account.password != *hash;
+        account.password = hash.clone();
+        account.generation = account.generation.wrapping_add(u32::from(is_new));
+        Ok(is_new)
     }
 
     fn register(

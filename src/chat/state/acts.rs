@@ -7,7 +7,7 @@ use super::super::rooms::{Room, Rooms};
 use super::posts::Author;
 use super::{ActFate, Items, Reply, State};
 use crate::limits;
-use crate::talk::{Act, Auth, Code, Head, Name, Numbered, Outcome, Standing};
+use crate::talk::{Act, Auth, Code, Head, Name, Numbered, Outcome, RoomChange, Standing};
 use crate::types::{LogIndex, RoomId, SessionId};
 
 impl State {
@@ -63,7 +63,9 @@ impl State {
                 let is_owned = self.accounts.named(&session.name.folded).is_some();
                 match person {
                     // The key of an account has run out.
-                    Person::Guest if is_owned => Err(Code::LoginNeeded),
+                    Person::Guest if is_owned || self.accounts.is_ended_token(&session.key, self.clock.time_ms) => {
+                        Err(Code::LoginNeeded)
+                    }
                     // The session is from before names told who somebody is.
                     Person::Account(account, _)
                         if self.auth != Auth::Open && account.name.folded != session.name.folded && needs_name(act) =>
@@ -123,7 +125,8 @@ impl State {
             self.check_former_key(session, name)?;
         }
         // A private room of that name is what its people mean, and no business of others.
-        match (self.rooms.resolve(owner, &name.folded), owner) {
+        let pinned = self.rooms.pinned(self.person_in(session)?, &name.folded);
+        match (pinned.map_or_else(|| self.rooms.resolve(owner, &name.folded), |room| Ok(Some(room))), owner) {
             (Ok(Some(room)), _) => {
                 return if or_find { self.find_readable(session, room.id) } else { Err(Code::RoomExists) };
             }
@@ -133,6 +136,7 @@ impl State {
                 if let Some(successor) = self.rooms.successor(account, &name.folded)? {
                     let outcome = self.find_readable(session, successor)?;
                     self.rooms.claim_name(account, successor);
+                    self.pin_tokens(successor);
                     return Ok(outcome);
                 }
             }
@@ -162,8 +166,7 @@ impl State {
     }
 
     fn join(&mut self, id: SessionId, name: &Name, items: &mut Items) -> Result<Outcome, Code> {
-        let person = self.speaker(id).ok();
-        let room = self.rooms.lookup(person, &name.folded)?.ok_or(Code::NoSuchRoom)?.id;
+        let room = self.rooms.lookup(self.person_in(id)?, &name.folded)?.ok_or(Code::NoSuchRoom)?.id;
         self.check_former_key(id, name)?;
         let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
         let room = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?;
@@ -239,7 +242,9 @@ fn permit<'a>(auth: Auth, person: Person<'_>, rooms: &'a Rooms, act: &'a Act<'_>
         Person::Operator | Person::Agent | Person::Guest => None,
     };
     let named = |room: &'a Name| {
-        rooms.find(own.map(|account| account.id), &room.folded).map_or(Place::named(&room.folded), Place::from)
+        let found =
+            rooms.pinned(person, &room.folded).or_else(|| rooms.find(own.map(|account| account.id), &room.folded));
+        found.map_or(Place::named(&room.folded), Place::from)
     };
     let wish = match act {
         Act::Post { room, .. } | Act::Notify { room, .. } | Act::Topic { room, .. } | Act::Amend { room, .. } => {
@@ -261,6 +266,11 @@ fn permit<'a>(auth: Auth, person: Person<'_>, rooms: &'a Rooms, act: &'a Act<'_>
             Wish::Resign(place(*room)?)
         }
         Act::Place { room, .. } => Wish::Moderate(place(*room)?),
+        // A name affects the whole account, so a token for some rooms may neither take nor probe one.
+        Act::Change { room, change: RoomChange::Name(_) } if rooms.private.tracks_history => {
+            may(auth, person, Wish::Govern(place(*room)?))?;
+            Wish::Own
+        }
         Act::Change { room, .. } => Wish::Govern(place(*room)?),
         Act::Leave { .. } | Act::Close => return Ok(()),
     };

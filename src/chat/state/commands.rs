@@ -54,6 +54,9 @@ impl State {
         let Open { name, key, secret, is_guess, origin, .. } = open;
         let person = self.accounts.person(key, self.clock.time_ms);
         may(self.auth, person, Wish::Enter)?;
+        if self.accounts.is_ended_token(key, self.clock.time_ms) {
+            return Err(Code::LoginNeeded);
+        }
         if let Some(id) = self.sessions.by_secret(secret) {
             if self.sessions.get(id).is_none_or(|session| session.key != *key) {
                 return Err(Code::WrongSecret);

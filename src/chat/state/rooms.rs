@@ -59,6 +59,7 @@ impl State {
         if let Owner::Account(account) = owner {
             self.rooms.claim_name(account, id);
         }
+        self.rooms.contest_vacant_name(id, None);
         self.pin_tokens(id);
         self.rooms.get_mut(id).ok_or(Code::NoSuchRoom)
     }
@@ -130,11 +131,9 @@ impl State {
         let named_at = |room: RoomId| self.rooms.renamed.get(&room).map_or(room.0, |index| index.0);
         // Only the inviter's view tells of renames before feature level 6.
         let was_first = named_at(id) < named_at(public.id) || !room.is_numbered_for(inviter);
-        let is_in_use = self.marks.of(member, public.id).is_some()
-            || self.editable.has_posted_in(member, public.id)
-            || self.accounts.keys_of(member).any(|(key, _)| self.accounts.pins(key).any(|pin| pin == Some(public.id)));
         // A renamed room may have been in use under another name.
-        if was_first && (!is_in_use || self.rooms.renamed.contains_key(&public.id)) {
+        let is_in_use = self.editable.has_posted_in(member, public.id) && !self.rooms.renamed.contains_key(&public.id);
+        if was_first && !is_in_use {
             self.rooms.private.retire(member, name, CONTESTED, false);
         }
     }
@@ -177,6 +176,7 @@ impl State {
         }
         if theirs <= Some(Standing::Banned) && standing > Some(Standing::Banned) {
             self.contest_public_name(own, person, room);
+            self.rooms.contest_vacant_name(room, Some(person));
         }
         self.after_place(room, person);
         self.pin_tokens(room);
@@ -281,6 +281,7 @@ impl State {
                 self.vacate_name(own, room);
                 self.rooms.rename(room, name);
                 self.rooms.claim_name(own, room);
+                self.rooms.contest_vacant_name(room, None);
                 self.pin_tokens(room);
             }
             RoomChange::Archived(is_archived) => {

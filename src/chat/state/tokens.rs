@@ -74,6 +74,17 @@ impl State {
         Ok(!revoked.is_empty())
     }
 
+    /// Revokes all keys of an account except the caller's, including those that have logged out.
+    pub(super) fn revoke_all(&mut self, account: AccountId, caller: By, items: &mut Items) -> Result<(), Code> {
+        for key in self.accounts.former_keys.keys_of(Owner::Account(account)) {
+            if let Some(kind @ FormerKey::LoggedOut) = self.accounts.former_keys.get_mut(&key) {
+                *kind = FormerKey::RevokedLogin;
+            }
+        }
+        let keys = self.accounts.keys_of(account).map(|(key, _)| *key).filter(|key| By::Key(*key) != caller);
+        self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, items).map(drop)
+    }
+
     /// Remembers tokens as revoked and login keys as `logins`, and ends the sessions that they still have under other
     /// names than the account's.
     pub(super) fn retire_keys(&mut self, account: AccountId, keys: &[KeyId], logins: FormerKey) {
@@ -102,9 +113,7 @@ impl State {
     /// belonged to. A script does not notice that it has become a guest.
     pub(crate) fn may_mean_private_room(&self, key: &KeyId, folded: &str) -> bool {
         match self.accounts.former_keys.entry(key) {
-            // A token may never have seen the account's rooms, so the answer must not depend on them.
-            Some(Entry { value: FormerKey::RevokedToken, .. }) => true,
-            None => self.is_hardened() && self.accounts.key(key).is_some_and(|key| key.is_expired(self.clock.time_ms)),
+            None => false,
             Some(&Entry { owner: Owner::Account(account), rank, .. }) if self.accounts.get(account).is_some() => {
                 // The answer must not reveal rooms that were created later.
                 self.rooms.private_meanings(account, folded).any(|room| room.0 <= rank)

@@ -21,7 +21,7 @@ impl Log {
         self.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HARDENED }));
     }
 
-    fn create_room(&mut self, session: SessionId, room: &str, or_find: bool) -> Result<RoomId, Code> {
+    pub(super) fn create_room(&mut self, session: SessionId, room: &str, or_find: bool) -> Result<RoomId, Code> {
         match self.does(session, Act::Create { room: name(room), or_find }) {
             Outcome::Room { room, .. } => Ok(room),
             Outcome::Refused(code) => Err(code),
@@ -38,7 +38,7 @@ impl Log {
         assert_eq!(self.does(session, Act::Change { room, change: RoomChange::Name(name(to)) }), Outcome::Done);
     }
 
-    fn issue(&mut self, issuer: u8, token: NewKey) -> Result<(), Code> {
+    pub(super) fn issue(&mut self, issuer: u8, token: NewKey) -> Result<(), Code> {
         let change = Change::AddKey { account: self.account("ann").id, generation: 0, key: token };
         self.change(By::Key(key(issuer)), "ann", change).0
     }
@@ -52,7 +52,7 @@ impl Log {
         assert_eq!(self.change(By::Key(key(n)), "ann", Change::LogOut { account: self.account("ann").id }).0, Ok(()));
     }
 
-    fn room_token(&mut self, n: u8, room: &str) -> SessionId {
+    pub(super) fn room_token(&mut self, n: u8, room: &str) -> SessionId {
         self.issue(1, NewKey { reach: Reach { scope: Scope::Write, rooms: vec![room.into()] }, ..new_key(n) }).unwrap();
         self.open("ann", n)
     }
@@ -434,13 +434,15 @@ fn a_former_login_key_keeps_no_session_and_publishes_nothing_meant_for_a_private
 }
 
 #[test]
-fn a_revoked_token_finds_no_room_as_a_guest() {
-    let (mut log, [ann, ..]) = hardened();
-    log.gather(ann, Some("pay"), &[]).unwrap();
+fn a_revoked_or_expired_token_does_not_become_a_guest() {
+    let (mut log, _) = hardened();
     log.room_token(10, "lobby");
     log.log_out(10);
-    let guest = log.open("box", 10);
-    assert_eq!(["pay", "other", "lobby"].map(|name| log.target(guest, name)), [Err(Code::LoginNeeded); 3]);
+    log.issue(1, NewKey { expires_ms: log.state.clock().time_ms + 5_000, ..new_key(11) }).unwrap();
+    let alias = log.open("alias", 11);
+    log.age_ms += 10_000;
+    assert_eq!(log.does(alias, Act::Rename { name: name("other") }), refused(Code::LoginNeeded));
+    assert_eq!([10, 11].map(|n| log.try_open("box", n, 99)), [Err(Code::LoginNeeded); 2]);
     assert_eq!(log.issue(1, new_key(10)), Err(Code::KeyRevoked));
 }
 

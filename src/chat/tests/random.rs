@@ -156,6 +156,7 @@ fn random_change(rng: &mut Rng, state: &State, name: Name) -> AccountCommand<'st
         4..=5 => Change::AddKey { account, generation, key: new },
         6 if rng.chance(30) => Change::LogOut { account },
         6 => Change::RemoveKeys { account, keys: vec![id, key(1)] },
+        7 if rng.chance(30) => Change::PasswordAndRevoke { account, hash },
         7 => Change::Password { account, generation, hash },
         8 => Change::Rank { account, rank },
         9 => Change::Suspend { account, is_suspended: rng.chance(50) },

@@ -38,6 +38,7 @@ fn write_admin_ask(ask: &AdminAsk, out: &mut Writer<'_>) {
                 AccountChange::Suspended(is_suspended) => out.field((1u8, is_suspended)),
                 AccountChange::Password(password) => out.field((2u8, password)),
                 AccountChange::Deleted => out.field(3u8),
+                AccountChange::PasswordAndRevoke(password) => out.field((4u8, password)),
             }
         }
         AdminAsk::Invite { code, uses, expires_ms } => out.field((11u8, code, uses, expires_ms)),
@@ -79,6 +80,7 @@ fn read_admin_ask(kind: u8, fields: &mut Reader<'_>) -> Result<AdminAsk, Error> 
                 1 => AccountChange::Suspended(fields.field()?),
                 2 => AccountChange::Password(fields.field()?),
                 3 => AccountChange::Deleted,
+                4 => AccountChange::PasswordAndRevoke(fields.field()?),
                 other => return Err(unknown("change", other)),
             };
             AdminAsk::Change { name, change }

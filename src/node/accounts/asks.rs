@@ -79,8 +79,10 @@ impl Node {
                     let mut info = key_info(id, key, own);
                     // A room's current name is shown only to a caller who may read the room.
                     for (name, pin) in info.reach.rooms.iter_mut().zip(accounts.pins(id)) {
-                        if let Some(Ok(Some(room))) = pin.map(|room| self.room_for(conn, room)) {
-                            *name = room.name.folded.clone();
+                        match pin.map(|room| self.room_for(conn, room)) {
+                            Some(Ok(Some(room))) => *name = room.name.folded.clone(),
+                            Some(_) if self.account_on(conn) != Some(account.id) => *name = "(hidden)".into(),
+                            _ => {}
                         }
                     }
                     info
@@ -122,35 +124,7 @@ impl Node {
                 return Ok(Some(AccountTold::Accounts(page, more)));
             }
             AdminAsk::Add { name, password, rank } => return self.add_account(asker, &name, password, rank),
-            AdminAsk::Change { name, change } => {
-                let account = self.account_of(conn, &name);
-                // What is gone was deleted before.
-                if matches!((&account, &change), (Err(Code::NoSuchAccount), AccountChange::Deleted)) {
-                    return Ok(Some(AccountTold::Done));
-                }
-                let account = account?;
-                let (id, generation, name) = (account.id, account.generation, account.name.shown.to_string());
-                let (by, author) = self.author(conn);
-                let change = match change {
-                    AccountChange::Rank(rank) => Change::Rank { account: id, rank },
-                    AccountChange::Suspended(is_suspended) => Change::Suspend { account: id, is_suspended },
-                    AccountChange::Deleted => Change::Delete { account: id },
-                    // This needs no old password, so it would turn a token into a login.
-                    AccountChange::Password(_) if self.uses_token(conn) && self.account_on(conn) == Some(id) => {
-                        return Err(Code::NotPermitted);
-                    }
-                    AccountChange::Password(password) => {
-                        let change = Change::Password { account: id, generation, hash: None };
-                        if !password.0.is_empty() {
-                            check_password(&password)?;
-                            let next = Next::Propose(asker.command(by, &author, &name, change));
-                            return self.hash(asker, None, Some(password), next).map(|()| None);
-                        }
-                        change
-                    }
-                };
-                self.give(asker, by, &author, &name, change)?;
-            }
+            AdminAsk::Change { name, change } => return self.change_account(asker, &name, change),
             AdminAsk::Invite { code, uses, expires_ms } => {
                 let (by, author) = self.author(conn);
                 let change = Change::Invite { code: auth::invitation_id(&code.0), uses, expires_ms };
@@ -184,6 +158,35 @@ impl Node {
                 let (by, author) = self.author(conn);
                 self.give(asker, by, &author, "", Change::Unban { network })?;
             }
+        }
+        Ok(None)
+    }
+
+    fn change_account(&mut self, asker: Asker, name: &str, change: AccountChange) -> Result<Option<AccountTold>, Code> {
+        let found = match self.account_of(asker.conn, name) {
+            Err(Code::NoSuchAccount) if change == AccountChange::Deleted => return Ok(Some(AccountTold::Done)),
+            found => found?,
+        };
+        let (account, generation, hash) = (found.id, found.generation, None);
+        let (change, password) = match change {
+            AccountChange::Rank(rank) => (Change::Rank { account, rank }, None),
+            AccountChange::Suspended(is_suspended) => (Change::Suspend { account, is_suspended }, None),
+            AccountChange::Deleted => (Change::Delete { account }, None),
+            AccountChange::Password(new) => (Change::Password { account, generation, hash }, Some(new)),
+            AccountChange::PasswordAndRevoke(new) => (Change::PasswordAndRevoke { account, hash }, Some(new)),
+        };
+        // A reset needs no old password, so it would turn a token into a login.
+        if password.is_some() && self.uses_token(asker.conn) && self.account_on(asker.conn) == Some(account) {
+            return Err(Code::NotPermitted);
+        }
+        let (by, author) = self.author(asker.conn);
+        let command = asker.command(by, &author, &found.name.shown, change);
+        match password.filter(|password| !password.0.is_empty()) {
+            Some(password) => {
+                check_password(&password)?;
+                self.hash(asker, None, Some(password), Next::Propose(command))?;
+            }
+            None => self.send_change(asker, command)?,
         }
         Ok(None)
     }
@@ -235,7 +238,10 @@ impl Node {
                 _ if existing.rank < rank => Err(Code::NameOwned),
                 None if existing.password.is_some() => Err(Code::NameOwned),
                 None => Ok(Some(AccountTold::Done)),
-                Some(password) => self.hash(asker, Some((&name, password)), None, Next::Acknowledge).map(|()| None),
+                Some(password) => {
+                    self.desk.limits.repeat(self.now.tick, self.config.servers.len(), &name, asker.origin)?;
+                    self.hash(asker, Some((&name, password)), None, Next::Acknowledge).map(|()| None)
+                }
             };
         }
         self.confusables.check_account(&self.state, &name, true)?;

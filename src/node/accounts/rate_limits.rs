@@ -48,6 +48,16 @@ impl RateLimits {
             ],
             None => vec![(Attempts::RegistrationsFrom(origin), shared)],
         };
+        self.spend(now, costs)
+    }
+
+    /// Counts a password check of `user add`. Only failures add up, because a script may repeat it for many accounts.
+    pub fn repeat(&mut self, now: Tick, servers: usize, name: &Name, origin: Origin) -> Result<(), Code> {
+        let cost = limits::LOGIN_TRY_TIME.times(servers as u64);
+        self.spend(now, vec![(Attempts::NameFrom(name.folded.clone(), origin), cost)])
+    }
+
+    fn spend(&mut self, now: Tick, costs: Vec<(Attempts, Span)>) -> Result<(), Code> {
         if costs.iter().any(|(key, _)| self.attempts.wait(now, key).is_some()) {
             return Err(Code::TooManyTries);
         }

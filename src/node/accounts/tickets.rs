@@ -41,6 +41,7 @@ fn operation(request: &AccountAsk) -> String {
                 AccountChange::Rank(rank) => format!("rank {} {name}", rank.name()),
                 AccountChange::Suspended(is_suspended) => format!("suspend {is_suspended} {name}"),
                 AccountChange::Password(_) => format!("set-password {name}"),
+                AccountChange::PasswordAndRevoke(_) => format!("set-password-and-revoke {name}"),
                 AccountChange::Deleted => format!("delete {name}"),
             },
             AdminAsk::Invite { code, .. } => format!("invite {}", number(auth::invitation_id(&code.0))),

@@ -227,3 +227,15 @@ fn repeating_a_registration_needs_the_same_password() {
     let requests = vec![register("ann", "ann-password", 1), register("ann", "other-password", 1)];
     assert_eq!(server_with_ann().pipeline(ANN, 0, requests), [Ok(()), Err(Code::WrongPassword)]);
 }
+
+#[test]
+fn adding_an_existing_account_is_rate_limited_only_for_wrong_passwords() {
+    let mut server = server_with_ann();
+    server.step(Input::Client(ANN, Ask::Identify { key: KeySecret(operator_key("test", None)) }));
+    let mut add = |password: &str| {
+        let request = AdminAsk::Add { name: "ann".into(), password: Hidden(password.into()), rank: Rank::Member };
+        server.account_request(ANN, AccountAsk::Administer(request))
+    };
+    assert!((0..500).all(|_| add("ann-password").is_ok()));
+    assert!((0..50).any(|_| add("wrong-password") == Err(Code::TooManyTries)));
+}

@@ -1,11 +1,10 @@
-//! Runs the account commands of `syncnetctl`. They use only requests of feature level 5, so they work before an upgrade.
+//! Runs the account commands of `syncnetctl`.
 
 use std::time::Duration;
 
 use super::{admin, all, keys_of_accounts, show};
 use crate::agent::calls::{Event, Options, Question};
 use crate::cli::accounts::Admin;
-use crate::limits;
 use crate::programs::asking::{Asker, Failed};
 use crate::programs::render::clean;
 use crate::programs::{REFUSED, refusal_code};
@@ -24,7 +23,7 @@ pub fn administer(
     timeout: Duration,
 ) -> Result<Vec<String>, Failed> {
     let connect = || Asker::start(options.clone(), trust.clone(), None).map(|asker| Connection { asker, timeout });
-    let (command, revoked) = match command {
+    match command {
         Admin::Users => return Ok(show(&all(options, trust, Some(timeout))?, "", json)),
         Admin::AllKeys => {
             let AccountTold::Accounts(accounts, _) = all(options, trust, Some(timeout))? else {
@@ -36,19 +35,10 @@ pub fn administer(
             }
             return Ok(keys_of_accounts(&keys, json));
         }
-        Admin::PasswordAndRevoke { name, password } => (Admin::Password { name: name.clone(), password }, Some(name)),
-        command => (command, None),
-    };
-    let Some((request, mut summary)) = admin(command)? else { return Ok(Vec::new()) };
-    let mut connection = connect()?;
-    let response = connection.request(request.clone())?.map_err(|rejection| explain(&request, rejection))?;
-    // The password changes first, or the old one could log in again.
-    if let Some(name) = revoked {
-        let incomplete = |(code, text)| (code, format!("the password was changed, but keys may remain valid: {text}"));
-        let keeps_own = connection.revoke_keys(&name).map_err(incomplete)?;
-        let exception = if keeps_own { ", except the one that ran this command" } else { "" };
-        summary = format!("{} has another password; all logins and tokens are revoked{exception}", clean(&name));
+        _ => {}
     }
+    let Some((request, summary)) = admin(command)? else { return Ok(Vec::new()) };
+    let response = connect()?.request(request.clone())?.map_err(|rejection| explain(&request, rejection))?;
     Ok(show(&response, &summary, json))
 }
 
@@ -101,19 +91,5 @@ impl Connection {
             Err((Code::NoSuchAccount, _)) => Ok(Vec::new()),
             Err(rejection) => Err(failure(rejection)),
         }
-    }
-
-    /// Revokes all keys of an account except the caller's. Returns whether that one belongs to the account.
-    fn revoke_keys(&mut self, name: &str) -> Result<bool, Failed> {
-        // A key can add others until it is revoked, so the list is read again each time.
-        for _ in 0..2 * limits::KEYS_PER_ACCOUNT_MAX {
-            let keys = self.keys(name)?;
-            let Some(key) = keys.iter().find(|key| !key.is_own) else { return Ok(!keys.is_empty()) };
-            match self.request(AccountAsk::RemoveKey { name: name.to_string(), which: key.id.clone() })? {
-                Ok(_) | Err((Code::NoSuchKey, _)) => {}
-                Err(rejection) => return Err(failure(rejection)),
-            }
-        }
-        Err((REFUSED, format!("new keys keep appearing: run `syncnetctl user suspend {}` and try again", clean(name))))
     }
 }

@@ -156,6 +156,7 @@ impl Checker {
                 actor.require(&self.model, Permission::Write(item.room))?;
                 if let Some(account) = actor.account {
                     names::confirm(&mut self.model, item.room, account);
+                    self.model.rooms.entry(item.room).and_modify(|room| room.users.extend([account]));
                 }
                 let message =
                     Message::new(item, actor.into(), sent.map_or("", |sent| &sent.replacement_key), self.index);

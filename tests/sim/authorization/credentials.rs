@@ -68,7 +68,8 @@ fn is_request_for(model: &Model, request: &AccountAsk, change: &Change) -> bool 
             (AccountChange::Suspended(new), Change::Suspend { account, is_suspended }) => {
                 new == is_suspended && is_named(name, account)
             }
-            (AccountChange::Password(new), Change::Password { account, hash, .. }) => {
+            (AccountChange::Password(new), Change::Password { account, hash, .. })
+            | (AccountChange::PasswordAndRevoke(new), Change::PasswordAndRevoke { account, hash }) => {
                 is_hash(new, hash) && is_named(name, account)
             }
             (AccountChange::Deleted, Change::Delete { account }) => is_named(name, account),
@@ -194,6 +195,14 @@ fn execute(
             Change::Password { account, .. },
         ) => {
             model.accounts.entry(*account).and_modify(|account| account.password = new.0.clone());
+            "passwords changed"
+        }
+        (
+            AccountAsk::Administer(AdminAsk::Change { change: AccountChange::PasswordAndRevoke(new), .. }),
+            Change::PasswordAndRevoke { account, .. },
+        ) => {
+            model.accounts.entry(*account).and_modify(|account| account.password = new.0.clone());
+            model.revoke_all(*account, credential);
             "passwords changed"
         }
         (_, Change::Rank { account, rank }) => {

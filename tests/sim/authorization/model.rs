@@ -28,6 +28,7 @@ pub enum Credential {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Permission<'a> {
+    UseSession,
     Read(RoomId),
     Write(RoomId),
     /// Edit or delete other users' messages, and mute, remove or ban members.
@@ -87,7 +88,7 @@ pub struct Room {
     pub roles: BTreeMap<AccountId, Standing>,
     /// Members who got the room's current name from another user, and have not posted in it since.
     pub unconfirmed: BTreeSet<AccountId>,
-    /// Accounts that have posted in the room or have had a token for it.
+    /// Accounts that have posted in the room.
     pub users: BTreeSet<AccountId>,
     pub was_renamed: bool,
 }
@@ -127,8 +128,8 @@ pub struct Model {
     /// Keys that must never belong to an account again, oldest first.
     pub revoked: Vec<KeyNumber>,
     pub revoked_tokens: BTreeSet<KeyNumber>,
-    /// For each former login key, its account's `private_names` at the time when it was removed.
-    pub former_logins: BTreeMap<KeyNumber, BTreeMap<(AccountId, String), RoomId>>,
+    /// For each former login key, its account and that account's `private_names` at the time when it was removed.
+    pub former_logins: BTreeMap<KeyNumber, (AccountId, BTreeMap<String, RoomId>)>,
     pub invitations: BTreeMap<String, Invitation>,
     pub rooms: BTreeMap<RoomId, Room>,
     /// The rooms in the order in which they got their names. A room's last entry counts.
@@ -149,6 +150,7 @@ impl Model {
         let may_create = |name: &str| key.is_none_or(|key| key.rooms.is_empty() || key.rooms.get(name) == Some(&None));
         let writes = scope >= Scope::Write;
         match permission {
+            Permission::UseSession => true,
             Permission::Read(room) => has_role(room, Standing::Muted),
             Permission::Write(room) => writes && has_role(room, Standing::Member) && !self.rooms[&room].is_archived,
             Permission::Moderate(room) => scope == Scope::All && has_role(room, Standing::Moderator),
@@ -189,6 +191,12 @@ impl Model {
             return (!self.accounts[&key.account].is_suspended).then_some(key.scope);
         }
         match (credential, self.effective_auth(context)) {
+            // A revoked or expired token is not a guest.
+            (Credential::Key(number), _)
+                if self.revoked_tokens.contains(&number) || self.keys.contains_key(&number) =>
+            {
+                None
+            }
             (Credential::Operator, _) => Some(Scope::All),
             (Credential::ClusterToken, _) => Some(Scope::Write),
             (Credential::Bearer(_) | Credential::Invalid, _) | (_, Auth::Closed) => None,
@@ -221,16 +229,25 @@ impl Model {
             self.revoked_tokens.insert(number);
         } else {
             let names = self.private_names.iter().filter(|((owner, _), _)| *owner == account);
-            self.former_logins.insert(number, names.map(|(name, room)| (name.clone(), *room)).collect());
+            self.former_logins
+                .insert(number, (account, names.map(|((_, name), room)| (name.clone(), *room)).collect()));
         }
         while let Some((&child, _)) = self.keys.iter().find(|(_, key)| key.parent == Some(number)) {
             self.remove_key(account, child, false);
         }
     }
 
+    /// Revokes the account's present and former keys, except the caller's.
+    pub fn revoke_all(&mut self, account: AccountId, caller: Credential) {
+        self.revoked.extend(self.former_logins.iter().filter(|(_, it)| it.0 == account).map(|(number, _)| *number));
+        for number in (0..=KeyNumber::MAX).filter(|number| Credential::Key(*number) != caller) {
+            self.remove_key(account, number, false);
+        }
+    }
+
     pub fn delete_account(&mut self, account: AccountId) {
         self.accounts.remove(&account);
-        self.revoked.extend(self.keys.extract_if(.., |_, key| key.account == account).map(|(number, _)| number));
+        (0..=KeyNumber::MAX).for_each(|number| self.remove_key(account, number, false));
         self.private_names.retain(|(owner, _), _| *owner != account);
         for room in self.rooms.keys().copied().collect::<Vec<_>>() {
             self.assign(room, account, None);

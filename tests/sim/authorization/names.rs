@@ -41,17 +41,17 @@ pub fn resolve(model: &Model, account: Option<AccountId>, name: &str) -> Resolut
 /// Returns whether a request that names a room may be directed to `room`.
 pub fn means(model: &Model, credential: Credential, name: &str, room: RoomId, context: Context) -> bool {
     let (name, key) = (name.to_lowercase(), model.key(credential, context));
-    key.is_some_and(|key| key.rooms.get(&name) == Some(&Some(room)))
-        || resolve(model, key.map(|key| key.account), &name) == Resolution::Room(room)
+    let has_name = model.rooms.get(&room).is_some_and(|room| room.name == name);
+    key.is_some_and(|key| {
+        key.rooms.get(&name) == Some(&Some(room)) || (has_name && key.rooms.values().eq([&Some(room)]))
+    }) || resolve(model, key.map(|key| key.account), &name) == Resolution::Room(room)
 }
 
-/// Returns whether the credential is a revoked token, or a former login key that knew the name as a private room, as its
-/// account still does.
+/// Returns whether the credential is a former login key that knew the name as a private room, as its account still does.
 pub fn meant_private_room(model: &Model, credential: Credential, name: &str) -> bool {
     let Credential::Key(number) = credential else { return false };
-    let mut known = model.former_logins.get(&number).into_iter().flatten();
-    model.revoked_tokens.contains(&number)
-        || known.any(|(key, room)| key.1 == name.to_lowercase() && model.private_names.get(key) == Some(room))
+    let (Some((account, known)), name) = (model.former_logins.get(&number), name.to_lowercase()) else { return false };
+    known.get(&name).is_some_and(|room| model.private_names.get(&(*account, name)) == Some(room))
 }
 
 /// Frees a name, because the account is about to give it to a room explicitly.
@@ -73,6 +73,9 @@ pub fn introduce(model: &mut Model, id: RoomId, member: AccountId, actor: Option
     room.unconfirmed.insert(member);
     if visible_rooms(model, Some(member), &name) == [id] && !model.former_public_names.contains(&name) {
         model.private_names.entry((member, name)).or_insert(id);
+    } else if resolve(model, Some(member), &name) == Resolution::Ambiguous {
+        // Only the account itself can make a rejected name usable.
+        model.private_names.entry((member, name)).or_insert(RoomId(0));
     }
 }
 
@@ -91,7 +94,6 @@ pub fn contest(model: &mut Model, id: RoomId, member: AccountId, inviter: Option
 
 /// Records that the account has posted in the room or issued a token for it. That does not resolve an ambiguity.
 pub fn confirm(model: &mut Model, room: RoomId, account: AccountId) {
-    model.rooms.entry(room).and_modify(|room| room.users.extend([account]));
     if resolve(model, Some(account), &model.rooms[&room].name) != Resolution::Ambiguous
         && let Some(room) = model.rooms.get_mut(&room)
     {

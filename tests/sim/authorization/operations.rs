@@ -50,7 +50,8 @@ pub fn apply(model: &mut Model, actor: Actor, act: &Act<'_>, outcome: &Outcome) 
         (Act::Place { room, person, standing }, _) => assign_role(model, actor, *room, person, *standing),
         (Act::Change { room, change }, _) => change_room(model, actor, *room, change),
         (Act::Topic { room, .. }, _) => actor.require(model, Permission::Write(*room)).map(|()| "topics set"),
-        (Act::Leave { .. } | Act::Rename { .. } | Act::Close, _) => Ok("session operations"),
+        (Act::Rename { .. }, _) => actor.require(model, Permission::UseSession).map(|()| "session operations"),
+        (Act::Leave { .. } | Act::Close, _) => Ok("session operations"),
         _ => Err(format!("the model has no rule for this operation with {outcome:?}")),
     }
 }
@@ -143,6 +144,7 @@ fn change_room(model: &mut Model, actor: Actor, id: RoomId, change: &RoomChange)
     }
     match change {
         RoomChange::Name(name) => {
+            actor.require(model, Permission::ManageAccount(actor.account.unwrap_or_default()))?;
             let (name, before) = (name.shown.to_lowercase(), model.rooms[&id].clone());
             names::reclaim(model, actor.account, &name);
             if name != before.name {

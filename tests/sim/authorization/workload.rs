@@ -195,6 +195,7 @@ impl Workload<'_> {
             0 => AdminAsk::Change { name, change: AccountChange::Deleted },
             1..9 => AdminAsk::Change { name, change: AccountChange::Suspended(self.rng.chance(15)) },
             9..12 => AdminAsk::Change { name, change: AccountChange::Rank(rank) },
+            12 if self.rng.chance(50) => AdminAsk::Change { name, change: AccountChange::PasswordAndRevoke(password) },
             12..14 => AdminAsk::Change { name, change: AccountChange::Password(password) },
             14..18 => AdminAsk::Invite { code, uses: 1, expires_ms: self.time_ms + self.rng.between(500, 8_000) },
             18 => AdminAsk::Uninvite { which: invitation_id(&code.0).short() },
