@@ -177,15 +177,24 @@ impl Resident {
         let name = waiting.posting.room.clone();
         let room = self.rooms.get(&name).copied();
         let ticket = self.ticket(waiting);
-        match room {
-            Some(room) => self.say(now, ticket, room, false),
+        match (room, self.has_account()) {
+            (Some(room), false) => self.say(now, ticket, room, false),
             // Only in its session does a name mean the account's private room rather than a public one.
-            None if !KeySecret(self.options.key).is_none() => self.create(now, ticket),
-            None => {
-                let question = Question::Lookup { name, fresh: false };
+            (None, true) => self.create(now, ticket),
+            // This server may lag behind a change that gave an account's cached name to a private room.
+            (_, fresh) => {
+                let question = Question::Lookup { name, fresh };
                 self.step(now, Input::Call(Call::Ask { ticket, question }));
             }
         }
+    }
+
+    fn has_account(&self) -> bool {
+        !KeySecret(self.options.key).is_none()
+    }
+
+    fn cached_room(&self, ticket: Ticket) -> Option<RoomId> {
+        self.rooms.get(&self.waiting.get(&ticket)?.posting.room).copied()
     }
 
     /// The connection that was wished for is there.
@@ -250,10 +259,13 @@ impl Resident {
 
     fn event(&mut self, now: Tick, event: Event) {
         match event {
-            Event::Room { ticket, room, .. } => match room {
-                Some(info) => self.found(now, ticket, info.room),
-                None => self.create(now, ticket),
-            },
+            Event::Room { ticket, room: Some(info), fresh }
+                if !self.has_account() || (fresh && self.cached_room(ticket) == Some(info.room)) =>
+            {
+                self.found(now, ticket, info.room)
+            }
+            Event::Room { ticket, .. } => self.create(now, ticket),
+            Event::AskRefused { ticket, .. } if self.has_account() => self.create(now, ticket),
             Event::Done { ticket, outcome: Outcome::Room { room, .. }, .. } => self.found(now, ticket, room),
             Event::Done { ticket, seq, outcome, .. } => {
                 let sent = self.waiting.get(&ticket).and_then(|waiting| waiting.sent);

@@ -263,10 +263,10 @@ impl Sender {
                 _ => Err(self.no_room(Code::Malformed)),
             },
             Event::Room { ticket, room, fresh } if asked == Some(ticket) => match room {
-                Some(info) => self.first_again(Room::Known(info.room)),
+                Some(info) if fresh => self.first_again(Room::Known(info.room)),
                 None if fresh => Err(self.no_room(Code::NoSuchRoom)),
-                None => {
-                    // A server without a quorum may not know it; the line's deadline bounds how often it is asked.
+                _ => {
+                    // For a server without a quorum the name may still mean another room. The deadline bounds the retries.
                     std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_REST.0));
                     let deadline = match self.room {
                         Room::Asked(_, deadline) => deadline,

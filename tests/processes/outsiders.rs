@@ -14,7 +14,7 @@ use syncnet::wire::frame::{Split, split};
 use super::hostile::{frame_of, hello};
 use crate::support::PATIENCE;
 use crate::support::cluster::{Cluster, Options};
-use crate::support::run::run;
+use crate::support::run::{run, spawn};
 
 /// A client of raw frames.
 struct Raw {
@@ -243,4 +243,32 @@ fn a_script_on_a_logged_out_machine_does_not_publish_to_the_name_of_a_private_ro
     assert!(is_rejected(&["pay"]));
     assert!(is_rejected(&["--no-create", "pay"]));
     send(&["news"]).code(0);
+}
+
+#[test]
+fn a_lagging_server_does_not_send_to_the_room_that_a_name_used_to_mean() {
+    let mut cluster = Cluster::start(Options::default());
+    syncnet(&cluster, "ann", &["login", "--new", "ann"]);
+    let token = syncnet(&cluster, "ann", &["token", "new", "--scope", "all", "test"]);
+    let mut ann = Raw::open(&cluster, "server3", "ann", &token);
+    let created = ann.act(Act::Create { room: "hr".into(), or_find: false });
+    let Outcome::Room { room, .. } = created else { panic!("{created:?}") };
+    // A restarted server knows an entry as committed only if a later one says so.
+    for _ in 0..2 {
+        cluster.ask("server1", &get("/hr/publish?message=public", &token));
+    }
+    cluster.stop("server1");
+    ann.act(Act::Change { room, change: RoomChange::Name("old".into()) });
+    ann.act(Act::Gather { name: Some("hr".into()), people: Vec::new() });
+    cluster.kill_all();
+    cluster.launch("server1");
+    let address = cluster.address("server1");
+    let mut send = cluster.command("syncnet", &["send", "-s", &address, "--only", "--no-create", "hr", "private"]);
+    send.env("SYNCNET_KEY_FILE", cluster.path("ann")).env("SYNCNET_USER", "ann");
+    let send = spawn(send);
+    // This ends after the server has begun to answer without a quorum.
+    cluster.syncnet(&["send", "-s", &address, "--only", "--timeout", "4", "lobby", "x"], "");
+    cluster.launch("server2");
+    send.end().code(0);
+    assert_eq!(cluster.messages("server1", "old").texts("text"), ["public"; 2]);
 }

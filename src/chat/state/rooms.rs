@@ -82,6 +82,7 @@ impl State {
                 return Err(Code::RoomExists);
             }
             Some(name) => {
+                self.check_private_name(name)?;
                 let mut group = Group::of(Privacy::Members, all.iter().copied());
                 group.numbered_for =
                     all.into_iter().filter(|person| self.rooms.is_taken_for(*person, name, room)).collect();
@@ -101,6 +102,12 @@ impl State {
         let room = self.make_room(id, room, &name, group)?;
         items.push(room.place(false));
         Ok(found(room, true))
+    }
+
+    /// Rejects a name like `plans~4711`, which could take the numbered name of another room from its members.
+    fn check_private_name(&self, name: &Name) -> Result<(), Code> {
+        let is_numbered = name.folded.rsplit_once('~').is_some_and(|(_, id)| id.parse::<u64>().is_ok());
+        if is_numbered && self.is_hardened() { Err(Code::ConfusableName) } else { Ok(()) }
     }
 
     /// Finds the direct message of exactly these accounts, and brings back those who have left it.
@@ -270,6 +277,9 @@ impl State {
         }
         match change {
             RoomChange::Name(name) => {
+                if privacy == Privacy::Members {
+                    self.check_private_name(name)?;
+                }
                 let is_public_name = privacy == Privacy::Everybody
                     && self.rooms.named(&name.folded).is_some_and(|other| other.id != room);
                 if is_public_name || self.rooms.holder(own, &name.folded).is_some_and(|other| other.id != room) {

@@ -525,9 +525,10 @@ fn a_later_public_room_does_not_capture_the_name_for_new_members() {
 
 #[test]
 fn a_numbered_name_does_not_capture_a_private_room_that_is_called_so() {
-    let (mut log, [ann, bob, _]) = hardened();
-    let literal = format!("v~{}", log.state.applied().0 + 2);
+    let (mut log, [ann, bob, _]) = people();
+    let literal = format!("v~{}", log.state.applied().0 + 3);
     let own = log.gather(ann, Some(&literal), &[]).unwrap();
+    log.harden();
     assert_eq!(format!("v~{}", log.gather(bob, Some("v"), &["ann"]).unwrap()), literal);
     assert_eq!(log.target(ann, &literal), Ok(own));
 }

@@ -106,3 +106,12 @@ fn a_token_for_a_room_cannot_rename_it() {
         [refused(Code::NotPermitted), Outcome::Done]
     );
 }
+
+#[test]
+fn a_private_room_cannot_take_a_numbered_name() {
+    let (mut log, [ann, ..]) = hardened();
+    assert_eq!(log.gather(ann, Some("plans~16"), &[]), Err(Code::ConfusableName));
+    let room = log.gather(ann, Some("plans~old"), &[]).unwrap();
+    let change = RoomChange::Name(name("plans~16"));
+    assert_eq!(log.does(ann, Act::Change { room, change }), refused(Code::ConfusableName));
+}

@@ -183,7 +183,7 @@ impl Checker {
         let is_sender = sent.sender.credentials.iter().any(|presented| match (*presented, &sent.target) {
             (Credential::Bearer(number), _) => actor.credential == Credential::Key(number) && actor.account.is_some(),
             // The server posts for a local HTTP client that it admitted as a guest.
-            (Credential::Anonymous, Target::Name(_)) => {
+            (Credential::Anonymous, Target::Name(..)) => {
                 let was_open = since_sent().any(|model| model.effective_auth(actor.context) == Auth::Open);
                 actor.credential == Credential::ClusterToken && was_open
             }
@@ -192,8 +192,11 @@ impl Checker {
         ensure!(is_sender, "{sent:?} was accepted as {actor:?}");
         let is_meant = match &sent.target {
             Target::Id(id) => *id == room,
-            Target::Name(name) => {
-                since_sent().any(|model| names::means(model, actor.credential, name, room, actor.context))
+            Target::Name(name, committed) => {
+                // An account may mean a private room that a lagging server does not know yet.
+                let since = if actor.account.is_some() { *committed } else { sent.sender.applied };
+                self.models(since, self.index)
+                    .any(|model| names::means(model, actor.credential, name, room, actor.context))
             }
         };
         ensure!(is_meant, "{sent:?} went to the wrong room {room}");

@@ -25,7 +25,8 @@ pub struct Sender {
 #[derive(Clone, Debug)]
 pub enum Target {
     Id(RoomId),
-    Name(String),
+    /// With the last position that any server had applied when the request was sent.
+    Name(String, LogIndex),
 }
 
 /// A message or an edit.

@@ -305,7 +305,7 @@ impl Workload<'_> {
         self.client
             .sent
             .extend(format!("POST {path} HTTP/1.1\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len()).bytes());
-        let (sender, target) = (self.client.sender.clone(), Target::Name(room));
+        let (sender, target) = (self.client.sender.clone(), Target::Name(room, self.checker.index));
         self.checker.requests.texts.insert(text, SentText { sender, target, replacement_key: key.to_string() });
         false
     }
