@@ -35,10 +35,19 @@ export default async function closed() {
     // A revoked login leaves neither its key nor its messages in the browser.
     const key = () => ann.page.evaluate(() => localStorage.getItem("syncnet.key"));
     const revoked = await key();
+    const away = await ann.context.newPage();
+    await away.goto(`http://127.0.0.1:${http[0]}/#ops`);
+    const is_cached = () => away.evaluate(() => JSON.stringify(sessionStorage).includes("still here"));
+    await away.getByText("still here").first().waitFor();
+    await away.goto(`http://127.0.0.1:${http[0]}/v1/health`);
+    assert.ok(await is_cached());
     program("syncnetctl", ["token", "revoke", "ann", "browser", "--config", "cluster.toml"]);
     await ann.page.waitForSelector("#password");
     assert.notEqual(await key(), revoked);
     assert.ok(!(await ann.page.content()).includes("still here"));
+    await away.goBack();
+    await away.waitForSelector("#password");
+    assert.ok(!(await is_cached()));
   } finally {
     await end();
   }

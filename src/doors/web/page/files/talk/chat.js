@@ -106,6 +106,8 @@ export class Chat {
       for (const room of this.rooms.values()) if (this.read[room.id] >= room.seq) room.unread = room.mentions = 0;
       by.rooms();
     });
+    // A page from the back-forward cache has missed that event.
+    addEventListener("pageshow", ({ persisted }) => persisted && always.get("key", "") !== this.session.key && location.reload());
     setInterval(() => this.session.is_open && document.visibilityState === "visible" && this.look_around(), ROOMS_EVERY);
   }
 
@@ -216,6 +218,7 @@ export class Chat {
     }
     if (answer.code === "key_revoked") {
       always.set("key", (this.session.key = random(32)));
+      here.set("owner", this.session.key.slice(0, 8));
       return this.come(name, password, invitation);
     }
     if (answer.type === "refused") return answer.text;

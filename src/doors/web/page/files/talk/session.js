@@ -36,6 +36,10 @@ export class Session {
     this.by = by;
     this.key = always.get("key", "");
     if (!this.key) always.set("key", (this.key = random(32)));
+    // This tab may have been on another site while its user logged out.
+    const owner = this.key.slice(0, 8);
+    if (here.get("owner", owner) !== owner) sessionStorage.clear();
+    here.set("owner", owner);
     this.name = always.get("name", "");
     /** @type {{id: number, secret: string, next: number}} */
     this.state = here.get("session", { id: 0, secret: random(16), next: 1 });
