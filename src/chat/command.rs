@@ -173,7 +173,7 @@ pub enum Change {
     LogOut {
         account: AccountId,
     },
-    /// Sets the password and revokes all keys except the caller's, also those that logged out. Needs feature level 6.
+    /// Sets the password and revokes all keys, also those that logged out. Needs feature level 6.
     PasswordAndRevoke {
         account: AccountId,
         hash: Option<PasswordHash>,

@@ -59,7 +59,7 @@ impl Asker {
 }
 
 /// A request that waits until this server has applied all that was committed. A server that lags would not know a new
-/// password, invitation or account.
+/// password, key, invitation or account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Deferred {
     asker: Asker,
@@ -138,6 +138,12 @@ impl Node {
             AccountAsk::Administer(AdminAsk::Add { .. }) => {
                 self.may(conn, Wish::Administer).and(asks::check_form(&ask))
             }
+            AccountAsk::RemoveKey { .. }
+            | AccountAsk::Administer(AdminAsk::Change { .. } | AdminAsk::Uninvite { .. })
+                if asks::is_short(&ask) =>
+            {
+                Ok(())
+            }
             _ => return self.handle_account_request(asker, ask),
         };
         match checked {
@@ -148,7 +154,13 @@ impl Node {
 
     /// Continues a deferred request. `fresh` is false if there was no quorum.
     pub(super) fn resume_account_request(&mut self, Deferred { asker, request }: Deferred, fresh: bool) {
-        if fresh { self.handle_account_request(asker, request) } else { self.refuse(asker.conn, asker.id, Code::Busy) }
+        // A leaked token must not delay its revocation by using up its account's share of waiting reads.
+        let is_urgent = matches!(request, AccountAsk::RemoveKey { .. }) && self.serves();
+        if fresh || is_urgent {
+            self.handle_account_request(asker, request)
+        } else {
+            self.refuse(asker.conn, asker.id, Code::Busy)
+        }
     }
 
     fn handle_account_request(&mut self, asker: Asker, request: AccountAsk) {
@@ -162,8 +174,17 @@ impl Node {
         match response {
             Ok(Some(told)) => self.reply(asker.conn, Answer::Account { id: asker.id, told }),
             Ok(None) => {}
+            Err(Code::LoginNeeded) if self.may_have_missed_key(asker.conn) => {
+                self.refuse(asker.conn, asker.id, Code::Busy)
+            }
             Err(code) => self.refuse(asker.conn, asker.id, code),
         }
+    }
+
+    /// Returns whether the connection's key may be too new for this server, which has no quorum.
+    fn may_have_missed_key(&self, conn: ConnId) -> bool {
+        let is_ended = |key| self.state.accounts().is_ended_token(&key, self.now.wall_ms);
+        !self.serves() && self.key_of(conn).is_some_and(|key| !is_ended(key))
     }
 
     fn count_attempt(&mut self, asker: Asker, name: Option<&Name>) -> Result<(), Code> {

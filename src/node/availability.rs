@@ -8,13 +8,16 @@ use crate::chat::command::{Command, ServerCommand};
 use crate::chat::rights::Wish;
 use crate::limits;
 use crate::talk::{Answer, Code};
-use crate::types::{ConnId, Span, Tick};
+use crate::types::{ConnId, LogIndex, Span, Tick};
 
+const REPLAYING: &str = "this server is replaying its log: use another server, or retry later";
 const STALE: &str =
     "this server has had no quorum for longer than read_without_quorum allows: use another server, or retry later";
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct QuorumContact {
+    /// What the log showed as committed when this process started.
+    recovered: LogIndex,
     /// When this process last served with a quorum.
     last: Option<Tick>,
     /// No timestamp is requested before this.
@@ -23,7 +26,26 @@ pub(super) struct QuorumContact {
     is_stale: bool,
 }
 
+impl QuorumContact {
+    pub fn new(recovered: LogIndex) -> QuorumContact {
+        QuorumContact { recovered, ..QuorumContact::default() }
+    }
+}
+
 impl Node {
+    /// Returns whether the state is being rebuilt after a restart or the loss of the disk. It then passes through
+    /// rights that were revoked long ago. A server that cannot finish is treated like one without a quorum.
+    pub(super) fn is_replaying(&self) -> bool {
+        let recovered = self.access.contact.recovered;
+        let refills = recovered == LogIndex(0) && self.cluster.leader().is_some() && !self.applying.is_caught_up();
+        (self.state.applied() < recovered || refills) && !self.state.accounts().is_unused() && !self.is_stuck()
+    }
+
+    fn is_stuck(&self) -> bool {
+        self.halted.is_some()
+            || self.applying.stuck_since().is_some_and(|since| self.now.tick.since(since) >= APPLIES_STUCK)
+    }
+
     /// Returns the age of the last applied command, if there is one.
     fn last_command_age_ms(&self) -> Option<u64> {
         let time_ms = self.state.clock().time_ms;
@@ -44,16 +66,19 @@ impl Node {
         cut_off_ms >= limit.as_ms()
     }
 
-    /// Refuses a read if this server has been cut off for too long. Returns whether it did.
+    /// Refuses a read if this server replays its log or has been cut off for too long. Returns whether it did.
     pub(super) fn refuse_if_stale(&mut self, conn: ConnId, id: u64) -> bool {
         // A proxy session looks rooms up only to post in them.
-        if !self.is_stale() || self.connections.get(conn).is_none_or(|connection| connection.codec.is_none()) {
-            return false;
-        }
-        self.reply(conn, Answer::Refused { id, code: Code::Busy, text: STALE.to_string() });
+        let is_client = self.connections.get(conn).is_some_and(|connection| connection.codec.is_some());
+        let text = match is_client {
+            true if self.is_replaying() => REPLAYING,
+            true if self.is_stale() => STALE,
+            _ => return false,
+        };
+        self.reply(conn, Answer::Refused { id, code: Code::Busy, text: text.to_string() });
         // Clients retry `busy` at the same server, but fail over when the connection closes.
         if self.is_quorum_lost() {
-            self.end_streams(conn, STALE);
+            self.end_streams(conn, text);
         }
         true
     }
@@ -83,8 +108,7 @@ impl Node {
 
     /// Whether clients are well served here: a leader is known, and what it commits is applied.
     pub(super) fn serves(&self) -> bool {
-        let stuck = self.applying.stuck_since().is_some_and(|since| self.now.tick.since(since) >= APPLIES_STUCK);
-        self.cluster.leader().is_some() && self.halted.is_none() && self.applying.is_caught_up() && !stuck
+        self.cluster.leader().is_some() && self.applying.is_caught_up() && !self.is_stuck()
     }
 
     /// Whether this server has not served for so long that it is no mere change of leaders.

@@ -141,6 +141,7 @@ impl Node {
         let identity = ReplicaIdentity { server: me, directory, boot, replaced };
         let mut cluster = Cluster::new(Arc::clone(&config), identity, recovered, now, seed)?;
         cluster.applied(state.applied());
+        let contact = availability::QuorumContact::new(cluster.commit());
         Ok(Node {
             config,
             me,
@@ -183,7 +184,7 @@ impl Node {
             counted: figures::Counted::default(),
             memory: past::Memory::default(),
             presence: presence::Presence::default(),
-            access: identity::AccessControl::default(),
+            access: identity::AccessControl { contact, ..Default::default() },
         })
     }
 

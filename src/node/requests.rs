@@ -371,6 +371,10 @@ impl Node {
 
     /// Goes on with a session that this server knows. Whether it could be told.
     fn attach(&mut self, conn: ConnId, session: SessionId, secret: [u8; 16], fresh: bool) -> bool {
+        // Clients start reading as soon as they have their session.
+        if !fresh && self.is_replaying() {
+            return false;
+        }
         let Some(known) = self.state.session(session) else {
             return false;
         };

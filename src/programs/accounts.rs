@@ -141,6 +141,7 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
         let said = format!("{} {said}", clean(&name));
         (AdminAsk::Change { name, change }, said)
     };
+    let reset = |password: &Hidden| if password.0.is_empty() { "has no password" } else { "has another password" };
     let until = |days: Option<u64>| days.map_or(0, |days| now_ms() + days * DAY_MS);
     let (ask, said) = match admin {
         Admin::Users => (AdminAsk::Accounts { after: String::new() }, String::new()),
@@ -156,14 +157,18 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
         Admin::Rank { name, rank } => change(name, AccountChange::Rank(rank), &format!("is {} now", rank.name())),
         Admin::Password { name, password } => {
             let password = given(password, &name)?;
-            let said = "has another password; existing logins and tokens stay valid (--revoke-keys revokes them)";
-            change(name, AccountChange::Password(password), said)
+            let said =
+                format!("{}; existing logins and tokens stay valid (--revoke-keys revokes them)", reset(&password));
+            change(name, AccountChange::Password(password), &said)
         }
         Admin::PasswordAndRevoke { name, password } => {
             let password = given(password, &name)?;
-            let said = "has another password; all logins and tokens are revoked, except one that ran this command. \
-                        Delete key files that may have leaked before logging in again";
-            change(name, AccountChange::PasswordAndRevoke(password), said)
+            let said = format!(
+                "{}; all logins and tokens are revoked. \
+                        Delete key files that may have leaked before logging in again",
+                reset(&password)
+            );
+            change(name, AccountChange::PasswordAndRevoke(password), &said)
         }
         Admin::Delete { name } => change(name, AccountChange::Deleted, "has no account any more"),
         Admin::Invite { uses, days } => {

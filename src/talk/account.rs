@@ -127,6 +127,11 @@ impl KeySecret {
         let bytes = URL_SAFE_NO_PAD.decode(text.trim().strip_prefix(TOKEN_PREFIX)?).ok()?;
         bytes.try_into().ok().map(KeySecret).filter(|key| !key.is_none())
     }
+
+    /// Returns whether a text is meant as a token, even if it is damaged. Short ones may be user names.
+    pub(crate) fn resembles_token(text: &str) -> bool {
+        text.split_once(TOKEN_PREFIX).is_some_and(|(_, rest)| rest.len() >= 24)
+    }
 }
 
 /// By which people, and programs that look for leaked secrets, know a token.
@@ -216,7 +221,7 @@ pub enum AccountChange {
     Password(Hidden),
     /// It is no more, and its name is free.
     Deleted,
-    /// Sets the password and revokes all keys except the caller's, in one step. Needs feature level 6.
+    /// Sets the password and revokes all keys, in one step. Needs feature level 6.
     PasswordAndRevoke(Hidden),
 }
 

@@ -193,6 +193,7 @@ fn a_post_for_a_private_room_never_reaches_a_public_room_of_the_same_name() {
     let bound = syncnet(&cluster, "ann", &["token", "new", "--room", "ops", "bound"]);
     syncnet(&cluster, "ann", &["send", "--no-create", "ops", "native"]);
     cluster.ask("server1", &get("/ops/publish?message=before", &token));
+    assert!(cluster.ask("server1", &get("/ops/publish?message=truncated", &token[..40])).contains("no_token"));
     ann.act(Act::Change { room, change: RoomChange::Name("old".into()) });
     assert!(syncnet(&cluster, "ann", &["token", "list", "--json"]).contains(r#"["old"]"#));
     let listed = crate::accounts::operator(&cluster, &["token", "list", "ann", "--json"]).code(0);

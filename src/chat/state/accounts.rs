@@ -119,7 +119,7 @@ impl State {
             Change::Password { account, hash, .. } => self.set_password(*account, hash),
             Change::PasswordAndRevoke { account, hash } => {
                 self.set_password(*account, hash)?;
-                self.revoke_all(*account, command.by, items).map(|()| true)
+                self.revoke_all(*account, items).map(|()| true)
             }
             Change::Rank { account, rank } => {
                 let account = self.accounts.get_mut(*account).ok_or(Code::NoSuchAccount)?;

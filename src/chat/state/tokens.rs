@@ -74,14 +74,14 @@ impl State {
         Ok(!revoked.is_empty())
     }
 
-    /// Revokes all keys of an account except the caller's, including those that have logged out.
-    pub(super) fn revoke_all(&mut self, account: AccountId, caller: By, items: &mut Items) -> Result<(), Code> {
+    /// Revokes all keys of an account, including those that have logged out.
+    pub(super) fn revoke_all(&mut self, account: AccountId, items: &mut Items) -> Result<(), Code> {
         for key in self.accounts.former_keys.keys_of(Owner::Account(account)) {
             if let Some(kind @ FormerKey::LoggedOut) = self.accounts.former_keys.get_mut(&key) {
                 *kind = FormerKey::RevokedLogin;
             }
         }
-        let keys = self.accounts.keys_of(account).map(|(key, _)| *key).filter(|key| By::Key(*key) != caller);
+        let keys = self.accounts.keys_of(account).map(|(key, _)| *key);
         self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, items).map(drop)
     }
 

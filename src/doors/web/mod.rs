@@ -380,7 +380,7 @@ impl Conversation {
         }
         self.credential = match uses_credentials.then(|| self.access.tokens.find(request)).flatten() {
             Some(id) => Credential::ClusterToken(id),
-            None if is_open => Credential::None,
+            None if is_open && !(uses_credentials && tokens::claims_account(request)) => Credential::None,
             None => {
                 if tokens::is_presented(request) {
                     gate.token_rejected(self.origin);

@@ -72,6 +72,11 @@ pub(super) fn is_presented(request: &Request) -> bool {
     shown(request).iter().any(|token| !token.is_empty()) || request.header("X-Hub-Signature-256").is_some()
 }
 
+/// Returns whether the request tries to authenticate as an account. Its sender may mean a private room.
+pub(super) fn claims_account(request: &Request) -> bool {
+    shown(request).iter().any(|token| KeySecret::resembles_token(token))
+}
+
 /// Whatever may be a token in a request.
 fn shown(request: &Request) -> Vec<String> {
     let in_query = |name: &str| request.query.iter().find(|(other, _)| other == name).map(|(_, value)| value.clone());

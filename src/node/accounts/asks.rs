@@ -320,6 +320,20 @@ pub(super) fn check_form(request: &AccountAsk) -> Result<(), Code> {
     }
 }
 
+/// Returns whether a request that names an account, key or invitation is small enough to wait. Others match nothing.
+pub(super) fn is_short(request: &AccountAsk) -> bool {
+    let bytes = match request {
+        AccountAsk::RemoveKey { name, which } => name.len().max(which.len()),
+        AccountAsk::Administer(AdminAsk::Uninvite { which }) => which.len(),
+        AccountAsk::Administer(AdminAsk::Change { name, change }) => match change {
+            AccountChange::Password(new) | AccountChange::PasswordAndRevoke(new) => name.len().max(new.0.len()),
+            _ => name.len(),
+        },
+        _ => return false,
+    };
+    bytes <= limits::PASSWORD_BYTES.1
+}
+
 fn check_password(password: &Hidden) -> Result<(), Code> {
     let (least, most) = limits::PASSWORD_BYTES;
     if (least..=most).contains(&password.0.len()) { Ok(()) } else { Err(Code::BadPassword) }

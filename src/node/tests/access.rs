@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::chat::command::PasswordHash;
-use crate::talk::{AccountAsk, Hidden, KeyOffer, KeySecret};
+use crate::talk::{AccountAsk, AccountChange, AdminAsk, Hidden, KeyOffer, KeySecret};
 use crate::wire::peer::ANNOUNCES_AUTH;
 
 const READER: ConnId = ConnId(2);
@@ -201,6 +201,32 @@ fn is_served(server: &mut Alone, ask: Ask) -> bool {
     server.step(Input::Client(READER, ask));
     server.step(Input::ClientGone(READER));
     !replies(server, READER).iter().any(|answer| matches!(answer, Answer::Refused { code: Code::Busy, .. }))
+}
+
+#[test]
+fn a_restarted_server_serves_no_reads_until_it_has_replayed_its_log() {
+    let mut server = with_token(0);
+    server.node.access.contact = availability::QuorumContact::new(server.node.state().applied().next());
+    let reads = [SUBSCRIBE, Ask::OwnRooms { id: 1 }, Ask::Search { id: 1, search: Default::default(), before: None }];
+    assert_eq!(reads.clone().map(|ask| is_served(&mut server, ask)), [false; 3]);
+    change_account(&mut server, AccountAsk::Logout);
+    assert_eq!(reads.map(|ask| is_served(&mut server, ask)), [true; 3]);
+}
+
+#[test]
+fn a_server_without_a_quorum_does_not_claim_that_an_account_or_key_is_missing() {
+    let operator = KeySecret(crate::wire::auth::operator_key("test", None));
+    let delete = AccountAsk::Administer(AdminAsk::Change { name: "bob".into(), change: AccountChange::Deleted });
+    let revoke = AccountAsk::RemoveKey { name: "bob".into(), which: "ci".into() };
+    let Pair([mut server, _]) = Pair::new([Auth::Open; 2], ANNOUNCES_AUTH);
+    server.run(5_000);
+    server.hello(ANN);
+    for (key, request) in [(operator, delete), (operator, revoke), (TOKEN, AccountAsk::Whoami)] {
+        server.step(Input::Client(ANN, Ask::Identify { key }));
+        change_account(&mut server, request);
+        let answer = replies(&mut server, ANN).pop();
+        assert!(matches!(answer, Some(Answer::Refused { code: Code::Busy, .. })), "{answer:?}");
+    }
 }
 
 #[test]

@@ -202,7 +202,7 @@ fn execute(
             Change::PasswordAndRevoke { account, .. },
         ) => {
             model.accounts.entry(*account).and_modify(|account| account.password = new.0.clone());
-            model.revoke_all(*account, credential);
+            model.revoke_all(*account);
             "passwords changed"
         }
         (_, Change::Rank { account, rank }) => {

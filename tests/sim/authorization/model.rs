@@ -237,10 +237,10 @@ impl Model {
         }
     }
 
-    /// Revokes the account's present and former keys, except the caller's.
-    pub fn revoke_all(&mut self, account: AccountId, caller: Credential) {
+    /// Revokes the account's present and former keys.
+    pub fn revoke_all(&mut self, account: AccountId) {
         self.revoked.extend(self.former_logins.iter().filter(|(_, it)| it.0 == account).map(|(number, _)| *number));
-        for number in (0..=KeyNumber::MAX).filter(|number| Credential::Key(*number) != caller) {
+        for number in 0..=KeyNumber::MAX {
             self.remove_key(account, number, false);
         }
     }
