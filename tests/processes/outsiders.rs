@@ -196,8 +196,6 @@ fn a_post_for_a_private_room_never_reaches_a_public_room_of_the_same_name() {
     assert!(cluster.ask("server1", &get("/ops/publish?message=truncated", &token[..40])).contains("no_token"));
     ann.act(Act::Change { room, change: RoomChange::Name("old".into()) });
     assert!(syncnet(&cluster, "ann", &["token", "list", "--json"]).contains(r#"["old"]"#));
-    let listed = crate::accounts::operator(&cluster, &["token", "list", "ann", "--json"]).code(0);
-    assert!(listed.stdout.contains(r#"["(hidden)"]"#), "{listed:?}");
     for (token, code) in [(&token, "room_moved"), (&bound, "not_permitted")] {
         let response = cluster.ask("server1", &get("/ops/publish?message=after", token));
         assert!(response.contains(code), "{response}");

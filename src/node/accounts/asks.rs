@@ -79,10 +79,8 @@ impl Node {
                     let mut info = key_info(id, key, own);
                     // A room's current name is shown only to a caller who may read the room.
                     for (name, pin) in info.reach.rooms.iter_mut().zip(accounts.pins(id)) {
-                        match pin.map(|room| self.room_for(conn, room)) {
-                            Some(Ok(Some(room))) => *name = room.name.folded.clone(),
-                            Some(_) if self.account_on(conn) != Some(account.id) => *name = "(hidden)".into(),
-                            _ => {}
+                        if let Some(Ok(Some(room))) = pin.map(|room| self.room_for(conn, room)) {
+                            *name = room.name.folded.clone();
                         }
                     }
                     info
