@@ -143,6 +143,43 @@ fn a_direct_message_waits_for_its_reader() {
     assert_eq!(cluster.messages("server1", "ops").stdout, "");
 }
 
+#[test]
+fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
+    let cluster = with_room();
+    register(&cluster, &["ann", "bob"]);
+    let [mut ann, mut bob] = ["ann", "bob"].map(|name| person(&cluster, name, &["ops"]));
+    ann.sees("you are in ops");
+    bob.sees("you are in ops");
+    ann.enters("/msg bob pin?");
+    bob.sees("ann: pin?");
+    ann.enters("lunch?");
+    bob.sees("ann: lunch?");
+    bob.enters("/reply secret");
+    bob.sees("another room has new messages");
+    bob.enters("/reply yes");
+    ann.sees("yes");
+
+    ann.enters("/msg nobody secret");
+    ann.sees("not sent");
+    ann.enters("/edit secret");
+    ann.sees("the last message is in another room");
+
+    for line in ["/private plans", "/invite bob"] {
+        ann.enters(line);
+    }
+    ann.sees("made bob member");
+    bob.enters("/join plans");
+    bob.enters("/join ops");
+    bob.until("he is back", |bob| bob.count("you are in ops") == 2);
+    ann.enters("price?");
+    bob.sees("ann: price?");
+    ann.enters("/delete plans");
+    bob.sees("plans is gone");
+    bob.enters("/reply secret");
+    bob.sees("the last message is in another room");
+    assert_eq!(cluster.messages("server1", "ops").texts("text"), ["lunch?", "@ann \"lunch?\": yes"]);
+}
+
 fn survives_the_end_of(server: &str) {
     let mut cluster = with_room();
     let address = cluster.address(server);

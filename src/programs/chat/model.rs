@@ -115,6 +115,8 @@ pub struct Model {
     /// Where the user's last message stands, and the last one of others, since the user went to `current`.
     said_in: Option<RoomId>,
     heard_in: Option<RoomId>,
+    /// Whether another room had a message since the user chose this one. A `/reply` may be meant for that message.
+    has_heard_elsewhere: bool,
     /// How far the user had read when the chat began, where there was more; `None` until a server has said it.
     seen: Option<BTreeMap<RoomId, Seq>>,
     purposes: BTreeMap<Ticket, Purpose>,
@@ -144,6 +146,7 @@ impl Model {
             current: None,
             said_in: None,
             heard_in: None,
+            has_heard_elsewhere: false,
             seen: None,
             purposes: BTreeMap::new(),
             last_ticket: 0,

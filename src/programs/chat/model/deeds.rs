@@ -95,14 +95,19 @@ impl Model {
         if self.is_elsewhere(self.heard_in) {
             return;
         }
+        if let (true, Some(name)) = (std::mem::take(&mut self.has_heard_elsewhere), self.current_name()) {
+            let name = render::clean(&name);
+            return self
+                .note(&format!("✗ not sent: another room has new messages; repeat the command to reply in {name}"));
+        }
         let Some((message, _)) = self.meant("", Some(false)) else { return };
         self.say(format!("@{} \"{}\": {text}", message.item.user, render::beginning(&message.text())), held);
     }
 
     /// Whether the last message is in another room, which the user is told: words that are meant for a direct talk must not appear here.
     fn is_elsewhere(&mut self, last: Option<RoomId>) -> bool {
-        let other = last.filter(|_| last != self.current).and_then(|room| self.rooms.get(&room));
-        let Some(name) = other.map(|room| render::clean(&room.name)) else { return false };
+        let Some(other) = last.filter(|_| last != self.current) else { return false };
+        let name = self.rooms.get(&other).map_or_else(|| "another room".to_string(), |room| render::clean(&room.name));
         self.note(&format!(
             "✗ the last message is in {name}; go to the room that you mean with /msg NAME or /join ROOM"
         ));

@@ -90,7 +90,11 @@ impl Model {
             }
             // Its subscription is refused, too, and says so.
             (Purpose::Rejoin, Outcome::Refused(Code::NoSuchRoom | Code::NotPermitted)) => {}
-            (Purpose::Tell(text), Outcome::Refused(code)) => self.refused(&text, code),
+            (Purpose::Tell(text), Outcome::Refused(code)) => {
+                // No room has this id, so an `/edit` does not put the corrected text into the current one.
+                self.said_in = Some(RoomId(0));
+                self.refused(&text, code);
+            }
             (Purpose::Join(_), Outcome::Room { room, name, topic, position, .. }) => {
                 self.joined(room, name.to_string(), &topic, position);
             }
@@ -139,6 +143,7 @@ impl Model {
         };
         self.note(&format!("you are in {shown}{topic}"));
         (self.current, self.said_in, self.heard_in) = (Some(room), None, None);
+        self.has_heard_elsewhere = false;
         if let Some(known) = self.rooms.get_mut(&room) {
             known.name = name;
         } else {
@@ -182,6 +187,7 @@ impl Model {
             self.said_in = Some(item.room);
         } else if message {
             self.heard_in = Some(item.room);
+            self.has_heard_elsewhere |= self.current != Some(item.room);
         }
         let about = room.shown.about(item);
         let changed = room.shown.take(item).map(|changed| {
