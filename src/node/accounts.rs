@@ -12,7 +12,7 @@ use super::Node;
 use super::connections::Caller;
 use super::identity::ACCOUNTS;
 use super::requests::Question;
-use crate::chat::command::{AccountCommand, By, Change, Command, PasswordHash};
+use crate::chat::command::{AccountCommand, By, Change, Command, KeyId, PasswordHash};
 use crate::chat::rights::{Person, Wish};
 use crate::limits;
 use crate::rng::Rng;
@@ -64,6 +64,8 @@ impl Asker {
 pub(super) struct Deferred {
     asker: Asker,
     request: AccountAsk,
+    /// Who sent it: see [`Node::principal`].
+    sender: (Option<KeyId>, bool),
 }
 
 /// A change on its way into the log.
@@ -127,9 +129,10 @@ impl Node {
             let text = self.held_back(level);
             return self.reply(conn, Answer::Refused { id, code: Code::NotYet, text });
         }
+        let sender @ (key, is_operator) = self.principal(conn);
         let ticket = match once {
             0 => self.desk.rng.draw(),
-            _ => tickets::ticket(once, self.key_of(conn), self.person(conn) == Person::Operator, &ask),
+            _ => tickets::ticket(once, key, is_operator, &ask),
         };
         let asker = Asker { conn, id, origin: self.origin_of(conn), ticket };
         // Sizes are checked first, so that a request that waits holds little memory.
@@ -147,16 +150,24 @@ impl Node {
             _ => return self.handle_account_request(asker, ask),
         };
         match checked {
-            Ok(()) => self.ask_fresh(conn, Question::Account(Deferred { asker, request: ask }.into())),
+            Ok(()) => self.ask_fresh(conn, Question::Account(Deferred { asker, request: ask, sender }.into())),
             Err(code) => self.refuse(conn, id, code),
         }
     }
 
+    /// Returns the connection's key, and whether it authenticates as the operator.
+    fn principal(&self, conn: ConnId) -> (Option<KeyId>, bool) {
+        (self.key_of(conn), self.person(conn) == Person::Operator)
+    }
+
     /// Continues a deferred request. `fresh` is false if there was no quorum.
-    pub(super) fn resume_account_request(&mut self, Deferred { asker, request }: Deferred, fresh: bool) {
+    pub(super) fn resume_account_request(&mut self, Deferred { asker, request, sender }: Deferred, fresh: bool) {
         // A leaked token must not delay its revocation by using up its account's share of waiting reads.
         let is_urgent = matches!(request, AccountAsk::RemoveKey { .. }) && self.serves();
-        if fresh || is_urgent {
+        // A request must not run with the rights of an identity that the connection took while it waited.
+        let is_same_sender = sender == self.principal(asker.conn)
+            || matches!(request, AccountAsk::Login { .. } | AccountAsk::Register { .. });
+        if (fresh || is_urgent) && is_same_sender {
             self.handle_account_request(asker, request)
         } else {
             self.refuse(asker.conn, asker.id, Code::Busy)
