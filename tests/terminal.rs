@@ -161,8 +161,14 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
 
     ann.enters("/msg nobody secret");
     ann.sees("not sent");
+    ann.enters("/history");
+    ann.until("history is shown", |ann| ann.count(": yes") == 2);
     ann.enters("/edit secret");
     ann.sees("the last message is in another room");
+    ann.enters("/private ops");
+    ann.sees("already");
+    ann.enters("secret");
+    ann.sees("in no room");
 
     for line in ["/private plans", "/invite bob"] {
         ann.enters(line);

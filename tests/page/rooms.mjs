@@ -50,12 +50,21 @@ export default async function rooms() {
     program("syncnet", ["login", "--new", "plans"]);
     program("syncnet", ["send", "plans/2", "hello"]);
     program("syncnet", ["send", "--to", "jonas", "hello"]);
+    program("syncnet", ["send", "@plans", "hello"]);
     program("syncnet", ["logout"]);
-    await jonas.page.locator("#rooms").getByText("@plans").waitFor();
+    await jonas.page.locator("#rooms").getByText("@plans", { exact: true }).waitFor();
     for (const link of ["plans", "plans/2"]) {
       const tab = await jonas.context.newPage();
       await tab.goto(`http://127.0.0.1:${http[1]}/#${link}`);
       await tab.getByText("the merger is on friday").first().waitFor();
+      // The switcher does not choose among namesakes, and the composer says who reads the message.
+      await tab.locator("#rooms").getByText("#@plans").waitFor();
+      await tab.keyboard.press("Control+k");
+      await tab.fill("#wanted", "@plans");
+      await tab.keyboard.press("Enter");
+      assert.equal(await tab.getAttribute("#text", "placeholder"), "Write to plans (private room)");
+      await tab.locator("#choices li", { hasText: "public room" }).click();
+      await tab.getByPlaceholder("Write to #@plans (public room)").waitFor();
       await tab.close();
     }
 
@@ -117,6 +126,7 @@ export default async function rooms() {
     // What was found leads to where it was said.
     const lines = Array.from({ length: 10_000 }, (_, n) => (n === 20 ? "the needle is here" : `line ${n}`));
     program("syncnet", ["send", "ops"], lines.join("\n"));
+    await until("the flood has arrived", async () => (await mara.texts()).includes(lines.at(-1)), LONG_WAY);
     await mara.page.keyboard.press("Control+Shift+F");
     await mara.page.fill("#sought", "needle in:ops");
     await mara.page.locator(".hit", { hasText: "needle" }).click();

@@ -466,6 +466,7 @@ impl Model {
         let waits = self.at.is_none() || !self.quorum || self.session.is_none();
         let purpose = Purpose::Say { text: text.clone(), announced: waits || held };
         let dedup = None;
+        self.said_in = Some(room);
         self.submit(purpose, Act::Post { room, text: text.into(), dedup });
         if waits && !held {
             let pending = self.pending();

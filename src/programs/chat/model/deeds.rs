@@ -33,6 +33,7 @@ impl Model {
     /// The room in which they talk is there.
     pub(super) fn told(&mut self, room: RoomId, name: String, position: Position, text: String) {
         self.overhear(room, name, position, Begin::Position(position.next()));
+        self.said_in = Some(room);
         let purpose = Purpose::Say { text: text.clone(), announced: false };
         self.submit(purpose, Act::Post { room, text: text.into(), dedup: None });
     }

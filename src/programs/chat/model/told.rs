@@ -126,6 +126,10 @@ impl Model {
             }
             (purpose, Outcome::Refused(code)) => {
                 self.note(&code.to_string());
+                if matches!(purpose, Purpose::Visit | Purpose::Gather(_)) {
+                    // The next line is probably private.
+                    self.current = None;
+                }
                 if matches!(purpose, Purpose::Create(_) | Purpose::Join(_) | Purpose::Visit | Purpose::Gather(_)) {
                     self.drop_held();
                 }
@@ -183,9 +187,7 @@ impl Model {
         let Some(room) = self.rooms.get_mut(&item.room) else { return };
         let history = item.position <= room.history;
         let message = item.what.is_message();
-        if message && Some(item.session) == self.session {
-            self.said_in = Some(item.room);
-        } else if message {
+        if message && Some(item.session) != self.session {
             self.heard_in = Some(item.room);
             self.has_heard_elsewhere |= self.current != Some(item.room);
         }

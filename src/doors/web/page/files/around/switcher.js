@@ -10,6 +10,9 @@ import { urgency } from "./sidebar.js";
 /** Rooms that are shown. */
 const SHOWN = 8;
 
+/** Removes the prefix and the room id that tell namesakes apart. @param {string} name @returns {string} */
+const bare_name = (name) => name.toLowerCase().replace(/^[#@]+|~\d+$/g, "");
+
 /** @param {Chat} chat @param {string[]} people @param {(text: string) => void} search */
 export function go_to(chat, people, search) {
   if (is_open("switcher")) return close("switcher");
@@ -22,20 +25,23 @@ export function go_to(chat, people, search) {
   let choices = [];
   let chosen = 0;
   const take = (/** @type {Choice | undefined} */ choice) => {
+    if (!choice) return;
     close("switcher");
-    choice?.choose();
+    choice.choose();
   };
   const draw = () => {
     list.replaceChildren(...choices.map((choice, n) => make("li", {
       id: `choice${n}`, role: "option", "aria-selected": n === chosen ? "true" : "false", onclick: () => take(choice),
     }, make("span", { class: "sign" }, choice.icon && icon(choice.icon)), make("span", { class: "label", dir: "auto" }, ...marked(choice.label, [input.value.trim()])),
     choice.small && make("span", { class: "small" }, choice.small))));
-    input.setAttribute("aria-activedescendant", `choice${chosen}`);
+    input.setAttribute("aria-activedescendant", chosen < 0 ? "" : `choice${chosen}`);
     list.children[chosen]?.scrollIntoView({ block: "nearest" });
   };
   const typed = () => {
     choices = find(chat, people, search, input.value.trim());
-    chosen = 0;
+    // If several destinations have the typed name, another user may have created one of them, so the user must choose.
+    const wanted = bare_name(input.value.trim());
+    chosen = choices.filter((choice) => bare_name(choice.label) === wanted).length > 1 ? -1 : 0;
     draw();
   };
   input.addEventListener("input", typed);
@@ -57,16 +63,17 @@ function find(chat, people, search, typed) {
   const rooms = [...chat.rooms.values()].filter((room) => room.title(chat.me).toLowerCase().includes(begun));
   const order = (/** @type {import("../talk/rooms.js").Room} */ room) => [urgency(room), room.items.at(-1)?.time ?? 0];
   // The exact name comes first, or another user could put a room in its place by posting there.
-  const exact = chat.named(typed);
-  rooms.sort((one, other) => Number(other === exact) - Number(one === exact) || order(other)[0] - order(one)[0] || order(other)[1] - order(one)[1]);
+  const is_exact = (/** @type {import("../talk/rooms.js").Room} */ room) => bare_name(room.title(chat.me)) === bare_name(typed);
+  rooms.sort((one, other) => Number(is_exact(other)) - Number(is_exact(one)) || order(other)[0] - order(one)[0] || order(other)[1] - order(one)[1]);
   const found = rooms.slice(0, SHOWN).map((room) => /** @type {Choice} */ ({
     icon: room.privacy === "everybody" ? "room" : room.privacy === "members" ? "lock" : "", label: room.title(chat.me),
-    small: room.unread ? `${room.unread} new` : room.archived ? "archived" : "", choose: () => chat.open(room),
+    small: [typed && room.audience, room.unread ? `${room.unread} new` : room.archived && "archived"].filter(Boolean).join(", "),
+    choose: () => chat.open(room),
   }));
   if (!typed) return found;
   const is_word = !/\s/.test(typed);
   if (chat.account) {
-    const known = people.filter((name) => name !== chat.me && name.toLowerCase().includes(begun) && !rooms.some((room) => room.title(chat.me) === `@${name}`));
+    const known = people.filter((name) => name !== chat.me && `@${name}`.toLowerCase().includes(begun) && !rooms.some((room) => room.title(chat.me) === `@${name}`));
     found.push(...known.slice(0, SHOWN).map((name) => /** @type {Choice} */ ({ icon: "", label: name, small: "talk alone", choose: () => chat.talk_to(name) })));
   }
   if (is_word && !chat.named(typed)) {

@@ -37,7 +37,7 @@ export class Composer {
 
   /** Says where it is written to. @param {Room} room */
   call(room) {
-    const place = `Write to ${room.title(this.by.me())}`;
+    const place = `Write to ${room.title(this.by.me())} (${room.audience})`;
     this.text.setAttribute("aria-label", place);
     this.text.placeholder = place;
   }

@@ -93,9 +93,15 @@ export class Room {
     if (this.is_whole) this.is_reading = false;
   }
 
+  /** Describes who can read the room. @returns {string} */
+  get audience() {
+    return this.privacy === "direct" ? "direct message" : this.privacy === "members" ? "private room" : "public room";
+  }
+
   /** What it is called for its reader. @param {string} me */
   title(me) {
-    if (this.privacy !== "direct") return this.name;
+    // A room must not pass for a direct message.
+    if (this.privacy !== "direct") return this.name.normalize("NFKC").startsWith("@") ? `#${this.name}` : this.name;
     return this.name.split(" & ").filter((/** @type {string} */ name) => name !== me).map((/** @type {string} */ name) => `@${name}`).join(", ") || this.name;
   }
 
