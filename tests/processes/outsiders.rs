@@ -194,6 +194,12 @@ fn a_post_for_a_private_room_never_reaches_a_public_room_of_the_same_name() {
     syncnet(&cluster, "ann", &["send", "--no-create", "ops", "native"]);
     cluster.ask("server1", &get("/ops/publish?message=before", &token));
     assert!(cluster.ask("server1", &get("/ops/publish?message=truncated", &token[..40])).contains("no_token"));
+    for (query, header) in
+        [("&auth=@", ""), ("&access_token=@", ""), ("", "Authorization: @\r\n"), ("", "X-Api-Key: @\r\n")]
+    {
+        let request = format!("GET /ops/publish?message=misplaced{query} HTTP/1.1\r\nHost: x\r\n{header}");
+        assert!(cluster.ask("server1", &request.replace('@', &token)).contains("no_token"), "{request}");
+    }
     ann.act(Act::Change { room, change: RoomChange::Name("old".into()) });
     assert!(syncnet(&cluster, "ann", &["token", "list", "--json"]).contains(r#"["old"]"#));
     for (token, code) in [(&token, "room_moved"), (&bound, "not_permitted")] {

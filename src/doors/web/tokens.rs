@@ -74,7 +74,12 @@ pub(super) fn is_presented(request: &Request) -> bool {
 
 /// Returns whether the request tries to authenticate as an account. Its sender may mean a private room.
 pub(super) fn claims_account(request: &Request) -> bool {
-    shown(request).iter().any(|token| KeySecret::resembles_token(token))
+    // The token may lack its scheme or encoding, or be where other services expect one.
+    let headers = ["Authorization", "X-Api-Key", "X-Auth-Token", "X-Token", "Token"].map(|name| request.header(name));
+    let is_credential =
+        |name: &str| ["auth", "token", "api"].iter().any(|word| name.to_ascii_lowercase().contains(word));
+    let query = request.query.iter().filter(|(name, _)| is_credential(name)).map(|(_, value)| value);
+    shown(request).iter().chain(headers.iter().flatten()).chain(query).any(|token| KeySecret::resembles_token(token))
 }
 
 /// Whatever may be a token in a request.
