@@ -121,6 +121,7 @@ fn a_direct_message_waits_for_its_reader() {
     register(&cluster, &["ann", "bob"]);
     let mut ann = person(&cluster, "ann", &["ops"]);
     ann.sees("you are in ops");
+    ann.enters("/join missing");
     ann.enters("/msg bob");
     ann.enters("lunch?");
     ann.enters("/private plans");

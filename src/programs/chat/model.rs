@@ -347,7 +347,10 @@ impl Model {
                 // Whether it was done or not, this does no harm, and what was typed for the room waits for it.
                 Some(Purpose::Create(room) | Purpose::Join(room)) => self.join(room),
                 // The name may be that of a public room.
-                Some(Purpose::Visit | Purpose::Gather(_)) => self.drop_held(),
+                Some(Purpose::Visit | Purpose::Gather(_)) => {
+                    self.current = None;
+                    self.drop_held();
+                }
                 Some(Purpose::Leave(room)) => self.submit(Purpose::Leave(room), Act::Leave { room }),
                 _ => {}
             },
@@ -450,8 +453,10 @@ impl Model {
 
     /// The user doesn't get into the room for which these lines were.
     fn drop_held(&mut self) {
-        let moves =
-            |line: &String| matches!(commands::parse(line), Typed::Create(_) | Typed::Private(_) | Typed::Join(_));
+        let moves = |line: &String| match commands::parse(line) {
+            Typed::Tell(_, text) => text.is_empty(),
+            typed => matches!(typed, Typed::Create(_) | Typed::Private(_) | Typed::Join(_)),
+        };
         let next = self.held.iter().position(moves).unwrap_or(self.held.len());
         for line in self.held.drain(..next).collect::<Vec<_>>() {
             self.note(&format!("✗ not sent: {}", render::beginning(&line)));
