@@ -25,6 +25,8 @@ pub(super) struct PrivateNames {
     pub unconfirmed: BTreeSet<(AccountId, RoomId)>,
     /// Names that no longer refer to the private room that they last referred to.
     pub former: SharedTable<(AccountId, Arc<str>), RoomId>,
+    /// Contested names of rooms of which the account is still a member. Other users can flood `former`, but not this.
+    pub contested: BTreeSet<(AccountId, Arc<str>)>,
     /// Names that public rooms had. Scripts may still send to them, so an invitation does not take them over.
     pub vacated: SharedTable<Arc<str>, ()>,
 }
@@ -54,7 +56,7 @@ impl PrivateNames {
         if self.tracks(room) {
             self.unconfirmed.insert((account, room.id));
             for name in names(account, room) {
-                self.former.remove(&(account, name));
+                self.release(account, name);
             }
         }
     }
@@ -62,6 +64,9 @@ impl PrivateNames {
     /// Records that an account is about to lose a room, or the room its name.
     pub fn remove(&mut self, account: AccountId, room: &Room) {
         self.current.remove(&(account, room.name.folded.clone(), room.is_numbered_for(account), room.id));
+        if self.rooms(account, &room.name.folded, true).next().is_none() {
+            self.contested.remove(&(account, room.name.folded.clone()));
+        }
         if self.tracks(room) {
             let was_used = !self.unconfirmed.remove(&(account, room.id));
             names(account, room).for_each(|name| self.retire(account, name, room.id, was_used));
@@ -70,9 +75,25 @@ impl PrivateNames {
 
     /// Records that a name last meant `room` to an account.
     pub fn retire(&mut self, account: AccountId, name: Arc<str>, room: RoomId, was_used: bool) {
+        if room == CONTESTED && self.rooms(account, &name, true).next().is_some() {
+            self.contested.insert((account, name.clone()));
+        }
         let rank = if was_used { USED_RANK | room.0 } else { room.0 };
         let entry = Entry { owner: Owner::Account(account), rank, value: room };
         self.former.insert_evicting((account, name), entry, limits::FORMER_NAMES_MAX);
+    }
+
+    /// Returns the room that a rejected name last meant to an account, or [`CONTESTED`].
+    pub fn former_room(&self, account: AccountId, name: &Arc<str>) -> Option<RoomId> {
+        let key = (account, name.clone());
+        self.former.get(&key).copied().or_else(|| self.contested.contains(&key).then_some(CONTESTED))
+    }
+
+    /// Makes a rejected name usable again.
+    pub fn release(&mut self, account: AccountId, name: Arc<str>) {
+        let key = (account, name);
+        self.former.remove(&key);
+        self.contested.remove(&key);
     }
 
     pub fn forget_account(&mut self, account: AccountId) {

@@ -316,8 +316,8 @@ impl Rooms {
     pub(super) fn resolve(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, Code> {
         let Some(account) = account else { return Ok(self.named(folded)) };
         let name = Arc::from(folded);
-        if let Some(former) = self.private.former.get(&(account, Arc::clone(&name))) {
-            return Err(if *former == CONTESTED { Code::AmbiguousRoom } else { Code::RoomMoved });
+        if let Some(former) = self.private.former_room(account, &name) {
+            return Err(if former == CONTESTED { Code::AmbiguousRoom } else { Code::RoomMoved });
         }
         match self.holder(account, &name) {
             Some(room) if room.name.folded == name && self.is_ambiguous(account, room) => Err(Code::AmbiguousRoom),
@@ -371,7 +371,7 @@ impl Rooms {
             Some(room) => (room.privacy() != Privacy::Everybody).then_some(room.id),
             None => self.private.rooms(account, &name, true).next(),
         };
-        current.into_iter().chain(self.private.former.get(&(account, name)).copied())
+        current.into_iter().chain(self.private.former_room(account, &name))
     }
 
     pub(super) fn is_visible(&self, account: Option<AccountId>, room: &Room) -> bool {
@@ -408,7 +408,7 @@ impl Rooms {
         let name = Arc::clone(&room.name.folded);
         let is_vacant = |account: &AccountId| {
             member.is_none_or(|member| member == *account)
-                && self.private.former.get(&(*account, Arc::clone(&name))).is_none()
+                && self.private.former_room(*account, &name).is_none()
                 && self.holder(*account, &name).is_none()
         };
         let numbered = room.group.iter().flat_map(|group| &group.numbered_for).copied();
@@ -430,7 +430,7 @@ impl Rooms {
     pub(super) fn claim_name(&mut self, account: AccountId, id: RoomId) {
         let Some(room) = self.get(id).filter(|_| self.private.tracks_history) else { return };
         let name = Arc::clone(&room.name.folded);
-        self.private.former.remove(&(account, name));
+        self.private.release(account, name);
         self.private.unconfirmed.remove(&(account, id));
         self.set_numbered(account, id, false);
     }
@@ -470,7 +470,7 @@ impl Rooms {
     /// Returns whether a name means, or last meant, a room other than `id` to an account.
     #[must_use]
     pub fn is_taken_for(&self, person: AccountId, name: &Name, id: RoomId) -> bool {
-        let former = self.private.former.get(&(person, Arc::clone(&name.folded))).copied();
+        let former = self.private.former_room(person, &name.folded);
         match former.or_else(|| self.holder(person, &name.folded).map(|room| room.id)) {
             Some(other) => other != id,
             None => {

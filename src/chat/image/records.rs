@@ -39,6 +39,7 @@ enum Record {
     VacatedName(Arc<str>, Entry<()>),
     FormerKey(KeyId, Entry<FormerKey>),
     Renamed(RoomId, LogIndex),
+    ContestedName(AccountId, Arc<str>),
 }
 
 impl Records {
@@ -62,7 +63,8 @@ impl Records {
             .chain(each(creators, Record::ReminderCreator))
             .chain(each(state.rooms.private.vacated.iter(), Record::VacatedName))
             .chain(each(state.accounts.former_keys.iter(), Record::FormerKey))
-            .chain(state.rooms.renamed.iter().map(|(room, index)| Record::Renamed(*room, *index)));
+            .chain(state.rooms.renamed.iter().map(|(room, index)| Record::Renamed(*room, *index)))
+            .chain(each(state.rooms.private.contested.iter().cloned(), Record::ContestedName));
         pieces(records.take_while(|_| state.is_hardened()), limits::IMAGE_RECORDS_MAX).map(Records)
     }
 
@@ -121,6 +123,10 @@ impl Record {
                 .then(|| state.accounts.former_keys.insert_evicting(key, entry, limits::REVOKED_KEYS_MAX)),
             Record::Renamed(room, index) => {
                 (state.rooms.get(room).is_some() && state.rooms.renamed.insert(room, index).is_none()).then_some(())
+            }
+            Record::ContestedName(account, name) => {
+                state.rooms.private.rooms(account, &name, true).next()?;
+                state.rooms.private.contested.insert((account, name)).then_some(())
             }
             Record::ReminderCreator(message, creator) => {
                 let is_set = state.reminders.all().any(|(_, room, seq, _)| (room, seq) == message);

@@ -74,8 +74,12 @@ impl State {
         Ok(!revoked.is_empty())
     }
 
-    /// Revokes all keys of an account, including those that have logged out.
+    /// Revokes all keys of an account, including those that have logged out, and ends the reminders that they set.
     pub(super) fn revoke_all(&mut self, account: AccountId, items: &mut Items) -> Result<(), Code> {
+        let own = self.reminders.creators.iter().filter(|(_, creator)| creator.owner == Owner::Account(account));
+        for (room, seq) in own.map(|(message, _)| *message).collect::<Vec<_>>() {
+            self.reminders.end(room, seq);
+        }
         for key in self.accounts.former_keys.keys_of(Owner::Account(account)) {
             if let Some(kind @ FormerKey::LoggedOut) = self.accounts.former_keys.get_mut(&key) {
                 *kind = FormerKey::RevokedLogin;

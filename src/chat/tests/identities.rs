@@ -458,6 +458,18 @@ fn a_delayed_password_change_of_an_administrator_does_not_undo_a_reset() {
 }
 
 #[test]
+fn revoking_all_keys_ends_the_reminders_of_the_account() {
+    let (mut log, [ann, ..]) = hardened();
+    log.say(ann, LOBBY, "old");
+    log.set_reminder(ann, LOBBY);
+    assert!(log.fire_reminder().is_some());
+    log.change(By::Operator, "ann", Change::PasswordAndRevoke { account: log.account("ann").id, hash: None })
+        .0
+        .unwrap();
+    assert_eq!(log.fire_reminder(), None);
+}
+
+#[test]
 fn a_token_cannot_lock_out_the_password() {
     let (mut log, _) = hardened();
     log.issue(1, new_key(10)).unwrap();

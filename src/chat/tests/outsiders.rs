@@ -15,6 +15,10 @@ fn a_later_public_room_does_not_capture_the_name_when_a_new_member_invites() {
     log.place(cy, private, "bob", Some(Standing::Moderator));
     log.place(bob, private, "ann", Some(Standing::Member));
     assert_eq!([ann, bob].map(|session| log.target(session, "plans")), [Err(Code::AmbiguousRoom); 2]);
+    log.state.rooms.private.former = Default::default();
+    assert_eq!(log.target(ann, "plans"), Err(Code::AmbiguousRoom), "after a flood has evicted all former names");
+    let public = log.create_room(ann, "plans", false);
+    assert!(public.is_ok() && log.target(ann, "plans") == public);
 }
 
 #[test]
