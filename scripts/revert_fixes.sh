@@ -19,7 +19,7 @@ status=0
 for name; do
     name=$(basename "$name" .patch)
     log=$work/$name.log
-    patch --silent --force -p1 <"$patches/$name.patch"
+    patch --silent --force --fuzz=0 -p1 <"$patches/$name.patch"
     cargo test --test simulator the_reference_model_permits >"$log" 2>&1 || true
     failure=$(grep -m 1 '^authorization seed [0-9]* failed' "$log" | cut -d ';' -f 1)
     if printf '%s\n' "$failure" | grep -Eq "$(sed -n 's/^Expect: //p' "$patches/$name.patch")"; then
@@ -28,6 +28,6 @@ for name; do
         echo "$name: the expected failure did not occur; see $log" >&2
         status=1
     fi
-    patch --silent --force --reverse -p1 <"$patches/$name.patch"
+    patch --silent --force --fuzz=0 --reverse -p1 <"$patches/$name.patch"
 done
 exit $status
