@@ -165,7 +165,16 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
     ann.enters("/history");
     ann.until("history is shown", |ann| ann.count(": yes") == 2);
     ann.enters("/edit secret");
-    ann.sees("the last message is in another room");
+    ann.sees("your last line was not sent");
+    ann.enters("/mgs bob secret");
+    ann.enters("/edit secret");
+    ann.until("it is rejected again", |ann| ann.count("your last line was not sent") == 2);
+    // A direct message does not overtake room changes.
+    ann.keys("/join lobby\r/join ops\r/msg bob typo\r");
+    bob.sees("ann: typo");
+    ann.until("she is back", |ann| ann.count("you are in ops") == 2);
+    ann.enters("/edit secret");
+    ann.until("it is rejected", |ann| ann.count("is in ann & bob") + ann.count("isn't stored yet") == 1);
     ann.enters("/private ops");
     ann.sees("already");
     ann.enters("secret");

@@ -83,7 +83,8 @@ impl Typed {
             | Typed::Archive(_)
             | Typed::Delete(_)
             | Typed::Amend(..) => true,
-            Typed::Tell(_, text) => text.is_empty(),
+            // It keeps its place among the lines, because `/edit` refers to the last of them.
+            Typed::Tell(..) => true,
             Typed::Nothing
             | Typed::Rooms
             | Typed::WhereAmI

@@ -117,6 +117,8 @@ pub struct Model {
     heard_in: Option<RoomId>,
     /// Whether another room had a message since the user chose this one. A `/reply` may be meant for that message.
     has_heard_elsewhere: bool,
+    /// Whether a line was rejected after the last message. An `/edit` may be meant for that line.
+    has_unsent_line: bool,
     /// How far the user had read when the chat began, where there was more; `None` until a server has said it.
     seen: Option<BTreeMap<RoomId, Seq>>,
     purposes: BTreeMap<Ticket, Purpose>,
@@ -147,6 +149,7 @@ impl Model {
             said_in: None,
             heard_in: None,
             has_heard_elsewhere: false,
+            has_unsent_line: false,
             seen: None,
             purposes: BTreeMap::new(),
             last_ticket: 0,
@@ -266,7 +269,10 @@ impl Model {
             Typed::Status => self.ask(Purpose::Status, Question::Status),
             Typed::Help => self.print_lines(commands::HELP),
             Typed::Quit => self.quit(),
-            Typed::Wrong(text) => self.note(&text),
+            Typed::Wrong(text) => {
+                self.has_unsent_line = true;
+                self.note(&text);
+            }
         }
     }
 
@@ -459,6 +465,11 @@ impl Model {
         };
         let next = self.held.iter().position(moves).unwrap_or(self.held.len());
         for line in self.held.drain(..next).collect::<Vec<_>>() {
+            if let typed @ Typed::Tell(..) = commands::parse(&line) {
+                self.act(typed, true);
+                continue;
+            }
+            self.has_unsent_line = true;
             self.note(&format!("✗ not sent: {}", render::beginning(&line)));
         }
         self.release();
@@ -471,7 +482,7 @@ impl Model {
         let waits = self.at.is_none() || !self.quorum || self.session.is_none();
         let purpose = Purpose::Say { text: text.clone(), announced: waits || held };
         let dedup = None;
-        self.said_in = Some(room);
+        (self.said_in, self.has_unsent_line) = (Some(room), false);
         self.submit(purpose, Act::Post { room, text: text.into(), dedup });
         if waits && !held {
             let pending = self.pending();
@@ -574,6 +585,7 @@ impl Model {
 
     /// A text wasn't sent. It is in the history of the prompt, so only its beginning is repeated: the reason must be seen.
     fn refused(&mut self, text: &str, why: impl std::fmt::Display) {
+        self.has_unsent_line = true;
         let hint = if self.is_recorded { "" } else { " (the up arrow brings it back)" };
         self.note(&format!("✗ not sent: {}: {why}{hint}", render::beginning(text)));
     }

@@ -75,6 +75,10 @@ impl Model {
             if self.is_elsewhere(self.said_in) {
                 return;
             }
+            if matches!(amendment, Amendment::Text(_)) && std::mem::take(&mut self.has_unsent_line) {
+                return self
+                    .note("✗ your last line was not sent; repeat the command to edit your last message in this room");
+            }
         }
         let Some((message, others)) = self.meant(words, is_own) else { return };
         match &mut amendment {

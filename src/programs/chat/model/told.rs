@@ -90,11 +90,7 @@ impl Model {
             }
             // Its subscription is refused, too, and says so.
             (Purpose::Rejoin, Outcome::Refused(Code::NoSuchRoom | Code::NotPermitted)) => {}
-            (Purpose::Tell(text), Outcome::Refused(code)) => {
-                // No room has this id, so an `/edit` does not put the corrected text into the current one.
-                self.said_in = Some(RoomId(0));
-                self.refused(&text, code);
-            }
+            (Purpose::Tell(text), Outcome::Refused(code)) => self.refused(&text, code),
             (Purpose::Join(_), Outcome::Room { room, name, topic, position, .. }) => {
                 self.joined(room, name.to_string(), &topic, position);
             }

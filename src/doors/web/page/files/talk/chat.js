@@ -333,6 +333,7 @@ export class Chat {
   found(act) {
     this.asked_at = this.moves;
     this.session.do(act);
+    if (act.gather && !this.has_quorum) this.by.note("The private conversation opens when a majority is back. Until then you write in this room.");
   }
 
   /** Talks to somebody alone. @param {string} name */
