@@ -1,6 +1,7 @@
 //! The chat without its terminal: takes what is typed and what the client tells, gives lines to print and calls to make. Pure.
 
 mod deeds;
+mod joined;
 mod told;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -12,10 +13,10 @@ use crate::plain::{Plain, SEQUENCES_REMOVED};
 use crate::programs;
 use crate::programs::past::Past;
 use crate::programs::render::{self, Style};
-use crate::programs::shown::ShownMessages;
 use crate::programs::time::Clock;
 use crate::talk::{Act, Begin, Code, RoomChange, Until};
-use crate::types::{Position, RoomId, Seq, ServerId, SessionId};
+use crate::types::{RoomId, Seq, ServerId, SessionId};
+use joined::Joined;
 
 /// Messages that are shown when a room is joined.
 const SHOWN_AT_JOIN: u32 = 10;
@@ -68,29 +69,6 @@ enum Purpose {
     Search,
     Ping,
     Status,
-}
-
-/// A room that the user is in.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Joined {
-    name: String,
-    /// The last item seen.
-    seen: Position,
-    /// Up to here it is history, in which own messages are shown, too.
-    history: Position,
-    past: Past,
-    /// The last messages, which may be meant by what the user does.
-    shown: ShownMessages,
-    /// A talk between people: it is followed without being joined.
-    is_direct: bool,
-}
-
-impl Joined {
-    /// `position` is its last item now.
-    fn new(name: String, position: Position, is_direct: bool) -> Joined {
-        let (past, shown) = (Past::new(position), ShownMessages::default());
-        Joined { name, seen: position, history: position, past, shown, is_direct }
-    }
 }
 
 /// Where the client is connected.
