@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::talk::{Code, Item, Outcome, What};
-use crate::types::{ClientSeq, Lamport, Seq};
+use crate::types::{ClientSeq, Lamport, Position, Seq};
 
 const ROOM: RoomId = RoomId(1);
 const SESSION: SessionId = SessionId(9);
