@@ -171,6 +171,8 @@ impl Node {
             AccountChange::Suspended(is_suspended) => (Change::Suspend { account, is_suspended }, None),
             AccountChange::Deleted => (Change::Delete { account }, None),
             AccountChange::Password(new) => (Change::Password { account, generation, hash }, Some(new)),
+            // The check on arrival misses a caller who became an administrator while the request waited.
+            AccountChange::PasswordAndRevoke(_) if !self.state.is_hardened() => return Err(Code::NotYet),
             AccountChange::PasswordAndRevoke(new) => (Change::PasswordAndRevoke { account, hash }, Some(new)),
         };
         // A reset needs no old password, so it would turn a token into a login.
