@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use super::super::accounts::{Account, Accounts};
+use super::super::accounts::{Account, Accounts, Key};
 use super::super::command::KeyId;
 use super::super::dedup::{Keys, Posted};
 use super::super::digest::Digest;
 use super::super::groups::Group;
 use super::super::names::Names;
+use super::super::recent::Said;
 use super::super::reminders::Reminder;
 use super::super::rights::RECORD;
 use super::super::rooms::{Room, Rooms};
@@ -17,7 +18,7 @@ use super::super::state::State;
 use super::{ImageError, Row, StoredOutcome};
 use crate::limits;
 use crate::small_list::SmallQueue;
-use crate::talk::{DedupKey, Name, Outcome, Privacy};
+use crate::talk::{Code, DedupKey, Name, Outcome, Privacy, Standing};
 use crate::types::{AccountId, Origin, Position, RoomId, Seq, SessionId};
 
 /// Makes a state of rows again. What it holds is bounded by what a state may hold, whatever the rows say.
@@ -121,6 +122,71 @@ impl Builder {
         if let Some(error) = self.failed {
             return Err(error);
         }
+        self.check_order(&row)?;
+        match row {
+            Row::Head { applied, trimmed, clock, digest, messages, settings } => {
+                if trimmed > applied.previous() {
+                    return Err(ImageError::Contradiction("entries that are gone before they came"));
+                }
+                let state = &mut self.state;
+                (state.applied, state.trimmed, state.clock) = (applied, trimmed, clock);
+                (state.digest, state.messages, state.settings) = (Digest(digest), messages, settings);
+                Ok(())
+            }
+            Row::Room { id, name, topic, position, seq } => self.room(id, &name, topic, position, seq),
+            Row::Session { id, name, key, secret, last, named, heard_ms, rooms } => {
+                let (origin, outcomes, rooms) = (Origin(0), SmallQueue::default(), rooms.into());
+                self.open_session(Session { id, name, key, secret, last, named, origin, heard_ms, outcomes, rooms })
+            }
+            Row::Outcomes(outcomes) => self.outcomes(outcomes),
+            Row::Members { room, names } => self.members(room, names),
+            Row::Names(names) => self.names(names),
+            Row::Keys(keys) => self.keys(&keys),
+            Row::Level(level) if level > self.state.level => {
+                self.state.level = level;
+                Ok(())
+            }
+            Row::Level(_) => Err(ImageError::Order("the feature level")),
+            Row::Origins(origins) => self.restore_session_origins(origins),
+            Row::Changes(changes) => self.restore_change_results(changes),
+            Row::Makers(makers) => self.restore_room_origins(makers),
+            Row::Group(id, privacy, is_archived, people) => self.restore_group(id, privacy, is_archived, &people),
+            Row::Recent(said) => self.restore_recent_messages(said),
+            Row::Deleted(messages) => self.restore_deletions(messages),
+            Row::Seen(marks) => self.restore_read_markers(marks),
+            Row::Named(person, named) => self.restore_mentions(person, named),
+            Row::Reminder(at_ms, room, seq, user, text, every_ms) => {
+                self.restore_reminder((at_ms, room, seq), Reminder { user, text, every_ms, repeats: Vec::new() })
+            }
+            Row::Repeats(repeats) => self.restore_reminder_repeats(repeats),
+            Row::Edited(edits) => self.restore_edits(edits),
+            Row::Numbered(id, people) => self.restore_numbered_names(id, people),
+            Row::Records(records) => records.restore(&mut self.state),
+            Row::Gone(messages) if self.state.gone == 0 && messages > 0 => {
+                self.state.gone = messages;
+                Ok(())
+            }
+            Row::Gone(_) => Err(ImageError::Order("messages of rooms that are gone")),
+            Row::Auth(auth) if auth > self.state.auth => {
+                self.state.auth = auth;
+                Ok(())
+            }
+            Row::Auth(_) => Err(ImageError::Order("who may talk")),
+            Row::Account(account) => self.account(account),
+            Row::Key(id, key) => self.restore_key(id, key),
+            Row::Invitation(code, invitation) => {
+                let fits = self.state.accounts.restore_invitation(code, invitation);
+                fits.then_some(()).ok_or(ImageError::Order("an invitation"))
+            }
+            Row::Ban(network, ban) => {
+                let fits = self.state.bans.restore(network, ban);
+                fits.then_some(()).ok_or(ImageError::Order("a network that is kept out"))
+            }
+        }
+    }
+
+    /// Checks that `row` may follow the previous row, and completes the open session unless `row` continues it.
+    fn check_order(&mut self, row: &Row) -> Result<(), ImageError> {
         let rank = row.rank();
         let in_order = match self.rank {
             None => rank == 0,
@@ -136,190 +202,159 @@ impl Builder {
         if self.group.is_some() && !matches!(row, Row::Room { .. }) {
             return Err(ImageError::Order("a group without its room"));
         }
-        match row {
-            Row::Head { applied, trimmed, clock, digest, messages, settings } => {
-                if trimmed > applied.previous() {
-                    return Err(ImageError::Contradiction("entries that are gone before they came"));
-                }
-                let state = &mut self.state;
-                (state.applied, state.trimmed, state.clock) = (applied, trimmed, clock);
-                (state.digest, state.messages, state.settings) = (Digest(digest), messages, settings);
-                Ok(())
-            }
-            Row::Room { id, name, topic, position, seq } => self.room(id, &name, topic, position, seq),
-            Row::Session { id, name, key, secret, last, named, heard_ms, rooms } => {
-                check_name(&name, limits::NAME_BYTES_MAX)?;
-                if !ascending(&rooms) {
-                    return Err(ImageError::Order("the rooms of a session"));
-                }
-                self.open = Some(Session {
-                    id,
-                    name: Name::new(&name.shown, &name.folded),
-                    key,
-                    secret,
-                    last,
-                    named,
-                    origin: Origin(0),
-                    heard_ms,
-                    outcomes: SmallQueue::default(),
-                    rooms: rooms.into(),
-                });
-                Ok(())
-            }
-            Row::Outcomes(outcomes) => self.outcomes(outcomes),
-            Row::Members { room, names } => self.members(room, names),
-            Row::Names(names) => self.names(names),
-            Row::Keys(keys) => self.keys(&keys),
-            Row::Level(level) if level > self.state.level => {
-                self.state.level = level;
-                Ok(())
-            }
-            Row::Level(_) => Err(ImageError::Order("the feature level")),
-            Row::Origins(origins) => {
-                check_piece(origins.len(), limits::IMAGE_ORIGINS_MAX, "origins in a row")?;
-                let sessions = &mut self.state.sessions;
-                let is_new = |(id, origin): (SessionId, Origin)| origin != Origin(0) && sessions.came_from(id, origin);
-                origins.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("where a session comes from"))
-            }
-            Row::Changes(changes) => {
-                check_piece(changes.len(), limits::IMAGE_CHANGES_MAX, "changes in a row")?;
-                for (age_ms, ticket, refused) in changes {
-                    let last_ms = self.state.accounts.recent().last().map_or(0, |(last_ms, ..)| last_ms);
-                    if age_ms < last_ms || age_ms > self.state.clock.age_ms {
-                        return Err(ImageError::Order("changes of accounts"));
-                    }
-                    self.state.accounts.note(ticket, refused.map_or(Ok(()), Err), age_ms);
-                }
-                Ok(())
-            }
-            Row::Makers(makers) => {
-                check_piece(makers.len(), limits::IMAGE_ORIGINS_MAX, "makers of rooms in a row")?;
-                let rooms = &mut self.state.rooms;
-                let is_new = |(room, origin)| origin != Origin(0) && rooms.came_from(room, origin);
-                makers.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("where a room comes from"))
-            }
-            Row::Group(id, privacy, is_archived, people) => {
-                let mut group = Group::of(privacy, []);
-                group.is_archived = is_archived;
-                for (person, standing) in &people {
-                    let is_new = group.place(*person, Some(*standing));
-                    is_new.map_err(|_| ImageError::Bounds("the people of a room"))?;
-                }
-                if group.is_plain() || !people.is_sorted_by(|one, next| one.0 < next.0) {
-                    return Err(ImageError::Order("the people of a room"));
-                }
-                self.group = Some((id, group));
-                Ok(())
-            }
-            Row::Recent(said) => {
-                check_piece(said.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
-                let state = &mut self.state;
-                for said in said {
-                    let last_ms = state.recent.all().last().map_or(0, |last| last.time_ms);
-                    if said.time_ms < last_ms || said.time_ms > state.clock.time_ms {
-                        return Err(ImageError::Order("messages that can be changed"));
-                    }
-                    state.recent.push(said);
-                }
-                Ok(())
-            }
-            Row::Deleted(messages) => {
-                check_piece(messages.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
-                let state = &mut self.state;
-                for message in messages {
-                    let is_there =
-                        state.rooms.get(message.0).is_some_and(|room| (Seq(1)..=room.seq).contains(&message.1));
-                    if !is_there || state.deleted.table().keys(message..).next().is_some() {
-                        return Err(ImageError::Order("messages that aren't shown"));
-                    }
-                    if state.deleted.table().len() >= limits::DELETED_MAX {
-                        return Err(ImageError::Bounds("messages that aren't shown"));
-                    }
-                    state.deleted.insert(message, state.entry(Owner::Unknown, None));
-                }
-                Ok(())
-            }
-            Row::Seen(marks) => {
-                check_piece(marks.len(), limits::MARKS_PER_COMMAND, "marks in a row")?;
-                for (person, room, seq) in marks {
-                    if self.state.marks.last().is_some_and(|last| last >= (person, room)) {
-                        return Err(ImageError::Order("how far somebody has read"));
-                    }
-                    self.check_message(person, room, seq)?;
-                    self.state.marks.see(person, room, seq);
-                }
-                Ok(())
-            }
-            Row::Named(person, named) => {
-                check_piece(named.len(), limits::MENTIONS_MAX, "messages that name somebody")?;
-                if self.state.marks.last_named().is_some_and(|last| last >= person) {
-                    return Err(ImageError::Order("who was named"));
-                }
-                for (room, seq) in named {
-                    self.check_message(person, room, seq)?;
-                    self.state.marks.name(person, room, seq);
-                }
-                Ok(())
-            }
-            Row::Reminder(at_ms, room, seq, user, text, every_ms) => {
-                let is_there = self.state.rooms.get(room).is_some_and(|room| (Seq(1)..=room.seq).contains(&seq));
-                let fits = user.len() <= limits::NAME_BYTES_MAX && text.len() <= limits::REMINDER_BYTES_MAX;
-                let reminder = Reminder { user, text, every_ms, repeats: Vec::new() };
-                let is_taken = is_there && fits && self.state.reminders.restore((at_ms, room, seq), reminder);
-                is_taken.then_some(()).ok_or(ImageError::Order("a reminder"))
-            }
-            Row::Repeats(repeats) => {
-                check_piece(repeats.len(), limits::REMINDER_REPEATS_MAX, "repetitions of a reminder")?;
-                let reminder = self.state.reminders.last_mut().filter(|reminder| reminder.repeats.is_empty());
-                reminder.ok_or(ImageError::Order("repetitions of a reminder"))?.repeats = repeats;
-                Ok(())
-            }
-            Row::Edited(edits) => {
-                check_piece(edits.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
-                let state = &mut self.state;
-                for (message, position) in edits {
-                    let is_there = state.rooms.get(message.0).is_some_and(|room| position <= room.position);
-                    if !is_there || state.edited.keys(message..).next().is_some() {
-                        return Err(ImageError::Order("edited messages"));
-                    }
-                    state.edited.insert(message, state.entry(Owner::Unknown, position));
-                }
-                check_piece(state.edited.len(), limits::EDITED_MAX, "edited messages")
-            }
-            Row::Numbered(id, people) => {
-                check_piece(people.len(), limits::PEOPLE_PER_ROOM_MAX, "the people of a room")?;
-                let are_members = people.into_iter().all(|person| self.state.rooms.set_numbered(person, id, true));
-                are_members.then_some(()).ok_or(ImageError::Contradiction("a numbered name for a non-member"))
-            }
-            Row::Records(records) => records.restore(&mut self.state),
-            Row::Gone(messages) if self.state.gone == 0 && messages > 0 => {
-                self.state.gone = messages;
-                Ok(())
-            }
-            Row::Gone(_) => Err(ImageError::Order("messages of rooms that are gone")),
-            Row::Auth(auth) if auth > self.state.auth => {
-                self.state.auth = auth;
-                Ok(())
-            }
-            Row::Auth(_) => Err(ImageError::Order("who may talk")),
-            Row::Account(account) => self.account(account),
-            Row::Key(id, key) => {
-                let fits = key.label.len() <= limits::KEY_LABEL_BYTES_MAX
-                    && key.reach.rooms.len() <= limits::ROOMS_PER_KEY_MAX
-                    && key.reach.rooms.iter().all(|room| room.len() <= limits::ROOM_NAME_BYTES_MAX);
-                (fits && self.state.accounts.restore_key(id, key)).then_some(()).ok_or(ImageError::Order("a key"))
-            }
-            Row::Invitation(code, invitation) => {
-                let fits = self.state.accounts.restore_invitation(code, invitation);
-                fits.then_some(()).ok_or(ImageError::Order("an invitation"))
-            }
-            Row::Ban(network, ban) => self
-                .state
-                .bans
-                .restore(network, ban)
-                .then_some(())
-                .ok_or(ImageError::Order("a network that is kept out")),
+        Ok(())
+    }
+
+    fn open_session(&mut self, session: Session) -> Result<(), ImageError> {
+        check_name(&session.name, limits::NAME_BYTES_MAX)?;
+        if !ascending(session.rooms()) {
+            return Err(ImageError::Order("the rooms of a session"));
         }
+        self.open = Some(Session { name: Name::new(&session.name.shown, &session.name.folded), ..session });
+        Ok(())
+    }
+
+    fn restore_session_origins(&mut self, origins: Vec<(SessionId, Origin)>) -> Result<(), ImageError> {
+        check_piece(origins.len(), limits::IMAGE_ORIGINS_MAX, "origins in a row")?;
+        let sessions = &mut self.state.sessions;
+        let is_new = |(id, origin): (SessionId, Origin)| origin != Origin(0) && sessions.came_from(id, origin);
+        origins.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("where a session comes from"))
+    }
+
+    fn restore_change_results(&mut self, changes: Vec<(u64, u64, Option<Code>)>) -> Result<(), ImageError> {
+        check_piece(changes.len(), limits::IMAGE_CHANGES_MAX, "changes in a row")?;
+        for (age_ms, ticket, refused) in changes {
+            let last_ms = self.state.accounts.recent().last().map_or(0, |(last_ms, ..)| last_ms);
+            if age_ms < last_ms || age_ms > self.state.clock.age_ms {
+                return Err(ImageError::Order("changes of accounts"));
+            }
+            self.state.accounts.note(ticket, refused.map_or(Ok(()), Err), age_ms);
+        }
+        Ok(())
+    }
+
+    fn restore_room_origins(&mut self, makers: Vec<(RoomId, Origin)>) -> Result<(), ImageError> {
+        check_piece(makers.len(), limits::IMAGE_ORIGINS_MAX, "makers of rooms in a row")?;
+        let rooms = &mut self.state.rooms;
+        let is_new = |(room, origin)| origin != Origin(0) && rooms.came_from(room, origin);
+        makers.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("where a room comes from"))
+    }
+
+    fn restore_group(
+        &mut self,
+        id: RoomId,
+        privacy: Privacy,
+        is_archived: bool,
+        people: &[(AccountId, Standing)],
+    ) -> Result<(), ImageError> {
+        let mut group = Group::of(privacy, []);
+        group.is_archived = is_archived;
+        for (person, standing) in people {
+            let is_new = group.place(*person, Some(*standing));
+            is_new.map_err(|_| ImageError::Bounds("the people of a room"))?;
+        }
+        if group.is_plain() || !people.is_sorted_by(|one, next| one.0 < next.0) {
+            return Err(ImageError::Order("the people of a room"));
+        }
+        self.group = Some((id, group));
+        Ok(())
+    }
+
+    fn restore_recent_messages(&mut self, said: Vec<Said>) -> Result<(), ImageError> {
+        check_piece(said.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
+        let state = &mut self.state;
+        for said in said {
+            let last_ms = state.recent.all().last().map_or(0, |last| last.time_ms);
+            if said.time_ms < last_ms || said.time_ms > state.clock.time_ms {
+                return Err(ImageError::Order("messages that can be changed"));
+            }
+            state.recent.push(said);
+        }
+        Ok(())
+    }
+
+    fn restore_deletions(&mut self, messages: Vec<(RoomId, Seq)>) -> Result<(), ImageError> {
+        check_piece(messages.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
+        let state = &mut self.state;
+        for message in messages {
+            let is_there = state.rooms.get(message.0).is_some_and(|room| (Seq(1)..=room.seq).contains(&message.1));
+            if !is_there || state.deleted.table().keys(message..).next().is_some() {
+                return Err(ImageError::Order("messages that aren't shown"));
+            }
+            if state.deleted.table().len() >= limits::DELETED_MAX {
+                return Err(ImageError::Bounds("messages that aren't shown"));
+            }
+            state.deleted.insert(message, state.entry(Owner::Unknown, None));
+        }
+        Ok(())
+    }
+
+    fn restore_read_markers(&mut self, marks: Vec<(AccountId, RoomId, Seq)>) -> Result<(), ImageError> {
+        check_piece(marks.len(), limits::MARKS_PER_COMMAND, "marks in a row")?;
+        for (person, room, seq) in marks {
+            if self.state.marks.last().is_some_and(|last| last >= (person, room)) {
+                return Err(ImageError::Order("how far somebody has read"));
+            }
+            self.check_message(person, room, seq)?;
+            self.state.marks.see(person, room, seq);
+        }
+        Ok(())
+    }
+
+    fn restore_mentions(&mut self, person: AccountId, named: Vec<(RoomId, Seq)>) -> Result<(), ImageError> {
+        check_piece(named.len(), limits::MENTIONS_MAX, "messages that name somebody")?;
+        if self.state.marks.last_named().is_some_and(|last| last >= person) {
+            return Err(ImageError::Order("who was named"));
+        }
+        for (room, seq) in named {
+            self.check_message(person, room, seq)?;
+            self.state.marks.name(person, room, seq);
+        }
+        Ok(())
+    }
+
+    fn restore_reminder(
+        &mut self,
+        (at_ms, room, seq): (u64, RoomId, Seq),
+        reminder: Reminder,
+    ) -> Result<(), ImageError> {
+        let is_there = self.state.rooms.get(room).is_some_and(|room| (Seq(1)..=room.seq).contains(&seq));
+        let fits = reminder.user.len() <= limits::NAME_BYTES_MAX && reminder.text.len() <= limits::REMINDER_BYTES_MAX;
+        let is_taken = is_there && fits && self.state.reminders.restore((at_ms, room, seq), reminder);
+        is_taken.then_some(()).ok_or(ImageError::Order("a reminder"))
+    }
+
+    fn restore_reminder_repeats(&mut self, repeats: Vec<Seq>) -> Result<(), ImageError> {
+        check_piece(repeats.len(), limits::REMINDER_REPEATS_MAX, "repetitions of a reminder")?;
+        let reminder = self.state.reminders.last_mut().filter(|reminder| reminder.repeats.is_empty());
+        reminder.ok_or(ImageError::Order("repetitions of a reminder"))?.repeats = repeats;
+        Ok(())
+    }
+
+    fn restore_edits(&mut self, edits: Vec<((RoomId, Seq), Position)>) -> Result<(), ImageError> {
+        check_piece(edits.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
+        let state = &mut self.state;
+        for (message, position) in edits {
+            let is_there = state.rooms.get(message.0).is_some_and(|room| position <= room.position);
+            if !is_there || state.edited.keys(message..).next().is_some() {
+                return Err(ImageError::Order("edited messages"));
+            }
+            state.edited.insert(message, state.entry(Owner::Unknown, position));
+        }
+        check_piece(state.edited.len(), limits::EDITED_MAX, "edited messages")
+    }
+
+    fn restore_numbered_names(&mut self, id: RoomId, people: Vec<AccountId>) -> Result<(), ImageError> {
+        check_piece(people.len(), limits::PEOPLE_PER_ROOM_MAX, "the people of a room")?;
+        let are_members = people.into_iter().all(|person| self.state.rooms.set_numbered(person, id, true));
+        are_members.then_some(()).ok_or(ImageError::Contradiction("a numbered name for a non-member"))
+    }
+
+    fn restore_key(&mut self, id: KeyId, key: Key) -> Result<(), ImageError> {
+        let fits = key.label.len() <= limits::KEY_LABEL_BYTES_MAX
+            && key.reach.rooms.len() <= limits::ROOMS_PER_KEY_MAX
+            && key.reach.rooms.iter().all(|room| room.len() <= limits::ROOM_NAME_BYTES_MAX);
+        (fits && self.state.accounts.restore_key(id, key)).then_some(()).ok_or(ImageError::Order("a key"))
     }
 
     /// Whether there are such a person, room and message; number 0 is before the first.

@@ -76,27 +76,43 @@ impl State {
                 }
             }
         });
-        let done = match act {
-            Err(code) => Err(code),
-            Ok(act @ (Act::Post { room, dedup, .. } | Act::Notify { room, dedup, .. })) => {
+        let done = act.and_then(|act| self.execute(index, stamp, (id, author), act, items));
+        ActFate::Outcome(self.record_outcome(id, done))
+    }
+
+    /// Executes an operation that has passed the session and permission checks.
+    fn execute(
+        &mut self,
+        index: LogIndex,
+        stamp: &Stamp,
+        (id, author): (SessionId, Author),
+        act: &Act<'_>,
+        items: &mut Items,
+    ) -> Result<Outcome, Code> {
+        match act {
+            Act::Post { room, dedup, .. } | Act::Notify { room, dedup, .. } => {
                 self.post((id, author), stamp, (*room, *dedup), act, items)
             }
-            Ok(Act::Create { room, or_find }) => self.create(id, RoomId(index.0), room, *or_find, items),
-            Ok(Act::Join { room }) => self.join(id, room, items),
-            Ok(Act::Leave { room }) => self.leave(id, *room, items),
-            Ok(Act::Topic { room, text }) => self.topic(id, *room, text, items),
-            Ok(Act::Rename { name }) => self.rename(id, name, items),
-            Ok(Act::Gather { name, people }) => self.gather(id, RoomId(index.0), name.as_ref(), people, items),
-            Ok(Act::Place { room, person, standing }) => self.place(id, *room, person, *standing, items),
-            Ok(Act::Change { room, change }) => self.change_room(id, *room, change, items),
-            Ok(Act::Amend { room, seq, amendment }) => self.amend(id, (*room, *seq), amendment, items),
-            Ok(Act::Close) => {
+            Act::Create { room, or_find } => self.create(id, RoomId(index.0), room, *or_find, items),
+            Act::Join { room } => self.join(id, room, items),
+            Act::Leave { room } => self.leave(id, *room, items),
+            Act::Topic { room, text } => self.topic(id, *room, text, items),
+            Act::Rename { name } => self.rename(id, name, items),
+            Act::Gather { name, people } => self.gather(id, RoomId(index.0), name.as_ref(), people, items),
+            Act::Place { room, person, standing } => self.place(id, *room, person, *standing, items),
+            Act::Change { room, change } => self.change_room(id, *room, change, items),
+            Act::Amend { room, seq, amendment } => self.amend(id, (*room, *seq), amendment, items),
+            Act::Close => {
                 self.end_memberships(id, items);
                 self.let_name_go(id);
                 self.forget_session(id);
                 Ok(Outcome::Done)
             }
-        };
+        }
+    }
+
+    /// Converts a result to an outcome and stores it in the session, so that a retry gets the same response.
+    fn record_outcome(&mut self, id: SessionId, done: Result<Outcome, Code>) -> Outcome {
         let mut outcome = done.unwrap_or_else(Outcome::Refused);
         if let Outcome::Room { room, name, .. } = &mut outcome
             && let Some(room) = self.rooms.get(*room)
@@ -108,7 +124,7 @@ impl State {
             session.record(outcome.clone());
             self.kept += session.outcomes() - known;
         }
-        ActFate::Outcome(outcome)
+        outcome
     }
 
     /// A room for everybody. Whoever has an account owns it.

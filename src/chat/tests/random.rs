@@ -41,11 +41,6 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     match rng.below(52) {
         // Most histories cross the upgrade at some point; some never do.
         48 if rng.chance(25) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HARDENED }),
-        49..=51 => {
-            let key = if rng.chance(70) { "k".to_string() } else { state.clock().lamport.message_id() };
-            let notice = Notice { text: "m".into(), key: key.into(), ..Notice::default() }.into();
-            Command::Act(Numbered { head, user, act: Act::Notify { room, notice, dedup: None } })
-        }
         0..=3 => Command::Open(Open {
             name: any_name,
             key: key(rng.below(3) as u8),
@@ -54,17 +49,7 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
             is_guess: rng.chance(30),
             origin: Origin(rng.below(3)),
         }),
-        4..=6 => Command::Act(Numbered { head, user, act: Act::Create { room: room_name, or_find: rng.chance(50) } }),
-        7..=12 => Command::Act(Numbered { head, user, act: Act::Join { room: room_name } }),
-        13..=15 => Command::Act(Numbered { head, user, act: Act::Leave { room } }),
-        16..=17 => Command::Act(Numbered {
-            head,
-            user,
-            act: Act::Topic { room, text: "t".repeat(rng.below(20) as usize).into() },
-        }),
-        18..=20 => Command::Act(Numbered { head, user, act: Act::Rename { name: any_name } }),
         21 => Command::Server(ServerCommand::Skip { head, code: Code::BadText }),
-        22 => Command::Act(Numbered { head, user, act: Act::Close }),
         23 => Command::Server(ServerCommand::Touch {
             server: ServerId::new("server1").expect("an id"),
             sessions: sessions.iter().copied().filter(|_| rng.chance(50)).collect(),
@@ -87,14 +72,41 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
             let person = state.accounts().after("").next().map_or(AccountId(3), |account| account.id);
             Command::Server(ServerCommand::Seen { marks: vec![(person, room, Seq(rng.below(9)))] })
         }
+        choice => Command::Act(Numbered {
+            head,
+            user,
+            act: random_operation(rng, state, choice, (room, room_name), any_name),
+        }),
+    }
+}
+
+/// Generates the operation that `choice` selects. A choice without an arm of its own posts a message.
+fn random_operation(
+    rng: &mut Rng,
+    state: &State,
+    choice: u64,
+    (room, room_name): (RoomId, Name),
+    any_name: Name,
+) -> Act<'static> {
+    match choice {
+        49..=51 => {
+            let key = if rng.chance(70) { "k".to_string() } else { state.clock().lamport.message_id() };
+            let notice = Notice { text: "m".into(), key: key.into(), ..Notice::default() }.into();
+            Act::Notify { room, notice, dedup: None }
+        }
+        4..=6 => Act::Create { room: room_name, or_find: rng.chance(50) },
+        7..=12 => Act::Join { room: room_name },
+        13..=15 => Act::Leave { room },
+        16..=17 => Act::Topic { room, text: "t".repeat(rng.below(20) as usize).into() },
+        18..=20 => Act::Rename { name: any_name },
+        22 => Act::Close,
         31 | 32 => {
             let people = [name("ann"), name("bob")].into_iter().filter(|_| rng.chance(70)).collect();
-            let act = Act::Gather { name: rng.chance(60).then_some(room_name), people };
-            Command::Act(Numbered { head, user, act })
+            Act::Gather { name: rng.chance(60).then_some(room_name), people }
         }
         33 | 34 => {
             let standing = rng.pick(&Standing::ALL).copied().filter(|_| rng.chance(80));
-            Command::Act(Numbered { head, user, act: Act::Place { room, person: any_name, standing } })
+            Act::Place { room, person: any_name, standing }
         }
         35 => {
             let change = match rng.below(3) {
@@ -102,24 +114,20 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
                 1 => RoomChange::Archived(rng.chance(30)),
                 _ => RoomChange::Deleted,
             };
-            Command::Act(Numbered { head, user, act: Act::Change { room, change } })
+            Act::Change { room, change }
         }
         36..=38 => {
             let seq = Seq(rng.below(state.room(room).map_or(0, |room| room.seq.0) + 2));
             let reminder = Amendment::Reminder { text: "x".into(), every_ms: rng.between(60_000, 90_000) };
             let amendments = [Amendment::Text("new".into()), Amendment::Deleted, Amendment::Taken, reminder];
             let amendment = rng.pick(&amendments).cloned().expect("some");
-            Command::Act(Numbered { head, user, act: Act::Amend { room, seq, amendment } })
+            Act::Amend { room, seq, amendment }
         }
-        _ => Command::Act(Numbered {
-            head,
-            user,
-            act: Act::Post {
-                room,
-                text: if rng.chance(10) { "@ann" } else { "m" }.into(),
-                dedup: rng.chance(40).then(|| DedupKey([rng.below(20) as u8; 16])),
-            },
-        }),
+        _ => Act::Post {
+            room,
+            text: if rng.chance(10) { "@ann" } else { "m" }.into(),
+            dedup: rng.chance(40).then(|| DedupKey([rng.below(20) as u8; 16])),
+        },
     }
 }
 
