@@ -7,11 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::command::{KeyId, NewKey, PasswordHash};
 use super::grants::{Grant, Grants};
-use super::rights::Person;
-use super::shares::{Ledger, SharedTable};
+use super::shares::{Ledger, Owner, SharedTable};
 use crate::limits;
 use crate::talk::{Code, Name, Rank, Reach};
-use crate::types::{AccountId, RoomId};
+use crate::types::{AccountId, Origin, RoomId};
 
 /// Somebody who belongs to the cluster, also while nobody is connected.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -65,6 +64,28 @@ pub struct Invitation {
     pub uses: u32,
     /// In milliseconds since 1970.
     pub expires_ms: u64,
+}
+
+/// Somebody who wants something.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Person<'a> {
+    /// Knows the cluster's secret, and has no name.
+    Operator,
+    /// A server's agent. It speaks for clients over HTTP that this server lets post.
+    Agent,
+    Account(&'a Account, &'a Reach),
+    Guest,
+}
+
+impl Person<'_> {
+    /// Returns the user to whom table entries are charged when this principal connects with `key` from `origin`.
+    pub(super) fn owner(self, key: &KeyId, origin: Origin) -> Owner {
+        match self {
+            Person::Account(account, _) => Owner::Account(account.id),
+            _ if origin == Origin(0) => Owner::Local(std::array::from_fn(|n| key.0[n])),
+            _ => Owner::Network(origin),
+        }
+    }
 }
 
 /// All of them.

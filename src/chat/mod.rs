@@ -23,6 +23,7 @@ mod private_names;
 pub mod recent;
 pub mod reminders;
 pub mod rights;
+mod room;
 pub mod rooms;
 pub mod sessions;
 pub(crate) mod shares;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::rooms::Room;
+use super::room::Room;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::talk::Privacy;

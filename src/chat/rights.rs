@@ -1,6 +1,6 @@
 //! Who may do what: one function, which every door and every command asks.
 
-use super::accounts::Account;
+use super::accounts::Person;
 use super::grants::pinned_room;
 use super::groups::Group;
 use super::rooms::Room;
@@ -9,17 +9,6 @@ use crate::types::RoomId;
 
 /// The room in which stands what administrators did. No other room can have such a name.
 pub const RECORD: &str = "/audit";
-
-/// Somebody who wants something.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Person<'a> {
-    /// Knows the cluster's secret, and has no name.
-    Operator,
-    /// A server's agent. It speaks for clients over HTTP that this server lets post.
-    Agent,
-    Account(&'a Account, &'a Reach),
-    Guest,
-}
 
 /// A room, as far as rights go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -192,6 +181,7 @@ fn stands(person: Person<'_>, group: Option<&Group>, wish: Wish<'_>) -> Result<(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::accounts::Account;
     use crate::talk::Name;
     use crate::types::AccountId;
 

@@ -5,8 +5,6 @@ use std::ops::RangeBounds;
 
 use serde::{Deserialize, Serialize};
 
-use super::command::KeyId;
-use super::rights::Person;
 use crate::limits;
 use crate::types::{AccountId, Origin};
 
@@ -20,16 +18,6 @@ pub(crate) enum Owner {
     Network(Origin),
     /// A guest on a server's own machine, by a prefix of its key id.
     Local([u8; 8]),
-}
-
-impl Owner {
-    pub fn of(principal: Person<'_>, key: &KeyId, origin: Origin) -> Owner {
-        match principal {
-            Person::Account(account, _) => Owner::Account(account.id),
-            _ if origin == Origin(0) => Owner::Local(std::array::from_fn(|n| key.0[n])),
-            _ => Owner::Network(origin),
-        }
-    }
 }
 
 /// Returns whether a user who holds `own` of a table's `total` entries may add another.

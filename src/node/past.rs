@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::Node;
 use super::identity::ACCOUNTS;
-use crate::chat::rights::{Person, Wish};
+use crate::chat::accounts::Person;
+use crate::chat::rights::Wish;
 use crate::cluster::{ReplicaRole, Sight};
 use crate::config::LeaderMode;
 use crate::limits;

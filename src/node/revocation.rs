@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Node;
+use crate::chat::accounts::Person;
 use crate::chat::command::KeyId;
-use crate::chat::rights::Person;
 use crate::config::Secret;
 use crate::types::{ConnId, Now, Span, Tick};
 

@@ -1,41 +1,15 @@
 //! What somebody does in a session.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Amendment, Notice, RoomChange, Standing, What};
+use super::{Amendment, Name, Notice, RoomChange, Standing, What};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 
 /// A hash of an idempotency key and line number, as the client made it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct DedupKey(pub [u8; 16]);
-
-/// A name of a person or room: as it was typed, and as it is compared. Folded at admission and carried in the command, so that every
-/// server folds alike whatever its Unicode tables. A clone shares the memory: a name stands in several tables.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Name {
-    pub shown: Arc<str>,
-    pub folded: Arc<str>,
-}
-
-impl Name {
-    /// Where both forms are the same, they are in memory once.
-    #[must_use]
-    pub fn new(shown: &str, folded: &str) -> Name {
-        let folded: Arc<str> = folded.into();
-        let shown = if *folded == *shown { Arc::clone(&folded) } else { shown.into() };
-        Name { shown, folded }
-    }
-}
-
-/// A name that isn't folded yet: the server folds it.
-impl From<&str> for Name {
-    fn from(text: &str) -> Name {
-        Name::new(text, text)
-    }
-}
 
 /// Replicated, applied once, and answered by an [`Outcome`](super::Outcome). A new act is a new variant here; the compiler then asks for its
 /// feature level, its bytes, its check and its effect.

@@ -12,6 +12,7 @@ mod answer;
 mod ask;
 mod code;
 mod item;
+mod name;
 mod notice;
 mod past;
 mod room;
@@ -21,11 +22,12 @@ pub use account::{
     AccountAsk, AccountChange, AccountInfo, AccountTold, AdminAsk, Auth, BanInfo, Hidden, InvitationInfo, KeyInfo,
     KeyOffer, KeySecret, Rank, Reach, Scope,
 };
-pub use act::{Act, DedupKey, Head, Name, Numbered};
+pub use act::{Act, DedupKey, Head, Numbered};
 pub use answer::{Ack, Answer, Outcome, Role, RoomInfo, ServerAddress, StatusRow};
 pub use ask::{Ask, Begin, Until};
 pub use code::Code;
 pub use item::{Item, What};
+pub use name::Name;
 pub use notice::Notice;
 pub use past::{Doing, Happening, Past, Sample, Shift};
 pub use room::{Amendment, Privacy, RoomChange, Standing};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use syncnet::agent::calls::{Call, Input, Question, room_name, user_name};
 use syncnet::chat::State;
+use syncnet::chat::accounts::Person as Speaker;
 use syncnet::chat::command::{Command, KeyId};
-use syncnet::chat::rights::Person as Speaker;
 use syncnet::talk::{
     AccountAsk, AccountChange, Act, AdminAsk, Amendment, Auth, Begin, Hidden, Hits, KeyOffer, KeySecret, Numbered,
     Privacy, Rank, RoomChange, Search, Standing,

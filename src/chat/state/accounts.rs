@@ -1,9 +1,9 @@
 //! What becomes of a change of accounts, keys or invitations.
 
-use super::super::accounts::{Account, FormerKey, Invitation, holder_of};
+use super::super::accounts::{Account, FormerKey, Invitation, Person, holder_of};
 use super::super::bans::Ban;
 use super::super::command::{AccountCommand, By, Change, KeyId, NewKey, PasswordHash};
-use super::super::rights::{Person, RECORD, Wish, may};
+use super::super::rights::{RECORD, Wish, may};
 use super::super::sessions::Session;
 use super::super::shares::{Owner, has_share};
 use super::super::versions::Tenure;

@@ -1,8 +1,9 @@
 //! What each act of a session does to the state.
 
+use super::super::accounts::Person;
 use super::super::command::Stamp;
 use super::super::groups::Group;
-use super::super::rights::{Person, Place, Wish, may};
+use super::super::rights::{Place, Wish, may};
 use super::super::rooms::{Room, Rooms};
 use super::posts::Author;
 use super::{ActFate, Items, Reply, State};

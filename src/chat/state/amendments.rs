@@ -2,9 +2,10 @@
 
 use std::ops::RangeInclusive;
 
+use super::super::accounts::Person;
 use super::super::command::{Command, LeaderCommand};
 use super::super::reminders::{Creator, Reminder};
-use super::super::rights::{Person, Wish, may};
+use super::super::rights::{Wish, may};
 use super::super::rooms::Room;
 use super::super::shares::{Entry, Owner, has_share};
 use super::{Items, State};

@@ -1,8 +1,9 @@
 //! What commands do to the state that aren't acts of a session: opening one, and what servers and the leader see to.
 
+use super::super::accounts::Person;
 use super::super::command::{LeaderCommand, Open, ServerCommand};
-use super::super::rights::{Person, Wish, may};
-use super::super::shares::{Owner, Quota};
+use super::super::rights::{Wish, may};
+use super::super::shares::Quota;
 use super::{Items, Reply, State};
 use crate::limits;
 use crate::talk::{Auth, Code, Name};
@@ -66,7 +67,7 @@ impl State {
         if self.sessions.len() >= limits::SESSIONS_MAX {
             return Err(Code::SessionsFull);
         }
-        let owner = Owner::of(person, key, *origin);
+        let owner = person.owner(key, *origin);
         let own = self.is_hardened().then(|| self.sessions.owners.count(owner));
         if !Quota::SESSIONS.allows(*origin, own, self.sessions.from(*origin), self.sessions.len()) {
             return Err(Code::TooManySessions);

@@ -1,11 +1,10 @@
 //! Posting a message: deduplication, authorship, replacement and mentions.
 
-use super::super::accounts::holder_of;
+use super::super::accounts::{Person, holder_of};
 use super::super::command::{KeyId, Stamp};
 use super::super::dedup::Posted;
 use super::super::marks;
 use super::super::recent::Said;
-use super::super::rights::Person;
 use super::super::sessions::Session;
 use super::super::shares::{Entry, Owner};
 use super::super::versions::{Slot, Version};
@@ -23,7 +22,7 @@ pub(super) struct Author {
 
 impl Author {
     pub fn of(principal: Person<'_>, session: &Session) -> Author {
-        let owner = Owner::of(principal, &session.key, session.origin);
+        let owner = principal.owner(&session.key, session.origin);
         Author { id: if let Owner::Account(account) = owner { holder_of(account) } else { session.key }, owner }
     }
 }

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use super::super::accounts::Person;
 use super::super::command::KeyId;
 use super::super::groups::Group;
 use super::super::private_names::CONTESTED;
-use super::super::rights::{self, Person};
+use super::super::rights;
 use super::super::rooms::Room;
 use super::super::shares::{Owner, Quota};
 use super::acts::found;

@@ -3,11 +3,11 @@
 use super::super::Node;
 use super::Asker;
 use super::passwords::Next;
-use crate::chat::accounts::{Account, Key};
+use crate::chat::accounts::{Account, Key, Person};
 use crate::chat::admission;
 use crate::chat::bans::Ban;
 use crate::chat::command::{By, Change, KeyId, NewKey};
-use crate::chat::rights::{Person, Wish};
+use crate::chat::rights::Wish;
 use crate::limits;
 use crate::talk::{
     AccountAsk, AccountChange, AccountInfo, AccountTold, AdminAsk, Auth, BanInfo, Code, Hidden, InvitationInfo,
