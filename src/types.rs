@@ -1,4 +1,4 @@
-//! The types that all rooms share. Each kind of number has a type of its own, so that a term can't be passed for an index.
+//! Basic types shared by all modules. Each kind of number is a newtype, so that a term cannot be passed as an index.
 
 mod network;
 
@@ -25,13 +25,13 @@ macro_rules! number {
         }
 
         impl $name {
-            /// One more. Saturates, since strangers send any number.
+            /// Returns the next value. Saturates, because untrusted clients can send any number.
             #[must_use]
             pub fn next(self) -> Self {
                 $name(self.0.saturating_add(1))
             }
 
-            /// One less. Saturates at 0.
+            /// Returns the previous value. Saturates at 0.
             #[must_use]
             pub fn previous(self) -> Self {
                 $name(self.0.saturating_sub(1))
@@ -41,51 +41,54 @@ macro_rules! number {
 }
 
 number!(
-    /// A Raft term, which has at most one leader. 0 before the cluster is formed, 1 for the first entry, 2 for the first election.
+    /// A Raft term, which has at most one leader. It is 0 before the cluster is formed, 1 for the first entry and 2 for
+    /// the first election.
     Term(u64)
 );
 number!(
-    /// An entry's index in the replicated log. The first entry has 1; 0 means "none".
+    /// The index of an entry in the replicated log. The first entry has index 1; 0 means "none".
     LogIndex(u64)
 );
 number!(
-    /// The number of a command within its entry, from 0.
+    /// The zero-based index of a command within its log entry.
     Part(u8)
 );
 number!(
-    /// A byte position in one server's log on disk.
+    /// A log sequence number: a byte offset in one server's on-disk log.
     Lsn(u64)
 );
 number!(
-    /// A replicated log with its own leader. Today's cluster has one, [`GroupId::ROOT`].
+    /// Identifies a replicated log with its own leader. A cluster currently has only [`GroupId::ROOT`].
     GroupId(u32)
 );
 number!(
-    /// An account: the index of the entry that made it.
+    /// Identifies an account by the log index of the entry that created it.
     AccountId(u64)
 );
 number!(
-    /// The network that a client comes from: its IPv4 address, or the first half of its IPv6 address. 0: this machine.
+    /// The network that a client connects from: its IPv4 address, or the first 64 bits of its IPv6 address. 0 means the
+    /// local machine.
     Origin(u64)
 );
 number!(
-    /// A connection of this process, never used twice.
+    /// Identifies a connection within this process. Never reused.
     ConnId(u64)
 );
 number!(
-    /// The number of an append to the log on disk. Append *n* is durable when *n* or a later one is reported as persisted.
+    /// The sequence number of an append to the on-disk log. Append *n* is durable once it or a later one is reported as
+    /// persisted.
     AppendId(u64)
 );
 number!(
-    /// A random number that a cluster gets when it is formed; 0 means "not formed".
+    /// A random number assigned when a cluster is formed; 0 means "not formed".
     ClusterId(u64)
 );
 number!(
-    /// A random number that a data directory gets when it is made. A server with a new directory is a new voter.
+    /// A random number assigned when a data directory is created. A server with a new directory is a new voter.
     DirectoryId(u64)
 );
 number!(
-    /// The number of starts with a data directory.
+    /// The number of times that a server has started with a data directory.
     Boot(u64)
 );
 number!(
@@ -93,23 +96,23 @@ number!(
     RingPosition(u16)
 );
 number!(
-    /// A client session: the log index of the entry that opened it.
+    /// Identifies a client session by the log index of the entry that opened it.
     SessionId(u64)
 );
 number!(
-    /// A room: the log index of the entry that created it. The lobby is [`RoomId::LOBBY`].
+    /// Identifies a room by the log index of the entry that created it. The lobby is [`RoomId::LOBBY`].
     RoomId(u64)
 );
 number!(
-    /// The number of an item (message, join, topic …) in its room: 1, 2, 3 … without gaps.
+    /// The position of an event (message, join, topic change and so on) in its room. Starts at 1 and has no gaps.
     Position(u64)
 );
 number!(
-    /// The number of a message in its room: 1, 2, 3 … without gaps; 0 for items that aren't messages.
+    /// The number of a message in its room. Starts at 1 and has no gaps; 0 for events that are not messages.
     Seq(u64)
 );
 number!(
-    /// The number of a command in its session: 1, 2, 3 … without gaps.
+    /// The sequence number of an operation in its session. Starts at 1 and has no gaps.
     ClientSeq(u64)
 );
 number!(
@@ -118,15 +121,15 @@ number!(
 );
 
 number!(
-    /// What every server of a cluster understands: one replicated number. A program supports all levels up to that of its peer protocol, and a
-    /// kind of command names the level that it needs.
+    /// A replicated number that identifies the features that all servers of a cluster support. A release supports all
+    /// levels up to that of its peer protocol, and each kind of command declares the level that it needs.
     FeatureLevel(u16)
 );
 
 impl FeatureLevel {
-    /// That of the first release, and of a log that says nothing of levels.
+    /// The level of the first release, and of a log that has never raised its level.
     pub const RELEASED: FeatureLevel = FeatureLevel(3);
-    /// The level from which authorization goes by id instead of by name, and bounded tables are shared between users.
+    /// The level from which authorization uses ids instead of names, and bounded tables have per-user shares.
     pub const HARDENED: FeatureLevel = FeatureLevel(6);
 }
 
@@ -143,16 +146,16 @@ impl Lamport {
 }
 
 impl GroupId {
-    /// The group that holds accounts and the map of rooms, and today everything else too.
+    /// The group that holds the accounts and the room directory. It currently holds everything else too.
     pub const ROOT: GroupId = GroupId(0);
 }
 
 impl Origin {
-    /// A client behind a loopback connection that is not trusted as local. Limits apply to it; no ban can name it.
+    /// A client on a loopback connection that is not trusted as local. Limits apply to it, but it cannot be banned.
     pub(crate) const UNTRUSTED_LOOPBACK: Origin = Origin(0x7F00_0001);
 
-    /// Returns the origin under which a cluster token has its shares. It lies in the IPv6 multicast range, where no
-    /// client can be.
+    /// Returns the origin to which a cluster token's usage is charged. It is in the IPv6 multicast range, so no client
+    /// can have it.
     pub(crate) fn of_cluster_token(hash: u64) -> Origin {
         Origin(hash | 0xFF << 56)
     }
@@ -161,7 +164,7 @@ impl Origin {
         self.0 >> 56 == 0xFF
     }
 
-    /// That of an address.
+    /// Returns the origin of an IP address.
     #[must_use]
     pub fn of(address: IpAddr) -> Origin {
         Origin(match address.to_canonical() {
@@ -173,51 +176,52 @@ impl Origin {
 }
 
 impl RoomId {
-    /// The room that exists from the start: made by the members entry, which is always entry 1.
+    /// The room that always exists. Its id is that of the initial membership entry, which is always entry 1.
     pub const LOBBY: RoomId = RoomId(1);
 }
 
-/// The level of a log line.
+/// The severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Level {
-    /// Somebody must act.
+    /// An operator must act.
     Error,
-    /// Something is not as it should be.
+    /// Something unexpected happened.
     Warn,
-    /// What an operator wants to know.
+    /// Normal events of interest to operators.
     Info,
-    /// For developers.
+    /// Details for developers.
     Debug,
 }
 
-/// The resources that a process has used so far, as the system counts them.
+/// The resource usage of a process so far, as reported by the operating system.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Usage {
     pub user_us: u64,
     pub system_us: u64,
-    /// 0 if the system doesn't tell.
+    /// Resident set size, or 0 if unavailable.
     pub resident_bytes: u64,
-    /// The processors on which it may run; empty if the system doesn't tell.
+    /// The CPUs that the process may run on, or empty if unavailable.
     pub processors: Vec<u16>,
-    /// The processor on which the answering thread ran.
+    /// The CPU on which the responding thread ran.
     pub processor: u16,
-    /// The 99.9th percentile of the poll loop's turns in the last one to two minutes; 0 without a poll loop.
+    /// The 99.9th percentile duration of poll loop iterations in the last one to two minutes, or 0 without a poll loop.
     pub turn_most_us: u64,
-    /// The longest of these turns.
+    /// The longest of those iterations.
     pub turn_longest_us: u64,
 }
 
-/// The `id` of a server in the configuration, kept inline so that it is `Copy`.
+/// The `id` of a server in the configuration, stored inline so that it is `Copy`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ServerId {
     bytes: [u8; limits::SERVER_ID_BYTES_MAX],
 }
 
 impl ServerId {
-    /// What a server is called towards strangers who may not know its name.
+    /// The placeholder shown to unauthenticated clients that may not learn the server's id.
     pub const UNNAMED: ServerId = ServerId { bytes: padded(b"syncnet") };
 
-    /// Takes 1 to [`limits::SERVER_ID_BYTES_MAX`] ASCII letters, digits, `-`, `_` or `.`; anything else is `None`.
+    /// Parses an id of 1 to [`limits::SERVER_ID_BYTES_MAX`] ASCII letters, digits, `-`, `_` or `.`. Returns `None` for
+    /// anything else.
     #[must_use]
     pub fn new(text: &str) -> Option<ServerId> {
         let fits = !text.is_empty() && text.len() <= limits::SERVER_ID_BYTES_MAX;
@@ -274,14 +278,16 @@ impl<'de> Deserialize<'de> for ServerId {
                 f.write_str("a server id")
             }
             fn visit_str<E: de::Error>(self, text: &str) -> Result<ServerId, E> {
-                ServerId::new(text).ok_or_else(|| E::custom("not a server id"))
+                ServerId::new(text).ok_or_else(|| E::custom("invalid server id"))
             }
         }
         deserializer.deserialize_str(Text)
     }
 }
 
-/// Shared, immutable bytes. An entry's payload is the same memory in the log batch, in the cache and in the frames to every follower. Blobs
+/// Shared, immutable bytes.
+///
+/// An entry's payload is the same memory in the log batch, in the cache and in the frames sent to each follower. Blobs
 /// from one [`Pieces`] are slices of one allocation, which lives as long as any of them.
 #[derive(Clone)]
 pub struct Blob {
@@ -291,7 +297,7 @@ pub struct Blob {
 }
 
 impl Blob {
-    /// Copies the bytes once.
+    /// Copies `bytes` into a new blob.
     #[must_use]
     pub fn new(bytes: &[u8]) -> Blob {
         Blob::of(Arc::from(bytes), 0, bytes.len())
@@ -302,13 +308,13 @@ impl Blob {
         Blob::new(&[])
     }
 
-    /// A slice that shares the memory.
+    /// Returns a subslice that shares this blob's memory.
     ///
     /// # Panics
     /// If the range is out of bounds.
     #[must_use]
     pub fn part(&self, part: std::ops::Range<usize>) -> Blob {
-        assert!(part.start <= part.end && part.end <= self.len(), "a part of what is there");
+        assert!(part.start <= part.end && part.end <= self.len(), "blob range is out of bounds");
         Blob::of(Arc::clone(&self.memory), self.from + part.start, self.from + part.end)
     }
 
@@ -338,7 +344,7 @@ impl std::hash::Hash for Blob {
     }
 }
 
-/// Builds many [`Blob`]s with one allocation: the pieces of a turn are gathered in one buffer, which is reused.
+/// Builds many [`Blob`]s with a single allocation. The pieces of one loop iteration are collected in a reusable buffer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Pieces {
     bytes: Vec<u8>,
@@ -346,7 +352,7 @@ pub struct Pieces {
 }
 
 impl Pieces {
-    /// The size of all pieces.
+    /// Returns the total size of all pieces in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
         self.bytes.len()
@@ -357,7 +363,7 @@ impl Pieces {
         self.ends.is_empty()
     }
 
-    /// Adds a piece of the bytes that `write` appends.
+    /// Adds a piece that consists of the bytes that `write` appends.
     pub fn push_with<T>(&mut self, write: impl FnOnce(&mut Vec<u8>) -> T) -> T {
         let written = write(&mut self.bytes);
         self.ends.push(self.bytes.len());
@@ -368,13 +374,13 @@ impl Pieces {
         self.push_with(|bytes| bytes.extend_from_slice(piece));
     }
 
-    /// Adds bytes to the last piece, or begins the first.
+    /// Appends bytes to the last piece, or starts the first piece if there is none.
     pub fn extend_last(&mut self, more: &[u8]) {
         self.ends.pop();
         self.push(more);
     }
 
-    /// Takes all pieces, in order.
+    /// Removes all pieces and returns them as blobs, in order.
     pub fn take(&mut self) -> impl Iterator<Item = Blob> {
         let memory: Arc<[u8]> = Arc::from(self.bytes.as_slice());
         self.bytes.clear();

@@ -1,4 +1,4 @@
-//! Accounts: who belongs to a cluster, what is asked about them, and what is answered.
+//! Account types: authentication modes, roles, keys, and the requests and responses that manage them.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,21 +9,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::Network;
 
-/// Who may talk in a cluster without an account. The greater is the stricter.
+/// The authentication mode: what clients without an account (guests) may do. Ordered from least to most strict.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Auth {
-    /// Everybody. An account protects its name.
+    /// Guests may read and post. An account reserves its name.
     #[default]
     Open,
-    /// Only accounts. Guests read public rooms.
+    /// Posting requires an account. Guests may read public rooms.
     Accounts,
-    /// Only accounts. Guests learn nothing.
+    /// Everything requires an account.
     Closed,
 }
 
 impl Auth {
-    /// As it stands in the configuration.
+    /// Returns the value used in the configuration file.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -34,17 +34,17 @@ impl Auth {
     }
 }
 
-/// What an account may do beside talking.
+/// The cluster-wide role of an account.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Rank {
     #[default]
     Member,
-    /// Sees to accounts, keys and invitations.
+    /// Manages accounts, keys and invitations.
     Administrator,
 }
 
 impl Rank {
-    /// As the programs show it.
+    /// Returns the name shown to users.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -54,12 +54,12 @@ impl Rank {
     }
 }
 
-/// How much of its account's rights a key has. The greater has all that the smaller has.
+/// The subset of its account's permissions that a key has. Each level includes the ones before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Scope {
     Read,
     Write,
-    /// Also what concerns the account itself, and what its rank allows.
+    /// Also allows managing the account itself, and everything that its role permits.
     #[default]
     All,
 }
@@ -67,7 +67,7 @@ pub enum Scope {
 impl Scope {
     pub const ALL: [Scope; 3] = [Scope::Read, Scope::Write, Scope::All];
 
-    /// As the programs show it.
+    /// Returns the name shown to users.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -78,15 +78,15 @@ impl Scope {
     }
 }
 
-/// What a key may do, and where.
+/// What a key may do, and in which rooms.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Reach {
     pub scope: Scope,
-    /// The names of its rooms, as they are compared. None: all rooms.
+    /// Case-folded names of the rooms that the key is limited to. Empty means all rooms.
     pub rooms: Vec<Arc<str>>,
 }
 
-/// A text that nobody may read over somebody's shoulder: a password, or the code of an invitation.
+/// A password or invitation code. Its `Debug` output is redacted.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Hidden(pub String);
@@ -97,7 +97,7 @@ impl fmt::Debug for Hidden {
     }
 }
 
-/// The secret of a key: 32 random bytes in a file, or as a token.
+/// The secret of a key: 32 random bytes, stored in a key file or encoded as a token.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct KeySecret(pub [u8; 32]);
@@ -109,76 +109,77 @@ impl fmt::Debug for KeySecret {
 }
 
 impl KeySecret {
-    /// Whether it is none.
+    /// Returns whether this is the all-zero value, which means "no key".
     #[must_use]
     pub fn is_none(&self) -> bool {
         self.0 == [0; 32]
     }
 
-    /// The key as a token: text for headers, environments and settings.
+    /// Encodes the key as a token, for use in HTTP headers, environment variables and configuration.
     #[must_use]
     pub fn token(&self) -> String {
         format!("{TOKEN_PREFIX}{}", URL_SAFE_NO_PAD.encode(self.0))
     }
 
-    /// The key that a token is of.
+    /// Decodes a token. Returns `None` if it is malformed or all zeros.
     #[must_use]
     pub fn of_token(text: &str) -> Option<KeySecret> {
         let bytes = URL_SAFE_NO_PAD.decode(text.trim().strip_prefix(TOKEN_PREFIX)?).ok()?;
         bytes.try_into().ok().map(KeySecret).filter(|key| !key.is_none())
     }
 
-    /// Returns whether a text is meant as a token, even if it is damaged. Short ones may be user names.
+    /// Returns whether `text` looks like a token, even a corrupted one. Short strings may be user names.
     pub(crate) fn resembles_token(text: &str) -> bool {
         text.split_once(TOKEN_PREFIX).is_some_and(|(_, rest)| rest.len() >= 24)
     }
 }
 
-/// By which people, and programs that look for leaked secrets, know a token.
+/// Makes tokens recognizable to users and to secret scanners.
 const TOKEN_PREFIX: &str = "syncnet_";
 
-/// A key that is to speak for an account.
+/// A key that a client wants to add to an account.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct KeyOffer {
     pub secret: KeySecret,
-    /// What people call it: the machine, or the script.
+    /// A user-chosen description, such as the name of the machine or script.
     pub label: String,
     pub reach: Reach,
-    /// In milliseconds since 1970; 0: never.
+    /// Expiry as Unix time in milliseconds, or 0 if the key never expires.
     pub expires_ms: u64,
 }
 
-/// A request about accounts.
+/// A request that concerns accounts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum AccountAsk {
-    /// Who speaks here? Answered by `Account`.
+    /// Looks up the account that this connection is authenticated as. The response is `Account`.
     Whoami,
-    /// The key speaks for the account from now on. Whoever knows the password may ask for it.
+    /// Adds `key` to the account if the password is correct.
     Login { name: String, password: Hidden, key: KeyOffer },
-    /// Makes an account. `invitation` may be empty where everybody may register.
+    /// Creates an account. `invitation` may be empty if registration is open.
     Register { name: String, password: Hidden, key: KeyOffer, invitation: Hidden },
-    /// The key that speaks here speaks for its account no more.
+    /// Removes this connection's key from its account.
     Logout,
-    /// Another password for the own account.
+    /// Changes the caller's password.
     Password { old: Hidden, new: Hidden },
-    /// One more key for the own account.
+    /// Adds a key to the caller's account.
     AddKey(KeyOffer),
-    /// The keys of an account, for itself and for administrators. Empty: the own one. Answered by `Keys`.
+    /// Lists the keys of an account. An empty `name` means the caller's; other accounts require an administrator. The
+    /// response is `AccountTold::Keys`.
     Keys { name: String },
-    /// Ends keys, by their id or label. `name` as in `Keys`.
+    /// Revokes the keys whose id or label is `which`. An empty `name` means the caller's account.
     RemoveKey { name: String, which: String },
-    /// What only administrators may ask.
+    /// A request that requires an administrator.
     Administer(AdminAsk),
 }
 
-/// A request of somebody who sees to the accounts of others.
+/// An administrator's request to manage accounts, invitations or bans.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum AdminAsk {
-    /// The accounts after that name, as it is compared; answered by `Accounts`.
+    /// Lists the accounts whose case-folded name sorts after `after`. The response is `Accounts`.
     Accounts {
         after: String,
     },
-    /// Makes an account for somebody. Without a password only keys speak for it.
+    /// Creates an account for another user. Without a password, it can only authenticate with keys.
     Add {
         name: String,
         password: Hidden,
@@ -188,99 +189,99 @@ pub enum AdminAsk {
         name: String,
         change: AccountChange,
     },
-    /// Whoever has this code may register, so many times.
+    /// Creates an invitation code that is valid for `uses` registrations.
     Invite {
         code: Hidden,
         uses: u32,
         expires_ms: u64,
     },
-    /// Answered by `Invitations`.
+    /// Lists invitations. The response is `Invitations`.
     Invitations,
-    /// Ends an invitation, by its id.
+    /// Revokes the invitation whose id is `which`.
     Uninvite {
         which: String,
     },
-    /// Nobody may connect from there, until then; 0: for ever.
+    /// Blocks connections from `network` until `expires_ms`, or forever if that is 0.
     Ban {
         network: Network,
         expires_ms: u64,
     },
-    /// Answered by `Bans`.
+    /// Lists bans. The response is `Bans`.
     Bans,
     Unban {
         network: Network,
     },
 }
 
-/// What an administrator changes of an account.
+/// A change that an administrator makes to an account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum AccountChange {
     Rank(Rank),
-    /// A suspended account may do nothing.
+    /// Suspends or reinstates the account. A suspended account has no permissions.
     Suspended(bool),
     Password(Hidden),
-    /// It is no more, and its name is free.
+    /// Deletes the account and frees its name.
     Deleted,
-    /// Sets the password and revokes all keys, in one step. Needs feature level 6.
+    /// Sets the password and revokes all keys atomically. Requires feature level 6.
     PasswordAndRevoke(Hidden),
 }
 
-/// An answer about accounts.
+/// The response to an [`AccountAsk`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum AccountTold {
     Done,
     Account(AccountInfo),
-    /// A page, and whether there are more after the last of these.
+    /// One page of accounts, and whether more pages follow.
     Accounts(Vec<AccountInfo>, bool),
     Keys(Vec<KeyInfo>),
     Invitations(Vec<InvitationInfo>),
     Bans(Vec<BanInfo>),
 }
 
-/// An account, as its owner and administrators see it. Whoever knows the cluster's secret has none: its name is empty.
+/// An account as shown to its owner and to administrators. The operator has no account and gets an empty `name`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct AccountInfo {
     pub name: String,
     pub rank: Rank,
     pub is_suspended: bool,
     pub has_password: bool,
-    /// How many keys speak for it.
+    /// The number of keys that authenticate as this account.
     pub keys: u32,
-    /// Since when there is this account, in milliseconds since 1970.
+    /// Creation time, as Unix time in milliseconds.
     pub since_ms: u64,
 }
 
-/// A key, without its secret.
+/// The metadata of a key, without its secret.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct KeyInfo {
-    /// By which it can be named.
+    /// A short id by which users can refer to the key.
     pub id: String,
     pub label: String,
     pub reach: Reach,
     pub since_ms: u64,
-    /// When a session was last opened with it; 0: never.
+    /// When the key last opened a session, or 0 if it never has.
     pub used_ms: u64,
-    /// 0: never.
+    /// When the key expires, or 0 if it never does.
     pub expires_ms: u64,
-    /// Whether it is the one that asks.
+    /// Whether this is the key that sent the request.
     pub is_own: bool,
 }
 
-/// An invitation, without its code.
+/// The metadata of an invitation, without its code.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct InvitationInfo {
     pub id: String,
-    /// How many more may register with it.
+    /// The number of registrations left.
     pub uses: u32,
     pub expires_ms: u64,
 }
 
-/// A network from which nobody may connect.
+/// A banned network.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct BanInfo {
     pub network: Network,
-    /// In milliseconds since 1970.
+    /// When the ban started, as Unix time in milliseconds.
     pub since_ms: u64,
-    /// 0: never.
+    /// When the ban expires, or 0 if it is permanent.
     pub expires_ms: u64,
 }

@@ -1,4 +1,4 @@
-//! What somebody does in a session.
+//! Operations that a client performs in a session.
 
 use std::borrow::Cow;
 
@@ -7,56 +7,57 @@ use serde::{Deserialize, Serialize};
 use super::{Amendment, Name, Notice, RoomChange, Standing, What};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 
-/// A hash of an idempotency key and line number, as the client made it.
+/// A client-computed hash of an idempotency key and a line number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct DedupKey(pub [u8; 16]);
 
-/// Replicated, applied once, and answered by an [`Outcome`](super::Outcome). A new act is a new variant here; the compiler then asks for its
-/// feature level, its bytes, its check and its effect.
+/// A replicated operation. It is applied exactly once and produces an [`Outcome`](super::Outcome).
+///
+/// After you add a variant, the compiler points out where to add its feature level, encoding, validation and effect.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Act<'a> {
-    /// Says something in a room. The same `dedup` of the same client key posts only once.
+    /// Posts a text message. Repeating a `dedup` key with the same client key does not post again.
     Post {
         room: RoomId,
         text: Cow<'a, str>,
         dedup: Option<DedupKey>,
     },
-    /// As `Post`, with more than text.
+    /// Posts a structured message. Otherwise the same as `Post`.
     Notify {
         room: RoomId,
         notice: Box<Notice<'a>>,
         dedup: Option<DedupKey>,
     },
-    /// Makes a room. With `or_find`, a room of that name that exists is the outcome, not an error.
+    /// Creates a public room. With `or_find`, an existing room of that name is returned instead of an error.
     Create {
         room: Name,
         or_find: bool,
     },
-    /// Becomes a member of a room.
+    /// Joins a room.
     Join {
         room: Name,
     },
     Leave {
         room: RoomId,
     },
-    /// Sets a room's topic, which may be empty.
+    /// Sets a room's topic. An empty text clears it.
     Topic {
         room: RoomId,
         text: Cow<'a, str>,
     },
-    /// Takes another name for the session.
+    /// Changes the session's user name.
     Rename {
         name: Name,
     },
-    /// Ends the session: its memberships end, and its name is free unless another session of the key holds it.
+    /// Closes the session. It leaves all its rooms and releases its name, unless another session of the key holds it.
     Close,
-    /// Makes a private room for these people and whoever makes it. Without a name it is that in which they talk among themselves, which is made
-    /// once.
+    /// Creates a private room for the caller and `people`. Without a `name`, it opens their direct message, which is
+    /// created only once.
     Gather {
         name: Option<Name>,
         people: Vec<Name>,
     },
-    /// Says what somebody is in a room from now on; `None`: nothing.
+    /// Sets a user's role in a room. `None` removes the user's role.
     Place {
         room: RoomId,
         person: Name,
@@ -66,7 +67,7 @@ pub enum Act<'a> {
         room: RoomId,
         change: RoomChange,
     },
-    /// Says what becomes of the message of that number.
+    /// Edits, deletes, reacts to, takes, settles or sets a reminder for message number `seq`.
     Amend {
         room: RoomId,
         seq: Seq,
@@ -75,7 +76,7 @@ pub enum Act<'a> {
 }
 
 impl Act<'_> {
-    /// The feature level from which on every server of the cluster can apply it.
+    /// Returns the feature level that the cluster needs in order to apply this operation.
     #[must_use]
     pub fn level(&self) -> FeatureLevel {
         match self {
@@ -91,7 +92,7 @@ impl Act<'_> {
         }
     }
 
-    /// The text of the message that it posts, if it posts one.
+    /// Returns the text of the message that this operation posts, if any.
     #[must_use]
     pub fn said(&self) -> Option<&str> {
         match self {
@@ -101,7 +102,8 @@ impl Act<'_> {
         }
     }
 
-    /// What the items say that it makes, if it makes any. Whether it makes any, and where, only applying tells.
+    /// Returns the kind of event that this operation produces. Whether it produces any, and in which rooms, is only
+    /// known when it is applied.
     #[must_use]
     pub fn what(&self) -> What<'_> {
         match self {
@@ -116,26 +118,26 @@ impl Act<'_> {
             Act::Place { person, standing, .. } => What::Placed(person.shown.as_ref().into(), *standing),
             Act::Change { change: RoomChange::Name(name), .. } => What::Titled(name.shown.as_ref().into()),
             Act::Change { change: RoomChange::Archived(is_archived), .. } => What::Archived(*is_archived),
-            // Nobody is left to be told.
+            // Never delivered: the room no longer exists.
             Act::Change { change: RoomChange::Deleted, .. } => What::Archived(true),
             Act::Amend { seq, amendment, .. } => What::Amended(*seq, amendment.by_ref().into()),
         }
     }
 }
 
-/// The place of an act in its session.
+/// Locates an operation in its session's sequence.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Head {
     pub session: SessionId,
-    /// Apply takes only the one after the last.
+    /// The operation's sequence number. It is applied only if it directly follows the session's last one.
     pub seq: ClientSeq,
-    /// The lowest number whose outcome the client doesn't know yet; outcomes below it are forgotten.
+    /// The lowest sequence number whose outcome the client has not received. Earlier outcomes can be discarded.
     pub unacknowledged: ClientSeq,
     /// The highest Lamport timestamp that the client has seen.
     pub lamport: Lamport,
 }
 
-/// An act with its place in the session and the name under which it was sent, so that a log entry can be read without the state.
+/// An operation with its sequence number and the sender's name, so that a log entry can be read without the state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Numbered<'a> {
     pub head: Head,

@@ -1,28 +1,29 @@
-//! What a server says to a client.
+//! Messages from a server to a client.
 
 use std::sync::Arc;
 
 use super::{AccountTold, Auth, Code, Hits, Item, Past, Privacy, Standing};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
-/// An answer to an [`Ask`](super::Ask), whose `id` it repeats, or news that nobody asked for.
+/// The response to an [`Ask`](super::Ask), with the same `id`, or an unsolicited notification.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Answer {
-    /// To `Hello` and `Identify`. `servers` are all of them, this one included; `quorum` is whether this one belongs to a majority.
+    /// The response to `Hello` and `Identify`. `servers` lists all servers, including this one. `quorum` is whether
+    /// this server is in contact with a quorum.
     Welcome {
         cluster: String,
         server: ServerId,
         servers: Vec<ServerAddress>,
         leader: Option<ServerId>,
         quorum: bool,
-        /// Bytes of the longest text.
+        /// The maximum size of a message text in bytes.
         message_bytes_max: u32,
-        /// Who may talk without an account. Unless that is everybody, a stranger is told nothing else until it shows a key with `Identify`.
-        /// `None`: the server's program knows no accounts.
+        /// The authentication mode, or `None` if the server's release has no accounts. Unless it is `Auth::Open`, the
+        /// other fields reveal nothing until the client authenticates with `Identify`.
         auth: Option<Auth>,
     },
-    /// The session is open on this connection. `last` is the number of its last act that this server has applied, `name` its name as the
-    /// cluster has it.
+    /// The session is open on this connection. `last` is the sequence number of its last operation that this server has
+    /// applied, and `name` is its user name in the replicated state.
     Opened {
         session: SessionId,
         last: ClientSeq,
@@ -32,59 +33,59 @@ pub enum Answer {
         code: Code,
         text: String,
     },
-    /// In the order of their numbers (a retry's apart).
+    /// Outcomes of operations, in sequence order except for retries.
     Acks(Vec<Ack>),
-    /// The server can't vouch for acts from this number on: send them again, in order.
+    /// Operations from this sequence number on may have been lost. The client must resend them in order.
     Resend {
         from: ClientSeq,
     },
-    /// This server takes no acts (`routing = "redirect"`): send them to the leader.
+    /// This server does not forward operations (`routing = "redirect"`). The client must send them to the leader.
     Redirect {
         leader: ServerAddress,
     },
-    /// Whether this server belongs to a majority, and who leads if it knows: sent when it changes.
+    /// Whether this server is in contact with a quorum, and the leader if known. Sent whenever this changes.
     Quorum {
         available: bool,
         leader: Option<ServerId>,
     },
-    /// To `Lookup`. `fresh` is false only without a quorum.
+    /// The response to `Lookup`. `fresh` is false only if there is no quorum.
     Room {
         id: u64,
         room: Option<RoomInfo>,
         fresh: bool,
     },
-    /// To `Rooms`: a page of them by id, and whether there are more after the last of these.
+    /// The response to `Rooms`: one page of rooms in id order, and whether more pages follow.
     Rooms {
         id: u64,
         rooms: Vec<RoomInfo>,
         more: bool,
     },
-    /// To `Who`: the names of those who are connected, at whichever server, sorted. `away` are those who aren't and may go on with their session,
-    /// and all others to whom a private room belongs.
+    /// The response to `Who`. `users` are connected to any server, sorted by name. `away` are disconnected users whose
+    /// session can still be resumed, and all remaining members of a private room.
     Who {
         id: u64,
         users: Vec<String>,
         away: Vec<String>,
     },
-    /// To `Search`.
+    /// The response to `Search`.
     Found {
         id: u64,
         hits: Hits,
     },
-    /// To `Subscribe`. `fresh` is false only without a quorum.
+    /// The response to `Subscribe`. `fresh` is false only if there is no quorum.
     Subscribed {
         id: u64,
         room: RoomId,
         exists: bool,
         fresh: bool,
     },
-    /// The subscription has come to its end.
+    /// The subscription has reached its requested end.
     End {
         room: RoomId,
     },
-    /// Something in a subscribed room.
+    /// An event in a subscribed room.
     Item(Item<'static>),
-    /// To `Status`: this server's row, and where the others can be asked.
+    /// The response to `Status`: this server's status and the addresses of the servers.
     Status {
         id: u64,
         row: StatusRow,
@@ -94,24 +95,24 @@ pub enum Answer {
     Pong {
         id: u64,
     },
-    /// A request was refused, `id` is 0 if it has none; the connection goes on.
+    /// A request was rejected. `id` is 0 if the request had none. The connection stays open.
     Refused {
         id: u64,
         code: Code,
         text: String,
     },
-    /// The connection ends here, and why.
+    /// The server is closing the connection for the given reason.
     Fatal {
         text: String,
     },
-    /// In the place of items of a subscribed room that were asked for and are kept no more: the next item, if any comes, is the one after
-    /// these.
+    /// Sent in place of requested events that are no longer retained. The subscription continues after them.
     Gap {
         room: RoomId,
-        /// The first and the last of them; the first is 0 if this server can't know it.
+        /// The first and last missing position. The first is 0 if this server cannot know it.
         positions: (Position, Position),
-        /// The first and the last message among them; the first is 0 if this server can't know it. The second is below the first if there
-        /// is none, and is in any case the number of the last message before the next item.
+        /// The first and last missing message number. The first is 0 if this server cannot know it. The second is
+        /// always the number of the last message before the next event, so it is less than the first if no message is
+        /// missing.
         seqs: (Seq, Seq),
     },
     Usage {
@@ -126,24 +127,24 @@ pub enum Answer {
         id: u64,
         past: Past,
     },
-    /// What was asked for is done, or has begun.
+    /// The request has been carried out or started.
     Done {
         id: u64,
     },
 }
 
-/// What an act came to.
+/// The acknowledgment of one operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Ack {
-    /// The act's number in the session.
+    /// The operation's sequence number in its session.
     pub seq: ClientSeq,
     pub outcome: Outcome,
 }
 
-/// What an act came to. Kept for the session until the client has acknowledged it.
+/// The result of an operation. The session keeps it until the client has acknowledged it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome {
-    /// The message stands in the room; `time_ms` is the leader's clock, in milliseconds since 1970.
+    /// The message was stored. `time_ms` is the leader's clock, as Unix time in milliseconds.
     Posted {
         room: RoomId,
         seq: Seq,
@@ -151,7 +152,7 @@ pub enum Outcome {
         lamport: Lamport,
         time_ms: u64,
     },
-    /// The room was made (`created`), found or joined; `position` is its last item at that moment.
+    /// The room was created (`created`), found or joined. `position` is that of its latest event at the time.
     Room {
         room: RoomId,
         name: Arc<str>,
@@ -159,91 +160,91 @@ pub enum Outcome {
         position: Position,
         created: bool,
     },
-    /// There is nothing more to say.
+    /// The operation succeeded and has no result value.
     Done,
     Refused(Code),
 }
 
-/// Where clients reach a server.
+/// The address at which clients reach a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ServerAddress {
     pub id: ServerId,
-    /// `host:port` of its native client port.
+    /// The `host:port` of its native protocol listener.
     pub address: String,
-    /// Its place on the ring.
+    /// Its ring position.
     pub ring: u16,
-    /// Shown by the status table.
+    /// Shown in the status table.
     pub heartbeat_port: u16,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct RoomInfo {
     pub room: RoomId,
-    /// As its creator wrote it.
+    /// The name as its creator typed it.
     pub name: String,
     pub topic: String,
-    /// How many people are in it.
+    /// The number of users present in the room.
     pub members: u32,
-    /// Its last item.
+    /// The position of the latest event.
     pub position: Position,
-    /// Its last message.
+    /// The number of the latest message.
     pub seq: Seq,
     pub privacy: Privacy,
     pub is_archived: bool,
-    /// What whoever asks is there.
+    /// The caller's role in the room.
     pub standing: Option<Standing>,
-    /// How many messages whoever asks hasn't seen, and how many of these name them.
+    /// The caller's unread messages, and how many of them mention the caller.
     pub unread: (u64, u64),
 }
 
-/// How a server is, said by itself.
+/// The status that a server reports about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct StatusRow {
     pub id: ServerId,
     pub role: Role,
-    /// Whom it takes for the leader.
+    /// The leader as known to this server.
     pub leader: Option<ServerId>,
     pub term: u64,
     pub ring_position: u16,
     pub uptime_ms: u64,
-    /// Client connections that have said hello, the asker's not counted.
+    /// Client connections that have sent `Hello`, excluding the caller's.
     pub clients: u64,
-    /// Messages in all rooms, ever.
+    /// The total number of messages ever posted in all rooms.
     pub messages: u64,
-    /// The highest index that it knows to be committed.
+    /// The highest log index that it knows to be committed.
     pub commit: u64,
     pub applied: u64,
-    /// The end of its log.
+    /// The index of its last log entry.
     pub last_log: u64,
-    /// Whether its log or state is out of step with the others', so that it must be repaired.
+    /// Whether its log or state is inconsistent with the other servers' and needs repair.
     pub repairing: bool,
-    /// `host:port` for clients.
+    /// The `host:port` for clients.
     pub address: String,
-    /// The cluster's feature level, as far as this server has applied it.
+    /// The cluster's feature level, as applied by this server.
     pub level: FeatureLevel,
-    /// The highest that its program supports.
+    /// The highest feature level that its release supports.
     pub supports: FeatureLevel,
-    /// Whether clients are well served: it knows a leader, and has applied what was committed.
+    /// Whether it is ready to serve clients: it knows a leader and has applied the committed entries.
     pub serves: bool,
     /// The `auth` setting in this server's configuration; `None` if its release does not report it.
     pub configured_auth: Option<Auth>,
 }
 
-/// What a server is in its group.
+/// A server's Raft role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Role {
-    /// Takes commands and orders them.
+    /// Accepts commands and orders them in the log.
     Leader,
-    /// Follows a leader, or waits for one.
+    /// Replicates the leader's log, or waits for a leader.
     Follower,
-    /// Asks for votes.
+    /// Is requesting votes.
     Candidate,
-    /// Doesn't vote.
+    /// Replicates the log but does not vote.
     Learner,
 }
 
 impl Role {
-    /// As the programs show it.
+    /// Returns the name shown to users.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {

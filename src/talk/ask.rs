@@ -1,80 +1,86 @@
-//! What a client asks of a server.
+//! Requests from a client to a server.
 
 use super::{AccountAsk, KeySecret, Numbered, Search};
 use crate::types::{Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
-/// A request. `id` is repeated in the answer.
+/// A client request. If it has an `id`, the response repeats it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Ask {
-    /// First on every connection; answered by `Welcome`, or by `Fatal` and the end. `agent` is the program and its version, for the log.
+    /// The first request on every connection. The response is `Welcome`, or `Fatal` followed by a disconnect. `agent`
+    /// is the user agent (program and version), used for logging.
     Hello { agent: String },
-    /// Opens a session; answered by `Opened` or `OpenRefused` once the entry is applied. The same `secret` again, here or elsewhere, finds
-    /// the session that it opened. `key` holds the name.
-    /// `is_guess`: nobody has asked for this name, and that of the key's account is as good.
+    /// Opens a session. The response is `Opened` or `OpenRefused`, once the log entry is applied. Repeating the request
+    /// with the same `secret`, at any server, returns the same session. `key` holds the name. `is_guess` means that the
+    /// user did not choose `name`, so the name of the key's account may be used instead.
     Open { name: String, key: [u8; 32], secret: [u8; 16], lamport: Lamport, is_guess: bool },
-    /// Goes on with a session on a new connection; answered by `Opened` or `OpenRefused`.
+    /// Resumes a session on a new connection. The response is `Opened` or `OpenRefused`.
     Attach { session: SessionId, secret: [u8; 16] },
-    /// Answered in an `Acks` once applied.
+    /// Submits an operation. It is acknowledged in `Acks` once applied.
     Act(Numbered<'static>),
-    /// What is the room of this name? Answered by `Room`. `fresh`: the answer must know everything that was committed when the server
-    /// got the question.
+    /// Looks up a room by name. The response is `Room`. With `fresh`, it must reflect everything that was committed
+    /// when the server received the request.
     Lookup { id: u64, name: String, fresh: bool },
-    /// Which rooms are there after this one? Answered by `Rooms`.
+    /// Lists the rooms with an id above `after`. The response is `Rooms`.
     Rooms { id: u64, after: RoomId },
-    /// Which rooms are those of whoever asks: private ones, and where they have read? Answered by `Rooms`, the newest first.
+    /// Lists the caller's private rooms and the rooms in which the caller has a read marker. The response is `Rooms`,
+    /// newest first.
     OwnRooms { id: u64 },
-    /// Whoever speaks here has seen the message of that number and all before it. Not answered.
+    /// Advances the caller's read marker to message `seq`. There is no response.
     Seen { room: RoomId, seq: Seq },
-    /// Which messages are these, in all rooms that whoever asks may read? Said before that time, if an earlier answer ended with it. Answered by
-    /// `Found`.
+    /// Searches all rooms that the caller may read. `before` is the cursor from the previous page, if any. The response
+    /// is `Found`.
     Search { id: u64, search: Search, before: Option<Lamport> },
-    /// Who is in the room? Answered by `Who`.
+    /// Lists the users in a room. The response is `Who`.
     Who { id: u64, room: RoomId },
-    /// Sends a room's items from a place on: `Subscribed`, then `Item`s, then `End` unless it follows for ever. A connection has one
-    /// subscription a room; another takes the place of the first.
+    /// Streams a room's events: `Subscribed`, then the events, then `End` unless `until` is `Forever`. A connection has
+    /// at most one subscription per room; a new one replaces the old one.
     Subscribe { id: u64, room: RoomId, from: Begin, until: Until },
-    /// Ends a subscription; items that are on the way may still come.
+    /// Cancels a subscription. Events already in flight may still arrive.
     Unsubscribe { room: RoomId },
-    /// How is this server? Answered by `Status`.
+    /// Requests this server's status. The response is `Status`.
     Status { id: u64 },
-    /// Answered by `Pong`.
+    /// The response is `Pong`.
     Ping { id: u64 },
-    /// What has this server's process used? Answered by `Usage`.
+    /// Requests the resource usage of the server process. The response is `Usage`.
     Usage { id: u64 },
-    /// What has happened since that time (in milliseconds since 1970), as far as this server knows? Answered by `Past`.
+    /// Requests this server's cluster history since `since_ms` (Unix time in milliseconds). The response is
+    /// `Answer::Past`.
     Past { id: u64, since_ms: u64 },
-    /// This server leads, and should let that one lead. Answered by `Done` once it has begun.
+    /// Requests a leadership transfer from this server to `to`. The response is `Done` once the transfer has started.
     HandOver { id: u64, to: ServerId },
-    /// This key speaks here from now on, without a session. Answered by another `Welcome`, which says all that it may know.
+    /// Authenticates the connection with `key`, without opening a session. The response is another `Welcome`, with
+    /// everything that the key is allowed to see.
     Identify { key: KeySecret },
-    /// Answered by `Account`. `once` is random: the same again, at any server, is done once, and comes to the same.
+    /// An account request. The response is `Account`. `once` is a random idempotency key: a retry with the same value,
+    /// at any server, is executed only once and gets the same result.
     Account { id: u64, once: u64, ask: Box<AccountAsk> },
 }
 
-/// Where a subscription begins.
+/// Where a subscription starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Begin {
     Position(Position),
-    /// After the message of this number; `Seq(0)` is the beginning of the room.
+    /// After the message with this number. `Seq(0)` is the start of the room.
     AfterSeq(Seq),
-    /// With the last so many messages.
+    /// At the last this many messages.
     Last(u32),
-    /// With the first item that was made after this Lamport time. Here and below nobody is told of what retention has removed.
+    /// At the first event after this Lamport time. This variant and the following ones do not report events that
+    /// retention has removed.
     After(Lamport),
-    /// With the first item since this time, in milliseconds since 1970.
+    /// At the first event since this Unix time in milliseconds.
     Time(u64),
-    /// With what was said in the last so many milliseconds, by the server's clock.
+    /// This many milliseconds ago, by the server's clock.
     Ago(u64),
 }
 
 /// Where a subscription ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Until {
-    /// Never: it follows.
+    /// Never: the subscription keeps following the room.
     Forever,
-    /// At the last item that was committed, anywhere, when the server got the question. Without a quorum, `End` says so after everything
-    /// that this server has.
+    /// At the last event that was committed in the cluster when the server received the request. Without a quorum,
+    /// `End` follows the last event that this server has.
     Now,
-    /// At the last item that this server has.
+    /// At the last event that this server has.
     Here,
 }

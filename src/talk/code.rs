@@ -1,103 +1,105 @@
-//! Why something was refused: a number for the formats, a stable name for programs, and words for people that name the remedy.
+//! Error codes. Each has a number for the binary formats, a stable name for programs, and a message for users.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Why something was refused. Its number is part of the log, the checkpoints and the client protocol: new ones go to the end of
+/// The reason why a request or operation was rejected.
+///
+/// The numbers are part of the log, checkpoint and client protocol formats, so new codes go at the end of
 /// [`Code::ALL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(from = "u32", into = "u32")]
 pub enum Code {
-    /// There is no such room.
+    /// The room does not exist, or the caller cannot see it.
     NoSuchRoom,
-    /// A room of that name exists.
+    /// A room with that name already exists.
     RoomExists,
     /// Another key holds the name.
     NameTaken,
-    /// The name is empty, too long, or has characters that names can't have.
+    /// The user name is empty, too long, or contains invalid characters.
     BadName,
-    /// The room name is empty, too long, or has characters that names can't have.
+    /// The room name is empty, too long, or contains invalid characters.
     BadRoomName,
     /// The text is empty.
     EmptyText,
     /// The text is longer than `message_size_max`.
     TextTooLong,
-    /// The text has characters that texts can't have, or isn't UTF-8.
+    /// The text contains control characters or is not valid UTF-8.
     BadText,
-    /// The session isn't a member of the room.
+    /// The session has not joined the room.
     NotMember,
-    /// The command was sent under a name that the session doesn't have.
+    /// The operation was sent under a name other than the session's current name.
     WrongName,
-    /// The session is in as many rooms as it may be.
+    /// The session has joined the maximum number of rooms.
     TooManyRooms,
-    /// The cluster has as many rooms as it may have.
+    /// The cluster has the maximum number of rooms.
     RoomsFull,
-    /// The cluster has as many sessions as it may have.
+    /// The cluster has the maximum number of sessions.
     SessionsFull,
-    /// The cluster keeps as many idempotency keys as it may.
+    /// The table of idempotency keys, or the caller's share of it, is full.
     KeysFull,
-    /// The session has expired or never was.
+    /// The session has expired or never existed.
     NoSuchSession,
-    /// The session's secret is another.
+    /// The secret or key does not match the session.
     WrongSecret,
-    /// The command can't be read.
+    /// The command cannot be decoded.
     Malformed,
-    /// No open session on this connection.
+    /// No session is open on this connection.
     NotOpen,
-    /// The server can't take more of these now.
+    /// The server is temporarily overloaded.
     Busy,
-    /// Not every server of the cluster can do it yet.
+    /// The operation needs a feature level that not all servers support yet.
     NotYet,
-    /// Guests may not do that here.
+    /// Authentication is required.
     LoginNeeded,
-    /// The account, or the key that speaks for it, may not do that.
+    /// The account or key lacks the required permission.
     NotPermitted,
     /// An administrator has suspended the account.
     Suspended,
-    /// There is no such account, or it has another password.
+    /// The account does not exist or the password is wrong.
     WrongPassword,
     /// The password is too short or too long.
     BadPassword,
-    /// The invitation is unknown, used up or too old.
+    /// The invitation is unknown, used up or expired.
     BadInvitation,
-    /// The key speaks for another account.
+    /// The key belongs to another account, or is a token.
     HasAccount,
-    /// There is no such account.
+    /// The account does not exist.
     NoSuchAccount,
-    /// There is no such key or invitation.
+    /// The key or invitation does not exist.
     NoSuchKey,
-    /// There are as many accounts as there may be.
+    /// The table of accounts, or the share of the caller's network, is full.
     AccountsFull,
-    /// Somebody has done so much of it that others would suffer.
+    /// The caller has exceeded a rate limit.
     TooFast,
-    /// The network that the client comes from has as many sessions as one may have.
+    /// The caller or the caller's network has used up its share of sessions.
     TooManySessions,
-    /// As many rooms were made from the client's network as one may make.
+    /// The caller or the caller's network has used up its share of rooms.
     TooManyOwnRooms,
-    /// The name is that of an account, for which the client doesn't speak.
+    /// The name belongs to an account that the client is not authenticated as.
     NameOwned,
-    /// Somebody has said that the person may only read there.
+    /// The user is muted in the room.
     Muted,
-    /// Nothing more is said in the room.
+    /// The room is archived and read-only.
     Archived,
-    /// There is no such message, or it was deleted.
+    /// The message does not exist or was deleted.
     NoSuchMessage,
-    /// The message is somebody else's, or too old to be changed.
+    /// The message belongs to another user or is too old to change.
     NotAuthor,
-    /// The account has as many keys as it may have.
+    /// The account has the maximum number of keys.
     TooManyKeys,
-    /// As many invitations are open as there may be.
+    /// The cluster has the maximum number of open invitations.
     InvitationsFull,
-    /// As many networks are banned as there may be.
+    /// The cluster has the maximum number of network bans.
     BansFull,
-    /// The room would have more people than it may have.
+    /// The room or direct message would exceed its member limit.
     TooManyPeople,
-    /// As many messages have reminders as there may be.
+    /// The table of reminders, or the caller's share of it, is full.
     RemindersFull,
-    /// The cluster hides as many deleted messages as it can.
+    /// The table of deleted messages, or the caller's share of it, is full.
     DeletionsFull,
-    /// Too many passwords were tried for the name, or from the network.
+    /// There were too many password attempts for the name or from the network.
     TooManyTries,
     /// The name last referred to a private room for this account, and no longer does.
     RoomMoved,
@@ -107,7 +109,7 @@ pub enum Code {
     ConfusableName,
     /// The key was revoked, and can never be used for an account again.
     KeyRevoked,
-    /// A later program's: only its number is known.
+    /// A code from a newer release. Only its number is known.
     Other(u32),
 }
 
@@ -124,7 +126,7 @@ impl From<u32> for Code {
 }
 
 impl Code {
-    /// By their numbers.
+    /// All known codes, indexed by number.
     const ALL: [Code; 49] = [
         Code::NoSuchRoom,
         Code::RoomExists,
@@ -177,7 +179,7 @@ impl Code {
         Code::KeyRevoked,
     ];
 
-    /// The number under which it is written.
+    /// Returns the number used in the binary formats.
     #[must_use]
     pub fn number(self) -> u32 {
         match self {
@@ -186,7 +188,7 @@ impl Code {
         }
     }
 
-    /// What comes closest to it among the codes of the first client protocol and of the first feature level, which know no others.
+    /// Returns the closest code that the first client protocol and the first feature level know.
     #[must_use]
     pub fn released(self) -> Code {
         match self {
@@ -201,13 +203,13 @@ impl Code {
         }
     }
 
-    /// Whether it is the name that can't be had: another one helps.
+    /// Returns whether the name is unavailable, so that retrying with a different name can succeed.
     #[must_use]
     pub fn wants_another_name(self) -> bool {
         matches!(self, Code::NameTaken | Code::NameOwned)
     }
 
-    /// The stable name that the programs print as JSON.
+    /// Returns the stable name used in JSON output.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -264,93 +266,109 @@ impl Code {
         }
     }
 
-    /// What happened and what helps, in words.
+    /// Returns the error message for users: what went wrong and what to do next.
     #[must_use]
     pub const fn words(self) -> &'static str {
         match self {
-            Code::NoSuchRoom => "there is no such room; create it first",
-            Code::RoomExists => "a room of that name exists already; join it or choose another name",
-            Code::NameTaken => "somebody else has that name; choose another, or wait a minute if it was yours",
+            Code::NoSuchRoom => "no such room; check the name or create the room first",
+            Code::RoomExists => "a room with that name already exists; join it or choose another name",
+            Code::NameTaken => {
+                "that name is already in use; choose another, or wait a minute if you were just using it"
+            }
             Code::BadName => {
-                "a name has 1 to 32 bytes, no spaces, control or invisible characters, and doesn't begin with / or -"
+                "invalid name: it must be 1 to 32 bytes long, must not start with / or -, and must not \
+                     contain spaces, control characters or invisible characters"
             }
             Code::BadRoomName => {
-                "a room name has 1 to 64 bytes, no spaces, control or invisible characters, and doesn't begin with / or -"
+                "invalid room name: it must be 1 to 64 bytes long, must not start with / or -, and must not \
+                     contain spaces, control characters or invisible characters"
             }
-            Code::EmptyText => "the text is empty; write something",
-            Code::TextTooLong => "the text is too long; send it in parts",
-            Code::BadText => "the text isn't UTF-8 or has control characters; take them out",
-            Code::NotMember => "you are not in that room; join it first",
-            Code::WrongName => "the session has another name by now; send it again under that name",
-            Code::TooManyRooms => "you are in as many rooms as one can be; leave one first",
-            Code::RoomsFull => "the cluster has as many rooms as it can have; use one of them",
-            Code::SessionsFull => "the cluster has as many sessions as it can have; try again later",
-            Code::KeysFull => {
-                "your share of the cluster's idempotency keys is used up; try again later, or send without a key"
+            Code::EmptyText => "the text is empty; enter some text to send",
+            Code::TextTooLong => "the text is too long; shorten it or split it into several messages",
+            Code::BadText => "the text contains control characters or invalid UTF-8; remove them and try again",
+            Code::NotMember => "you have not joined that room; join it first",
+            Code::WrongName => "the session's user name has changed; send the request again under the new name",
+            Code::TooManyRooms => "you have joined the maximum number of rooms; leave one first",
+            Code::RoomsFull => "the cluster has reached its room limit; use an existing room or delete one",
+            Code::SessionsFull => "the cluster has reached its session limit; try again later",
+            Code::KeysFull => "your quota of idempotency keys is used up; try again later, or send without a key",
+            Code::NoSuchSession => "the session has expired or does not exist; open a new session",
+            Code::WrongSecret => "the session belongs to another client; open a new session",
+            Code::Malformed => "the server cannot decode the request; check that the client and server versions match",
+            Code::NotOpen => "no session is open on this connection; open a session first",
+            Code::Busy => "the server is busy; try again in a moment",
+            Code::NotYet => {
+                "not all servers support this feature yet; run `syncnetctl status` to see which need an upgrade"
             }
-            Code::NoSuchSession => "the session has expired or never was; open a new one",
-            Code::WrongSecret => "that session belongs to another client; open one of your own",
-            Code::Malformed => "the server can't read the command; are client and server of the same version?",
-            Code::NotOpen => "no session is open on this connection; open one first",
-            Code::Busy => "the server can't take more now; try again in a moment",
-            Code::NotYet => "not every server can do that yet; syncnetctl status names those to upgrade",
             Code::LoginNeeded => {
-                "log in with `syncnet login`: guests may not do that here, nor may a revoked or expired key"
+                "authentication required: you are not logged in, or your key was revoked or has expired; \
+                     run `syncnet login`"
             }
-            Code::NotPermitted => {
-                "this account, or the key that speaks for it, may not do that; ask an administrator of the cluster"
-            }
-            Code::Suspended => "the account is suspended; ask an administrator of the cluster",
+            Code::NotPermitted => "permission denied for this account or key; contact a cluster administrator",
+            Code::Suspended => "this account is suspended; contact a cluster administrator",
             Code::WrongPassword => {
-                "the name or the password is wrong; try again, or ask an administrator for another password"
+                "incorrect name or password; try again, or ask an administrator to reset the password"
             }
-            Code::BadPassword => "a password has 8 to 256 bytes; choose another",
-            Code::BadInvitation => "the invitation is missing, used up or too old; ask an administrator for another",
+            Code::BadPassword => "invalid password: it must be 8 to 256 bytes long",
+            Code::BadInvitation => {
+                "the invitation code is missing, invalid, used up or expired; ask an administrator for a new one"
+            }
             Code::HasAccount => {
-                "this key is a token or belongs to another account; run `syncnet logout`, or unset SYNCNET_TOKEN"
+                "this key is a token or belongs to another account; run `syncnet logout` or unset \
+                     SYNCNET_TOKEN"
             }
-            Code::NoSuchAccount => "there is no such account; syncnetctl user list shows all",
-            Code::NoSuchKey => "there is no such key or invitation; list them to see which there are",
+            Code::NoSuchAccount => "no such account; check the name (administrators can run `syncnetctl user list`)",
+            Code::NoSuchKey => "no such key or invitation; list them to check the id",
             Code::AccountsFull => {
-                "the limit of 50000 accounts, or your network's share of it, is reached; an administrator can delete some"
+                "the limit of 50000 accounts, or your network's quota, has been reached; ask an \
+                     administrator to delete unused accounts"
             }
-            Code::TooFast => "too many changes of accounts came from you or your network; try again in two minutes",
+            Code::TooFast => "too many account changes from you or your network; try again in two minutes",
             Code::TooManySessions => {
-                "your share of the cluster's sessions is used up; close some, or try again when idle ones have expired"
+                "your quota of sessions is used up; close some, or try again after idle sessions have expired"
             }
-            Code::TooManyOwnRooms => "your share of the cluster's rooms is used up; use or delete one of your rooms",
-            Code::NameOwned => "that name is somebody's account; log in if it is yours, or choose another",
-            Code::Muted => "you may only read in that room; ask one of its moderators",
-            Code::Archived => "the room is archived, and nothing more is said there; use another",
-            Code::NoSuchMessage => "there is no such message, or it was deleted; look at its number again",
-            Code::NotAuthor => "a message can be changed by its author for an hour; ask a moderator of the room",
-            Code::TooManyKeys => "an account has at most 64 keys; end one with syncnet token revoke",
+            Code::TooManyOwnRooms => "your quota of rooms is used up; use or delete one of your existing rooms",
+            Code::NameOwned => {
+                "that name belongs to a registered account; log in if it is yours, or choose another name"
+            }
+            Code::Muted => "you are muted in that room; ask one of its moderators to unmute you",
+            Code::Archived => "the room is archived and read-only; use another room",
+            Code::NoSuchMessage => "no such message, or it was deleted; check the message number",
+            Code::NotAuthor => {
+                "you can only change your own messages, within an hour of posting; ask a moderator of the room"
+            }
+            Code::TooManyKeys => "the account has reached its limit of 64 keys; revoke one with `syncnet token revoke`",
             Code::InvitationsFull => {
-                "4096 invitations are open, which is the limit; end some, or wait until they run out"
+                "the limit of 4096 open invitations has been reached; revoke some or wait until they expire"
             }
             Code::BansFull => {
-                "1024 networks are banned, which is the limit; lift a ban, or ban a wider network in the place of several"
+                "the limit of 1024 banned networks has been reached; lift a ban, or replace several with \
+                     one wider range"
             }
             Code::TooManyPeople => {
-                "at most 8 people talk directly, and 4096 belong to a room; name fewer, or remove some"
+                "too many members: a direct message can have at most 8 users and a room at most 4096 \
+                     members; list fewer users or remove some"
             }
-            Code::RemindersFull => "your share of the limit of 1024 reminders is used up; take or settle one of them",
+            Code::RemindersFull => {
+                "your quota of the cluster's 1024 reminders is used up; take or settle a message that has one"
+            }
             Code::DeletionsFull => {
-                "your share of the limit of 262144 deleted messages is used up; wait for retention, or ask a moderator"
+                "your quota of the cluster's 262144 deleted messages is used up; wait until retention \
+                     removes old messages, or ask a moderator"
             }
             Code::TooManyTries => {
-                "too many passwords were tried for that name, or from your network; try again in a minute"
+                "too many password attempts for that name or from your network; try again in a minute"
             }
             Code::RoomMoved => {
-                "your private room of that name was renamed or deleted, or you are no longer a member; use a name \
-                 that /rooms lists, or /create the name to use it again"
+                "your private room with that name was renamed or deleted, or you are no longer a member; use a \
+                 name listed by /rooms, or run /create to use this name again"
             }
-            Code::AmbiguousRoom => "that name could mean more than one room; use the NAME~ID form that /rooms lists",
-            Code::ConfusableName => "the name is reserved or looks like an existing name; choose another",
+            Code::AmbiguousRoom => "that name matches more than one room; use the NAME~ID form that /rooms lists",
+            Code::ConfusableName => "that name is reserved or too similar to an existing name; choose another",
             Code::KeyRevoked => {
                 "this key was revoked; delete the key file (~/.local/state/syncnet/key) or unset SYNCNET_TOKEN, and log in again"
             }
-            Code::Other(_) => "refused for a reason that this program doesn't know; upgrade it",
+            Code::Other(_) => "rejected with an error code that this version does not know; upgrade the client",
         }
     }
 }
@@ -367,7 +385,7 @@ mod tests {
     use crate::limits;
 
     #[test]
-    fn a_code_keeps_its_number() {
+    fn codes_keep_their_numbers() {
         for (number, code) in (0..).zip(Code::ALL) {
             assert_eq!((code.number(), Code::from(number)), (number, code));
         }
@@ -377,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn the_words_tell_the_true_limits() {
+    fn messages_state_the_actual_limits() {
         for (code, limit) in [
             (Code::AccountsFull, limits::ACCOUNTS_MAX),
             (Code::TooManyKeys, limits::KEYS_PER_ACCOUNT_MAX),

@@ -1,30 +1,31 @@
-//! What stands in a room.
+//! Room events: the entries of a room's history.
 
 use std::borrow::Cow;
 
 use super::{Amendment, Notice, Standing};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 
-/// What stands in a room at a position. Live readers and readers of old history get the same.
+/// An event at a position in a room. Live subscribers and readers of history receive identical events.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Item<'a> {
     pub room: RoomId,
     pub position: Position,
-    /// Its number among the messages; 0 if it isn't one.
+    /// The message number in the room, or 0 if the event is not a message.
     pub seq: Seq,
     pub lamport: Lamport,
-    /// The leader's clock, in milliseconds since 1970.
+    /// The leader's clock, as Unix time in milliseconds.
     pub time_ms: u64,
-    /// The session that made it, 0 if none did: with the next field, that by which a client knows its own.
+    /// The session that caused the event, or 0 if none did. With `client_seq`, it lets a client recognize its own
+    /// events.
     pub session: SessionId,
-    /// The number of the act that made it.
+    /// The sequence number of the operation that caused the event.
     pub client_seq: ClientSeq,
     pub user: Cow<'a, str>,
     pub what: What<'a>,
 }
 
 impl Item<'_> {
-    /// The same, with texts of its own.
+    /// Converts the event to one that owns its strings.
     #[must_use]
     pub fn into_owned(self) -> Item<'static> {
         let Item { room, position, seq, lamport, time_ms, session, client_seq, user, what } = self;
@@ -45,13 +46,13 @@ impl Item<'_> {
         Item { room, position, seq, lamport, time_ms, session, client_seq, user: own(user), what }
     }
 
-    /// The number of the message that it is or amends; 0 if there is none.
+    /// Returns the number of the message that this event is or amends, or 0 if there is none.
     #[must_use]
     pub fn subject(&self) -> Seq {
         if let What::Amended(of, _) = self.what { of } else { self.seq }
     }
 
-    /// The same without the words of its message, which was deleted.
+    /// Replaces the content with a placeholder, for a message that was deleted.
     #[must_use]
     pub fn withdrawn(mut self) -> Self {
         const DELETED: Cow<'_, str> = Cow::Borrowed("(deleted)");
@@ -60,7 +61,7 @@ impl Item<'_> {
                 Amendment::Text(text) | Amendment::Reminder { text, .. } => *text = DELETED,
                 Amendment::Deleted | Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => {}
             },
-            // The key stays, so that clients still fold all versions into one.
+            // Keep the key, so that clients still collapse all versions into one.
             What::Notice(notice) if !notice.key.is_empty() => {
                 **notice = Notice { text: DELETED, key: std::mem::take(&mut notice.key), ..Notice::default() };
             }
@@ -69,37 +70,38 @@ impl Item<'_> {
         self
     }
 
-    /// By what others call it who know no positions: its Lamport time, which no other message of the cluster has, in twelve characters.
+    /// Returns the message id for clients that do not use positions: the Lamport time, which is unique among the
+    /// cluster's messages, as twelve digits.
     #[must_use]
     pub fn id(&self) -> String {
         self.lamport.message_id()
     }
 }
 
-/// What happened in a room.
+/// The kind and content of a room event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum What<'a> {
     Message(Cow<'a, str>),
-    /// A message with more than its text.
+    /// A structured message.
     Notice(Box<Notice<'a>>),
-    /// The room was made.
+    /// The room was created.
     Created,
     Joined,
-    /// The user left, closed the session, or vanished.
+    /// The user left the room, closed the session or timed out.
     Left,
     Topic(Cow<'a, str>),
     Renamed(Cow<'a, str>),
-    /// Somebody else is that in the room from now on, or nothing.
+    /// The named user's role in the room was set, or removed if `None`.
     Placed(Cow<'a, str>, Option<Standing>),
-    /// The room has another name.
+    /// The room was renamed.
     Titled(Cow<'a, str>),
     Archived(bool),
-    /// What became of the message of that number.
+    /// The message with this number was amended.
     Amended(Seq, Box<Amendment<'a>>),
 }
 
 impl What<'_> {
-    /// The text of a message, or of its edit.
+    /// Returns the text of a message or edit.
     #[must_use]
     pub fn text(&self) -> Option<&str> {
         match self {
@@ -113,7 +115,7 @@ impl What<'_> {
         }
     }
 
-    /// Whether it is something that was said, and counts among the messages.
+    /// Returns whether the event is a message, and therefore has a message number.
     #[must_use]
     pub fn is_message(&self) -> bool {
         match self {

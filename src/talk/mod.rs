@@ -1,10 +1,17 @@
-//! Pure: what people ask, do, are answered and read, as plain values. Nothing here knows how a value is written: not in which bytes, not
-//! under which number. A door turns bytes into these values and back, the log and the checkpoints have forms of their own, and the rules of
-//! the chat stand in [`chat`](crate::chat). Calls the ground floor only.
+//! The data model of the chat: requests, operations, responses and events as plain values, without I/O.
 //!
-//! [`Act`]: what somebody does in a session; replicated. [`Ask`]: a request, acts among them. [`Answer`]: what a server says.
-//! [`Item`]: what stands in a room. [`Notice`]: a message with more than its text. [`Code`]: why something was refused. [`AccountAsk`]: what
-//! is asked about accounts. [`Search`]: which messages somebody looks for. [`Past`]: what a server remembers of its cluster.
+//! This module knows nothing about encodings. Each protocol converts between bytes and these values, the log and the
+//! checkpoints have their own formats, and the chat rules are in [`chat`](crate::chat). It depends only on the utility
+//! modules.
+//!
+//! - [`Ask`] and [`Answer`]: what a client and a server send to each other.
+//! - [`Act`]: a replicated operation in a session, sent as one kind of request.
+//! - [`Item`]: an event in a room's history.
+//! - [`Notice`]: a structured message.
+//! - [`Code`]: why a request was rejected.
+//! - [`AccountAsk`]: account management.
+//! - [`Search`]: a message search query.
+//! - [`Past`]: a server's recent cluster history.
 
 mod account;
 mod act;

@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// A name of a person or room: as it was typed, and as it is compared. Folded at admission and carried in the command, so that every
-/// server folds alike whatever its Unicode tables. A clone shares the memory: a name stands in several tables.
+/// A user or room name, both as typed (`shown`) and case-folded for comparison (`folded`).
+///
+/// Names are folded at admission and carried in the command, so that all servers compare them the same way whatever
+/// their Unicode tables. Clones share memory, because a name is stored in several tables.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Name {
     pub shown: Arc<str>,
@@ -13,7 +15,7 @@ pub struct Name {
 }
 
 impl Name {
-    /// Where both forms are the same, they are in memory once.
+    /// Creates a name. If both forms are equal, they share one allocation.
     #[must_use]
     pub fn new(shown: &str, folded: &str) -> Name {
         let folded: Arc<str> = folded.into();
@@ -22,7 +24,7 @@ impl Name {
     }
 }
 
-/// A name that isn't folded yet: the server folds it.
+/// Wraps a name without folding it. The server folds it at admission.
 impl From<&str> for Name {
     fn from(text: &str) -> Name {
         Name::new(text, text)

@@ -1,20 +1,20 @@
-//! A message with more than its text: what monitoring, scripts and their like say.
+//! Structured messages, as sent by monitoring systems and scripts.
 
 use std::borrow::Cow;
 
-/// A message that has a title, an urgency or a link, or that takes the place of an earlier one. What is empty isn't there.
+/// A message with a title, priority or link, or one that replaces an earlier message. Empty fields are unset.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Notice<'a> {
     pub title: Cow<'a, str>,
     pub text: Cow<'a, str>,
-    /// Where to read more: a URL.
+    /// A URL with more information.
     pub link: Cow<'a, str>,
-    /// Words for sorting and marking, separated by commas.
+    /// Comma-separated tags.
     pub tags: Cow<'a, str>,
-    /// The author's own name for what this is about. A later message of the same author in the room with the same key takes the place of
-    /// this one: readers of the past are shown only the last.
+    /// The replacement key, chosen by the author. A later message in the room with the same author and key replaces
+    /// this one, and history shows only the latest.
     pub key: Cow<'a, str>,
-    /// From 1, which nobody must hear of at once, to 5, for which people are woken; 3 is ordinary.
+    /// From 1 (not urgent) to 5 (worth waking someone up). The default is 3.
     pub priority: u8,
 }
 
@@ -26,10 +26,10 @@ impl Default for Notice<'_> {
 }
 
 impl Notice<'_> {
-    /// The priority of what nobody has given one.
+    /// The default priority.
     pub const ORDINARY: u8 = 3;
 
-    /// The same, without copying.
+    /// Returns a copy that borrows the strings.
     #[must_use]
     pub fn by_ref(&self) -> Notice<'_> {
         let Notice { title, text, link, tags, key, priority } = self;
@@ -43,7 +43,7 @@ impl Notice<'_> {
         }
     }
 
-    /// The same, with texts of its own.
+    /// Converts the notice to one that owns its strings.
     #[must_use]
     pub fn into_owned(self) -> Notice<'static> {
         let Notice { title, text, link, tags, key, priority } = self;
@@ -51,25 +51,25 @@ impl Notice<'_> {
         Notice { title, text, link, tags, key, priority }
     }
 
-    /// Its texts, the key apart.
+    /// Returns all text fields except the key.
     #[must_use]
     pub fn texts(&self) -> [&str; 4] {
         [&self.title, &self.text, &self.link, &self.tags]
     }
 
-    /// Bytes of all that it says.
+    /// Returns the total size of the text fields in bytes, including the key.
     #[must_use]
     pub fn len(&self) -> usize {
         self.texts().into_iter().chain([&*self.key]).map(str::len).sum()
     }
 
-    /// Whether it says nothing.
+    /// Returns whether both the title and the text are blank.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.title.trim().is_empty() && self.text.trim().is_empty()
     }
 
-    /// All of it as one text, for whoever knows only messages.
+    /// Renders the title, text and link as plain text, for clients that do not support notices.
     #[must_use]
     pub fn plain(&self) -> String {
         let colon = if self.title.is_empty() || self.text.is_empty() { "" } else { ": " };
@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_knows_only_messages_reads_all_of_it() {
+    fn plain_text_joins_title_text_and_link() {
         let notice = |title: &'static str, text: &'static str, link: &'static str| {
             Notice { title: title.into(), text: text.into(), link: link.into(), ..Notice::default() }.plain()
         };

@@ -1,33 +1,33 @@
-//! What a server remembers of its cluster: who led, who was away, what happened.
+//! A server's recent cluster history: leader changes, outages and other events.
 
 use serde::{Deserialize, Serialize};
 
 use crate::types::ServerId;
 
-/// The last minutes, as one server saw them. It is kept in memory and begins with the server's start.
+/// The last few minutes as seen by one server. The history is kept in memory and starts when the server starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Past {
-    /// The server's clock, in milliseconds since 1970, as all times here.
+    /// The server's clock. All times in this struct are Unix times in milliseconds.
     pub now_ms: u64,
-    /// From when on it remembers.
+    /// The start of the recorded history.
     pub since_ms: u64,
-    /// The oldest first. That of each server which was in force at the time that was asked for is among them.
+    /// Oldest first. Includes, for each server, the change that was in effect at the requested start time.
     pub changes: Vec<Shift>,
-    /// The oldest first.
+    /// Oldest first.
     pub samples: Vec<Sample>,
-    /// The oldest first.
+    /// Oldest first.
     pub events: Vec<Happening>,
-    /// People who are connected to this server.
+    /// The number of users connected to this server.
     pub people: u64,
-    /// Bytes that are free on the disk, and all that it has. 0 if that isn't known.
+    /// Free and total disk space in bytes, or 0 if unknown.
     pub disk: (u64, u64),
-    /// The servers that could take over the lead now. Only the leader knows.
+    /// The servers that could take over as leader now. Only the leader knows them.
     pub heirs: Vec<ServerId>,
-    /// Whether the lead goes back to the highest on the ring, a minute after somebody had it handed over.
+    /// Whether leadership returns to the server with the highest ring position a minute after a manual transfer.
     pub goes_back: bool,
 }
 
-/// From then on a server does something else.
+/// The time at which a server's activity changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Shift {
     pub at_ms: u64,
@@ -35,29 +35,29 @@ pub struct Shift {
     pub does: Doing,
 }
 
-/// What a server does for the cluster.
+/// What a server is doing in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Doing {
     Leads,
     Follows,
-    /// Fetches what it has missed.
+    /// It is fetching log entries that it missed.
     CatchesUp,
-    /// Nothing is heard of it.
+    /// It is not responding.
     Silent,
 }
 
-/// What this server did since the sample before.
+/// This server's metrics for the interval since the previous sample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Sample {
     pub at_ms: u64,
-    /// Its clients' messages that were stored, a minute.
+    /// The rate at which its clients' messages were stored, per minute.
     pub messages_a_minute: u32,
-    /// Microseconds in which a write was on the disk, on average; 0 if there was none.
+    /// The average disk write latency in microseconds, or 0 if there were no writes.
     pub write_us: u32,
 }
 
-/// Something happened to a server, told in a sentence or two.
+/// An event that concerns a server, described in a sentence or two.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Happening {
     pub at_ms: u64,

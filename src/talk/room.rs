@@ -1,4 +1,4 @@
-//! What a room is to people: who may find it, what somebody is in it, and what becomes of what was said there.
+//! Room visibility, member roles, and changes to rooms and messages.
 
 use std::borrow::Cow;
 
@@ -6,28 +6,28 @@ use serde::{Deserialize, Serialize};
 
 use super::Name;
 
-/// Who may find a room.
+/// Who can see a room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Privacy {
     #[default]
     Everybody,
-    /// Whoever was invited. For others it isn't there.
+    /// Only invited members. To other users the room appears not to exist.
     Members,
-    /// The same, of people who talk among themselves: nobody comes or goes, and its name is theirs.
+    /// A direct message: like `Members`, but with a fixed set of users, after whom it is named.
     Direct,
 }
 
-/// What somebody is in a room. The greater may do all that the smaller may.
+/// A user's role in a room. Each role includes the permissions of the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Standing {
-    /// May not come back.
+    /// Cannot rejoin or read the room.
     Banned,
-    /// Reads, and may not write.
+    /// Can read but not post.
     Muted,
     Member,
-    /// Sees to members and to what they say.
+    /// Manages members and their messages.
     Moderator,
-    /// Sees to the room itself, too.
+    /// Also manages the room itself.
     Owner,
 }
 
@@ -35,7 +35,7 @@ impl Standing {
     pub const ALL: [Standing; 5] =
         [Standing::Banned, Standing::Muted, Standing::Member, Standing::Moderator, Standing::Owner];
 
-    /// As the programs show it.
+    /// Returns the name shown to users.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -47,42 +47,42 @@ impl Standing {
         }
     }
 
-    /// The standing of that name.
+    /// Parses a role name, ignoring ASCII case.
     #[must_use]
     pub fn named(name: &str) -> Option<Standing> {
         Standing::ALL.into_iter().find(|standing| standing.name().eq_ignore_ascii_case(name))
     }
 }
 
-/// What its owner changes of a room.
+/// A change that an owner makes to a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum RoomChange {
     Name(Name),
-    /// It can be read, and nothing more is said there.
+    /// Archives or unarchives the room. An archived room is read-only.
     Archived(bool),
-    /// It is no more, with all that was said there, and its place is free.
+    /// Deletes the room and all its messages. It no longer counts toward the room limit.
     Deleted,
 }
 
-/// What becomes of a message.
+/// A change to the state of an existing message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Amendment<'a> {
-    /// Its author, or a moderator, says it otherwise.
+    /// An edit by the author or a moderator.
     Text(Cow<'a, str>),
-    /// Nobody is shown it any more.
+    /// Hides the message from all readers.
     Deleted,
-    /// Somebody marks it with a sign, or takes the mark away.
+    /// Adds (true) or removes (false) a reaction.
     Reaction(Cow<'a, str>, bool),
-    /// Somebody sees to it.
+    /// A user takes responsibility for the message, typically an alert.
     Taken,
-    /// It is done, or nobody needs to see to it.
+    /// The matter is resolved or needs no action.
     Settled,
-    /// The room is reminded of it, so often, until somebody sees to it. With how it begins.
+    /// Posts a reminder every `every_ms` until the message is taken or settled. `text` is the start of the message.
     Reminder { text: Cow<'a, str>, every_ms: u64 },
 }
 
 impl Amendment<'_> {
-    /// The same, without copying.
+    /// Returns a copy that borrows the strings.
     #[must_use]
     pub fn by_ref(&self) -> Amendment<'_> {
         match self {
@@ -97,7 +97,7 @@ impl Amendment<'_> {
         }
     }
 
-    /// The same, with texts of its own.
+    /// Converts the amendment to one that owns its strings.
     #[must_use]
     pub fn into_owned(self) -> Amendment<'static> {
         match self {

@@ -1,35 +1,35 @@
-//! What people look for in all that was said, and what they find.
+//! Message search queries and results.
 
 use super::Item;
 use crate::types::Lamport;
 
-/// Which messages are looked for: all of this holds for each.
+/// A search query. A message matches if it meets all conditions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Search {
-    /// Words that stand in it, or several in this order with a blank between them.
+    /// Terms that the message must contain. A term with spaces matches those words in that order.
     pub words: Vec<String>,
-    /// Who said it.
+    /// The author's name.
     pub user: Option<String>,
-    /// The name of the room in which it stands.
+    /// The room's name.
     pub room: Option<String>,
-    /// When it was said at the earliest, in milliseconds since 1970.
+    /// The earliest posting time, as Unix time in milliseconds.
     pub since_ms: u64,
-    /// Before when it was said, if that matters.
+    /// If set, the message must have been posted before this time.
     pub until_ms: Option<u64>,
 }
 
-/// A message that was found, or a change of one.
+/// A matching message or edit.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Hit {
-    /// What its room is called now.
+    /// The current name of its room.
     pub room: String,
     pub item: Item<'static>,
 }
 
-/// Some of the messages that were found, the newest first.
+/// One page of search results, newest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Hits {
     pub hits: Vec<Hit>,
-    /// There may be more, said before this.
+    /// The cursor for the next page: there may be more results before this Lamport time.
     pub more: Option<Lamport>,
 }

@@ -1,4 +1,4 @@
-//! Neighbouring networks, as people write them.
+//! IP address ranges in CIDR notation.
 
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::fmt;
@@ -8,10 +8,11 @@ use serde::{Deserialize, Serialize};
 
 use super::Origin;
 
-/// Bits that the shortest network has: a slip of the finger must not mean half the world.
+/// The shortest allowed prefix, so that a typo cannot cover half the internet.
 const BITS_MIN: u32 = 8;
 
-/// Where clients may come from: `192.0.2.7`, `192.0.2.0/24` or `2001:db8::/48`. Of an IPv6 address only the network counts, its first half.
+/// A range of client addresses, such as `192.0.2.7`, `192.0.2.0/24` or `2001:db8::/48`. Only the first 64 bits of an
+/// IPv6 address are significant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Network {
     first: Origin,
@@ -24,7 +25,7 @@ impl Network {
         Network { first: origin, last: origin }
     }
 
-    /// Whether clients from there belong to it. Those of the server's own machine belong to none.
+    /// Returns whether `origin` is in this network. Clients on the server's own machine are in no network.
     #[must_use]
     pub fn contains(&self, origin: Origin) -> bool {
         origin != Origin(0) && (self.first..=self.last).contains(&origin)
@@ -35,9 +36,10 @@ impl FromStr for Network {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Network, String> {
-        let wrong = |why: &str| format!("{text:?} {why}; write it like 192.0.2.7, 192.0.2.0/24 or 2001:db8::/48");
+        let wrong =
+            |why: &str| format!("{text:?} {why}; expected a form like 192.0.2.7, 192.0.2.0/24 or 2001:db8::/48");
         let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
-        let address: IpAddr = address.trim().parse().map_err(|_| wrong("is no address"))?;
+        let address: IpAddr = address.trim().parse().map_err(|_| wrong("is not a valid IP address"))?;
         let address = address.to_canonical();
         let (origin, all, counted) = match address {
             IpAddr::V4(ip) => (u64::from(ip.to_bits()), 32, 32),
@@ -46,12 +48,12 @@ impl FromStr for Network {
         let bits = match bits.map(|bits| bits.trim().parse::<u32>()) {
             None => all,
             Some(Ok(bits)) if (BITS_MIN..=all).contains(&bits) => bits,
-            Some(_) => return Err(wrong(&format!("has none of {BITS_MIN} to {all} bits behind the slash"))),
+            Some(_) => return Err(wrong(&format!("must have a prefix length from {BITS_MIN} to {all}"))),
         };
         let rest = (1u64 << (counted - bits.min(counted))) - 1;
-        // Such IPv6 addresses are on no network, and would be taken for those of IPv4.
+        // IPv6 addresses this low are not routable, and their origins would collide with those of IPv4 addresses.
         if Origin::of(address) == Origin(0) || (address.is_ipv6() && origin & !rest <= u64::from(u32::MAX)) {
-            return Err(wrong("is no address of another machine"));
+            return Err(wrong("is not the address of a remote host"));
         }
         Ok(Network { first: Origin(origin & !rest), last: Origin(origin | rest) })
     }
@@ -78,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn a_network_is_read_and_written_as_people_know_it() {
+    fn parses_and_formats_cidr_notation() {
         for (text, shown, inside, outside) in [
             ("192.0.2.7", "192.0.2.7", "192.0.2.7", "192.0.2.8"),
             ("192.0.2.7/24", "192.0.2.0/24", "192.0.2.255", "192.0.3.0"),
@@ -98,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_as_the_same() {
+    fn formatting_and_parsing_round_trip() {
         let mut rng = Rng::new(11);
         for _ in 0..10_000 {
             let address: IpAddr = if rng.chance(50) {
