@@ -1,4 +1,4 @@
-//! Accounts, the keys that speak for them, and invitations.
+//! Accounts, their keys, invitations, and the principals that keys authenticate as.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -12,33 +12,33 @@ use crate::limits;
 use crate::talk::{Code, Name, Rank, Reach};
 use crate::types::{AccountId, Origin, RoomId};
 
-/// Somebody who belongs to the cluster, also while nobody is connected.
+/// A registered user. An account exists whether or not the user is connected.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Account {
     pub id: AccountId,
-    /// Nobody else may have it.
+    /// Reserved for this account.
     pub name: Name,
     pub rank: Rank,
     pub is_suspended: bool,
-    /// Without one only keys speak for it.
+    /// If `None`, the account can only authenticate with keys.
     pub password: Option<PasswordHash>,
-    /// Counts up with each password: what an earlier one has proved counts no more.
+    /// Incremented on each password change, which invalidates checks made against the previous password.
     pub generation: u32,
-    /// In milliseconds since 1970.
+    /// Creation time, as Unix time in milliseconds.
     pub since_ms: u64,
 }
 
-/// A secret that speaks for an account: of it only the hash by which it is found is kept.
+/// A key that authenticates as an account. The secret is not stored, only its hash, which is the key's id.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Key {
     pub account: AccountId,
     pub label: Arc<str>,
     pub reach: Reach,
-    /// In milliseconds since 1970.
+    /// Creation time, as Unix time in milliseconds.
     pub since_ms: u64,
-    /// When a session was last opened with it; 0: never.
+    /// When the key last opened a session, or 0 if it never has.
     pub used_ms: u64,
-    /// 0: never.
+    /// When the key expires, or 0 if it never does.
     pub expires_ms: u64,
 }
 
@@ -48,7 +48,7 @@ impl Key {
     }
 }
 
-/// How a key left its account. The order of variants is part of the checkpoint format.
+/// How a key was removed from its account. The order of variants is part of the checkpoint format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum FormerKey {
     RevokedToken,
@@ -57,21 +57,21 @@ pub(super) enum FormerKey {
     LoggedOut,
 }
 
-/// Whoever knows its code may register.
+/// An invitation, which lets anyone who knows its code register.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Invitation {
-    /// How many more.
+    /// The number of registrations left.
     pub uses: u32,
-    /// In milliseconds since 1970.
+    /// Expiry, as Unix time in milliseconds.
     pub expires_ms: u64,
 }
 
-/// Somebody who wants something.
+/// The identity on whose behalf a request is made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Person<'a> {
-    /// Knows the cluster's secret, and has no name.
+    /// Has the cluster secret. An operator has no user name.
     Operator,
-    /// A server's agent. It speaks for clients over HTTP that this server lets post.
+    /// A server's proxy session, which posts for the HTTP clients that the server has authorized.
     Agent,
     Account(&'a Account, &'a Reach),
     Guest,
@@ -88,7 +88,7 @@ impl Person<'_> {
     }
 }
 
-/// All of them.
+/// All accounts, keys and invitations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Accounts {
     accounts: BTreeMap<AccountId, Account>,
@@ -96,26 +96,27 @@ pub struct Accounts {
     keys: BTreeMap<KeyId, Key>,
     by_account: BTreeSet<(AccountId, KeyId)>,
     pub(super) grants: Grants,
-    /// Keys that have left their account, which is the entry's owner. The rank is the log index at which they did.
+    /// Keys that were removed from an account. The entry's owner is that account and its rank is the log index of the
+    /// removal.
     pub(super) former_keys: SharedTable<KeyId, FormerKey>,
     /// The networks from which accounts were registered without an invitation.
     pub(super) owners: Ledger<AccountId>,
-    /// By the hash of their code.
+    /// Indexed by the hash of the invitation code.
     invitations: BTreeMap<KeyId, Invitation>,
-    /// The room in which stands what administrators did, once they did something.
+    /// The audit log room, created with the first audit entry.
     pub(super) record: Option<RoomId>,
-    /// What the last changes came to, the oldest first: (log age in milliseconds, ticket, outcome).
+    /// Results of recent account changes, oldest first: (log age in milliseconds, ticket, result).
     recent: VecDeque<(u64, u64, Result<(), Code>)>,
 }
 
 impl Accounts {
-    /// Whether there never was anything to see to: then nobody needs to be looked up.
+    /// Returns whether the account features have never been used, in which case account lookups can be skipped.
     #[must_use]
     pub fn is_unused(&self) -> bool {
         self.accounts.is_empty() && self.record.is_none() && self.recent.is_empty()
     }
 
-    /// How many accounts there are.
+    /// Returns the number of accounts.
     #[must_use]
     pub fn count(&self) -> usize {
         self.accounts.len()
@@ -130,19 +131,19 @@ impl Accounts {
         self.accounts.get_mut(&id)
     }
 
-    /// The account of that folded name.
+    /// Looks up an account by its case-folded name.
     #[must_use]
     pub fn named(&self, folded: &str) -> Option<&Account> {
         self.by_name.get(folded).and_then(|id| self.accounts.get(id))
     }
 
-    /// The accounts after that folded name.
+    /// Returns the accounts whose case-folded name sorts after `folded`, in order.
     pub fn after(&self, folded: &str) -> impl Iterator<Item = &Account> {
         let after = (std::ops::Bound::Excluded(folded), std::ops::Bound::Unbounded);
         self.by_name.range::<str, _>(after).filter_map(|(_, id)| self.accounts.get(id))
     }
 
-    /// The keys that speak for an account.
+    /// Returns the keys of an account.
     pub fn keys_of(&self, account: AccountId) -> impl Iterator<Item = (&KeyId, &Key)> {
         let all = self.by_account.range((account, KeyId([0; 16]))..=(account, KeyId([0xFF; 16])));
         all.filter_map(|(_, id)| self.keys.get_key_value(id))
@@ -157,7 +158,7 @@ impl Accounts {
         self.invitations.iter()
     }
 
-    /// Who speaks with that key.
+    /// Returns the principal that a key authenticates as. An unknown or expired key is a guest.
     #[must_use]
     pub fn person(&self, key: &KeyId, now_ms: u64) -> Person<'_> {
         if *key == KeyId::AGENTS {
@@ -171,10 +172,11 @@ impl Accounts {
         }
     }
 
-    /// Who holds a name while a session of that key has it: the account that it belongs to, else the key. `None`: it is another's.
+    /// Returns the id under which a session with `key` holds a name: the account's if the name is registered, otherwise
+    /// the key itself. Returns `None` if the name belongs to a different account.
     #[must_use]
     pub fn holder(&self, folded: &str, key: KeyId) -> Option<KeyId> {
-        // As nearly always.
+        // Fast path: there are no accounts.
         if self.by_name.is_empty() {
             return Some(key);
         }
@@ -184,10 +186,10 @@ impl Accounts {
         }
     }
 
-    /// Adds an account that wasn't there.
+    /// Adds a new account.
     ///
     /// # Errors
-    /// [`Code::AccountsFull`].
+    /// [`Code::AccountsFull`] if the account limit is reached.
     pub fn add(&mut self, account: Account) -> Result<(), Code> {
         if self.accounts.len() >= limits::ACCOUNTS_MAX {
             return Err(Code::AccountsFull);
@@ -197,7 +199,7 @@ impl Accounts {
         Ok(())
     }
 
-    /// Removes an account with its keys.
+    /// Removes an account and its keys.
     pub fn remove(&mut self, id: AccountId) {
         if let Some(account) = self.accounts.remove(&id) {
             self.by_name.remove(&account.name.folded);
@@ -207,10 +209,10 @@ impl Accounts {
         }
     }
 
-    /// A key that has run out, if the account has so many that another needs its place.
+    /// Returns an expired key to remove before adding a new one, or `None` if the account is below its key limit.
     ///
     /// # Errors
-    /// [`Code::TooManyKeys`] if none has.
+    /// [`Code::TooManyKeys`] if the account is at its limit and no key has expired.
     pub fn key_too_many(&self, account: AccountId, now_ms: u64) -> Result<Option<KeyId>, Code> {
         if self.keys_of(account).count() < limits::KEYS_PER_ACCOUNT_MAX {
             return Ok(None);
@@ -219,10 +221,10 @@ impl Accounts {
         over.map(Some).ok_or(Code::TooManyKeys)
     }
 
-    /// The key speaks for the account; false if it did so already.
+    /// Adds a key to an account, or updates it. Returns false if nothing changed.
     ///
     /// # Errors
-    /// [`Code::HasAccount`] if it speaks for another.
+    /// [`Code::HasAccount`] if the key belongs to another account.
     pub fn add_key(&mut self, account: AccountId, new: &NewKey, now_ms: u64) -> Result<bool, Code> {
         let NewKey { id, label, reach, expires_ms } = new;
         let before = self.keys.get(id).cloned();
@@ -239,7 +241,7 @@ impl Accounts {
         Ok(is_new)
     }
 
-    /// The key speaks for nobody.
+    /// Removes a key from its account.
     pub fn remove_key(&mut self, id: &KeyId) {
         if let Some(key) = self.keys.remove(id) {
             self.by_account.remove(&(key.account, *id));
@@ -268,7 +270,7 @@ impl Accounts {
         self.grants.get(id).into_iter().flat_map(Grant::pins)
     }
 
-    /// Extends keys of an account by the tokens that were derived from them, directly or not.
+    /// Returns `keys` plus all tokens of the account that were derived from them, directly or indirectly.
     pub(super) fn with_derived(&self, account: AccountId, mut keys: Vec<KeyId>) -> Vec<KeyId> {
         let mut next = 0;
         while let Some(&issuer) = keys.get(next) {
@@ -287,20 +289,20 @@ impl Accounts {
         self.accounts.range(id.next()..).map(|(_, account)| account)
     }
 
-    /// A session was opened with the key.
+    /// Records that the key has opened a session.
     pub fn used(&mut self, id: &KeyId, now_ms: u64) {
         if let Some(key) = self.keys.get_mut(id) {
             key.used_ms = now_ms;
         }
     }
 
-    /// What a change came to that was given before. It may come again long after another one.
+    /// Returns the result of a change that was already applied. A retry can arrive long after later changes.
     #[must_use]
     pub fn outcome_of(&self, ticket: u64) -> Option<Result<(), Code>> {
         self.recent.iter().find(|(_, other, _)| *other == ticket).map(|(_, _, result)| *result)
     }
 
-    /// Remembers what a change came to, and forgets those that nobody gives again.
+    /// Records the result of a change, and drops results that are too old to be retried.
     pub(super) fn note(&mut self, ticket: u64, result: Result<(), Code>, age_ms: u64) {
         let is_old = |(since_ms, ..): &(u64, u64, _)| since_ms + limits::CHANGE_REMEMBERED.as_ms() < age_ms;
         while self.recent.len() >= limits::CHANGES_REMEMBERED_MAX || self.recent.front().is_some_and(is_old) {
@@ -309,18 +311,18 @@ impl Accounts {
         self.recent.push_back((age_ms, ticket, result));
     }
 
-    /// What the last changes came to.
+    /// Returns the results of recent changes, oldest first.
     pub(super) fn recent(&self) -> impl Iterator<Item = (u64, u64, Result<(), Code>)> {
         self.recent.iter().copied()
     }
 
-    /// Whether somebody may register with that code.
+    /// Returns whether an invitation exists, has uses left and has not expired.
     #[must_use]
     pub fn invites(&self, code: &KeyId, now_ms: u64) -> bool {
         self.invitations.get(code).is_some_and(|invitation| invitation.uses > 0 && invitation.expires_ms > now_ms)
     }
 
-    /// Somebody has registered with that code.
+    /// Consumes one use of an invitation.
     pub fn use_invitation(&mut self, code: &KeyId) {
         if let Some(invitation) = self.invitations.get_mut(code) {
             invitation.uses -= 1;
@@ -330,10 +332,10 @@ impl Accounts {
         }
     }
 
-    /// Adds an invitation; false if it is there. Those that have run out make room if there is none.
+    /// Adds an invitation, dropping expired ones if the table is full. Returns false if it already exists.
     ///
     /// # Errors
-    /// [`Code::InvitationsFull`].
+    /// [`Code::InvitationsFull`] if the table is still full.
     pub fn invite(&mut self, code: KeyId, invitation: Invitation, now_ms: u64) -> Result<bool, Code> {
         if self.invitations.contains_key(&code) {
             return Ok(false);
@@ -348,22 +350,23 @@ impl Accounts {
         Ok(true)
     }
 
-    /// Ends an invitation; false if there is none.
+    /// Revokes an invitation. Returns false if it does not exist.
     pub fn uninvite(&mut self, code: &KeyId) -> bool {
         self.invitations.remove(code).is_some()
     }
 
-    /// All accounts, by id.
+    /// Returns all accounts in id order.
     pub(super) fn all(&self) -> impl Iterator<Item = &Account> {
         self.accounts.values()
     }
 
-    /// All keys, by id.
+    /// Returns all keys in id order.
     pub(super) fn all_keys(&self) -> impl Iterator<Item = (&KeyId, &Key)> {
         self.keys.iter()
     }
 
-    /// Puts a key back as it was; false if it can't be so.
+    /// Restores a key from a snapshot. Returns false if its account is missing, or it is out of order or over the
+    /// limit.
     pub(super) fn restore_key(&mut self, id: KeyId, key: Key) -> bool {
         let fits = self.accounts.contains_key(&key.account)
             && self.keys.last_key_value().is_none_or(|(last, _)| *last < id)
@@ -375,7 +378,7 @@ impl Accounts {
         fits
     }
 
-    /// The same of an invitation.
+    /// Restores an invitation from a snapshot. Returns false if it is used up, out of order or over the limit.
     pub(super) fn restore_invitation(&mut self, code: KeyId, invitation: Invitation) -> bool {
         let fits = self.invitations.last_key_value().is_none_or(|(last, _)| *last < code)
             && self.invitations.len() < limits::INVITATIONS_MAX
@@ -387,7 +390,7 @@ impl Accounts {
     }
 }
 
-/// An account in the place of a key: what all its keys hold together. No key gives it: the others are hashes.
+/// Returns a pseudo key id that represents all keys of an account. It cannot collide with real ids, which are hashes.
 #[must_use]
 pub fn holder_of(id: AccountId) -> KeyId {
     let mut holder = *b"account \0\0\0\0\0\0\0\0";

@@ -1,5 +1,7 @@
-//! What is checked before a command enters the log: the form and size of names and texts. Names are folded here, once, and
-//! carried in the command, so that every server compares alike whatever its Unicode tables.
+//! Validation of names and texts before a command enters the log.
+//!
+//! Names are case-folded here, once, and carried in the command, so that all servers compare them the same way whatever
+//! their Unicode tables.
 
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
@@ -7,10 +9,10 @@ use unicode_normalization::char::is_combining_mark;
 use crate::limits;
 use crate::talk::{Act, Amendment, Code, Name, Notice, RoomChange};
 
-/// Checks an act, and folds the names in it. Whether it was changed by that.
+/// Validates an operation and case-folds the names in it. Returns whether that modified the operation.
 ///
 /// # Errors
-/// What is wrong with it.
+/// The first validation error.
 pub fn check(act: &mut Act<'_>, text_bytes_max: usize) -> Result<bool, Code> {
     let fold = |name: &mut Name, folded: Name| std::mem::replace(name, folded) != *name;
     match act {
@@ -51,23 +53,23 @@ pub fn check(act: &mut Act<'_>, text_bytes_max: usize) -> Result<bool, Code> {
     }
 }
 
-/// A room's name: "Ops" and "ops" are one room.
+/// Validates and case-folds a room name, so that "Ops" and "ops" are the same room.
 ///
 /// # Errors
-/// [`Code::BadRoomName`].
+/// [`Code::BadRoomName`] if the name is invalid.
 pub fn fold_room(text: &str) -> Result<Name, Code> {
     fold(text, limits::ROOM_NAME_BYTES_MAX).ok_or(Code::BadRoomName)
 }
 
-/// A user's name.
+/// Validates and case-folds a user name.
 ///
 /// # Errors
-/// [`Code::BadName`].
+/// [`Code::BadName`] if the name is invalid.
 pub fn fold_user(text: &str) -> Result<Name, Code> {
     fold(text, limits::NAME_BYTES_MAX).ok_or(Code::BadName)
 }
 
-/// A message of at most `bytes_max` bytes.
+/// Validates a message text of at most `bytes_max` bytes.
 ///
 /// # Errors
 /// [`Code::EmptyText`], [`Code::TextTooLong`], or [`Code::BadText`] for control characters other than tab and newline.
@@ -84,10 +86,10 @@ pub fn check_text(text: &str, bytes_max: usize) -> Result<(), Code> {
     Ok(())
 }
 
-/// A notice: all its texts together are at most as long as the text of a message, and all but that one are lines.
+/// Validates a notice. Its fields together must fit in `bytes_max`, and all except the text must be single lines.
 ///
 /// # Errors
-/// As [`check_text`].
+/// The same as for [`check_text`].
 pub fn check_notice(notice: &Notice<'_>, bytes_max: usize) -> Result<(), Code> {
     let Notice { title, text, link, tags, key, priority } = notice;
     let lines: [&str; 4] = [title, link, tags, key];
@@ -109,13 +111,14 @@ pub fn check_notice(notice: &Notice<'_>, bytes_max: usize) -> Result<(), Code> {
     Ok(())
 }
 
-/// Whether all of a text is printable ASCII, tabs and newlines, as most are: told from the bytes, many at a time.
+/// Returns whether `text` has only printable ASCII, tabs and newlines. This fast path has no early exit, so that it can
+/// be vectorized.
 fn is_plain(text: &str) -> bool {
     let odd = |byte: u8| !(0x20..0x7f).contains(&byte) && byte != b'\t' && byte != b'\n';
     !text.bytes().fold(false, |found, byte| found | odd(byte))
 }
 
-/// A topic: one line, which may be empty.
+/// Validates a topic: a single line, which may be empty.
 ///
 /// # Errors
 /// [`Code::TextTooLong`], or [`Code::BadText`] for control characters.
@@ -129,7 +132,7 @@ pub fn check_topic(text: &str) -> Result<(), Code> {
     Ok(())
 }
 
-/// A sign with which a message is marked: something that can be seen, without a blank.
+/// Validates a reaction: it must be visible and contain no whitespace.
 fn check_sign(sign: &str) -> Result<(), Code> {
     let fits = (1..=limits::REACTION_BYTES_MAX).contains(&sign.len());
     let is_seen = !sign.chars().any(|c| c.is_control() || c.is_whitespace()) && !sign.chars().all(is_unseen);
@@ -140,16 +143,16 @@ fn is_line(text: &str) -> bool {
     !text.chars().any(char::is_control)
 }
 
-/// The name in the one form (NFKC) in which names that look the same are the same, and in that form without case. Both must
-/// fit: folding may make a name longer.
+/// Normalizes a name to NFKC, so that equivalent spellings are equal, and derives its case-folded form. Both must fit
+/// in `bytes_max`, because folding can make a name longer.
 fn fold(text: &str, bytes_max: usize) -> Option<Name> {
-    // NFKC makes nothing shorter by more than this, and normalising megabytes to refuse them would be wasteful.
+    // NFKC never shrinks text by more than this factor, so huge inputs can be rejected without normalizing them.
     if text.len() > bytes_max * 8 {
         return None;
     }
     let shown: String = text.nfkc().collect();
     let first = shown.chars().next()?;
-    // A slash begins a command, a dash an option; a combining mark would join whatever is printed before it.
+    // A slash starts a command and a dash an option. A combining mark would attach to whatever is printed before it.
     if matches!(first, '/' | '-') || is_combining_mark(first) || shown.chars().any(is_unseen) {
         return None;
     }
@@ -158,14 +161,14 @@ fn fold(text: &str, bytes_max: usize) -> Option<Name> {
     (fits(&shown) && fits(&folded)).then(|| Name::new(&shown, &folded))
 }
 
-/// Down, up, and down again: so "ß", "ẞ" and "SS" are alike, and both forms of the small sigma, which lower case alone would
-/// keep apart.
+/// Folds case by converting to lower, upper and lower case again. This unifies "ß", "ẞ" and "SS", and the two forms of
+/// lowercase sigma, which lowercasing alone keeps distinct.
 fn without_case(text: &str) -> String {
     text.chars().flat_map(char::to_lowercase).flat_map(char::to_uppercase).flat_map(char::to_lowercase).nfkc().collect()
 }
 
-/// Whether a character leaves no ink or changes what stands around it: white space, control and format characters, and others
-/// by which two names could look alike.
+/// Returns whether a character is invisible or affects its neighbors: whitespace, control and format characters, and
+/// others that could make two different names look the same.
 fn is_unseen(c: char) -> bool {
     c.is_control()
         || c.is_whitespace()
@@ -187,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_look_alike_are_one() {
+    fn equivalent_names_fold_to_the_same_form() {
         let folded = |text: &str| fold_user(text).unwrap().folded;
         assert_eq!(room("Ops"), Some(("Ops".to_string(), "ops".to_string())));
         assert_eq!(folded("Zoe\u{308}"), folded("ZOË"));
@@ -199,8 +202,8 @@ mod tests {
     }
 
     #[test]
-    fn folding_twice_is_folding_once() {
-        // Every character that can be in a name, between two others that it may join.
+    fn folding_is_idempotent() {
+        // Try every character between a base letter and a combining mark, with which it may compose.
         let names = ('\0'..=char::MAX).map(|c| format!("o{c}\u{301}"));
         for once in names.filter_map(|text| fold_room(&text).ok()) {
             assert_eq!(fold_room(&once.shown).as_ref(), Ok(&once));
@@ -210,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_deceive_are_refused() {
+    fn rejects_deceptive_names() {
         let bad = [
             "",
             " ",
@@ -236,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_of_names_are_exact() {
+    fn name_length_limits_are_exact() {
         let long = "x".repeat(limits::NAME_BYTES_MAX);
         assert!(fold_user(&long).is_ok());
         assert_eq!(fold_user(&format!("{long}x")), Err(Code::BadName));
@@ -247,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn every_character_is_judged_alike_however_it_is_looked_at() {
+    fn fast_and_slow_text_checks_agree_on_every_character() {
         for c in '\0'..=char::MAX {
             let bad = c.is_control() && c != '\t' && c != '\n';
             let wanted = if bad { Err(Code::BadText) } else { Ok(()) };
@@ -256,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn a_notice_is_no_longer_than_a_message() {
+    fn validates_notice_size_and_fields() {
         let notice = |title: &str, text: &str, key: &str, priority| {
             let (title, text, key) = (title.to_string().into(), text.to_string().into(), key.to_string().into());
             check_notice(&Notice { title, text, key, priority, ..Notice::default() }, 100)
@@ -279,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_of_texts_are_exact() {
+    fn text_limits_are_exact() {
         assert_eq!(check_text(&"x".repeat(100), 100), Ok(()));
         assert_eq!(check_text(&"x".repeat(101), 100), Err(Code::TextTooLong));
         assert_eq!(check_text("é", 1), Err(Code::TextTooLong));

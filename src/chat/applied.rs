@@ -1,48 +1,48 @@
-//! What applying a command comes to.
+//! The result of applying a command.
 
 use super::command::SecretHash;
 use super::items::Items;
 use crate::talk::{Code, Outcome};
 use crate::types::{ClientSeq, SessionId};
 
-/// What a command came to.
+/// The result of applying one command.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Applied {
-    /// What to tell the client that sent the command.
+    /// The reply for the client that sent the command.
     pub result: Reply,
-    /// The items that it made, at most one a room, by room.
+    /// The events that the command produced: at most one per room, in room order.
     pub items: Items,
 }
 
-/// What to tell a client.
+/// The reply to a command.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Reply {
-    /// No client asked.
+    /// No client is waiting for a reply.
     None,
-    /// To the client that sent an Open with that secret.
+    /// For the client that sent an `Open` command with this secret.
     Opened {
-        /// By which the asker is found.
+        /// Identifies the waiting client.
         secret: SecretHash,
-        /// The session, or why there is none.
+        /// The session, or why it could not be opened.
         result: Result<SessionId, Code>,
     },
-    /// To the client of a session.
+    /// For the client of a session.
     Act { session: SessionId, seq: ClientSeq, fate: ActFate },
-    /// To whoever waits for a change of accounts.
+    /// For the client that is waiting for the account change with this ticket.
     Account { ticket: u64, result: Result<(), Code> },
 }
 
-/// What became of an act.
+/// What happened to a submitted operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ActFate {
-    /// What it came to, now or when it was first applied.
+    /// Its outcome, from now or from when it was first applied.
     Outcome(Outcome),
-    /// It is not the next one, and was not taken: the client sends again from the expected one on.
+    /// It was not applied because it is not next in sequence. The client must resend from `expected` on.
     Gap {
-        /// The number that the session is at.
+        /// The sequence number that the session expects next.
         expected: ClientSeq,
     },
-    /// It was applied once, but what it came to has been forgotten: the client had acknowledged it, or has left more
-    /// unacknowledged than is kept.
+    /// It was applied earlier but its outcome is no longer stored: the client has acknowledged it, or has more
+    /// unacknowledged operations than are kept.
     Forgotten,
 }

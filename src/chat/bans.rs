@@ -1,4 +1,4 @@
-//! Networks from which nobody may connect.
+//! Networks that are banned from connecting.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +8,12 @@ use crate::limits;
 use crate::talk::Code;
 use crate::types::{Network, Origin};
 
-/// How long a network is kept out.
+/// The duration of a network ban.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Ban {
-    /// In milliseconds since 1970.
+    /// When the ban started, as Unix time in milliseconds.
     pub since_ms: u64,
-    /// 0: until somebody ends it.
+    /// When the ban expires, or 0 if it lasts until it is lifted.
     pub expires_ms: u64,
 }
 
@@ -24,29 +24,29 @@ impl Ban {
     }
 }
 
-/// All of them.
+/// All network bans.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Bans {
     by_network: BTreeMap<Network, Ban>,
 }
 
 impl Bans {
-    /// Whether nobody from there may connect. There are few, and a connection costs more than to look at all.
+    /// Returns whether `origin` is banned. The table is small, so a linear scan is cheaper than accepting a connection.
     #[must_use]
     pub fn keep_out(&self, origin: Origin, now_ms: u64) -> bool {
         self.by_network.iter().any(|(network, ban)| network.contains(origin) && ban.holds(now_ms))
     }
 
-    /// Those that are there, by network.
+    /// Returns all bans in network order, including expired ones.
     pub fn all(&self) -> impl Iterator<Item = (Network, Ban)> {
         self.by_network.iter().map(|(network, ban)| (*network, *ban))
     }
 
-    /// Keeps a network out, for as long as the last who said so wants; false if that is so already. Those that have run out make room if there
-    /// is none.
+    /// Bans a network, or replaces the expiry of an active ban. Drops expired bans if the table is full. Returns false
+    /// if nothing changed.
     ///
     /// # Errors
-    /// [`Code::BansFull`].
+    /// [`Code::BansFull`] if the table is still full.
     pub(super) fn add(&mut self, network: Network, ban: Ban) -> Result<bool, Code> {
         if let Some(there) = self.by_network.get_mut(&network).filter(|there| there.holds(ban.since_ms)) {
             return Ok(std::mem::replace(&mut there.expires_ms, ban.expires_ms) != ban.expires_ms);
@@ -61,12 +61,12 @@ impl Bans {
         Ok(true)
     }
 
-    /// Lets a network in again; false if it wasn't kept out.
+    /// Lifts a ban. Returns false if there was none.
     pub(super) fn remove(&mut self, network: &Network) -> bool {
         self.by_network.remove(network).is_some()
     }
 
-    /// Puts one back as it was; false if it can't be so.
+    /// Restores a ban from a snapshot. Returns false if it is out of order or over the limit.
     pub(super) fn restore(&mut self, network: Network, ban: Ban) -> bool {
         let fits = self.by_network.last_key_value().is_none_or(|(last, _)| *last < network)
             && self.by_network.len() < limits::BANS_MAX;

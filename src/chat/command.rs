@@ -1,6 +1,8 @@
-//! What stands in the log: commands, parted by who may give them, so that the compiler asks for every missing case. A command is checked
-//! in form and size before it enters the log; what depends on the state is a result of applying it. An entry's items can be told from the
-//! entry alone (the place in the room apart), so that history read from the log is what the live readers saw.
+//! The commands stored in the log, grouped by who may submit them so that every match is exhaustive.
+//!
+//! A command's form and size are validated before it enters the log. Checks that depend on the state happen when it is
+//! applied. An entry's events can be derived from the entry alone, apart from their positions, so history read from the
+//! log matches what live subscribers saw.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -13,26 +15,26 @@ use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, ServerId, SessionId,
 };
 
-/// What the leader adds to a command when it enters the log; nothing else in an entry is the leader's.
+/// The timestamps that the leader adds to a command when appending it. The leader contributes nothing else to an entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Stamp {
-    /// One more than everything that the leader and the client had seen.
+    /// One more than the highest Lamport time that the leader or the client has seen.
     pub lamport: Lamport,
-    /// The leader's wall clock in milliseconds since 1970; never goes back in the log.
+    /// The leader's wall clock, as Unix time in milliseconds. Never decreases within the log.
     pub time_ms: u64,
-    /// The age of the log in milliseconds: what expiry counts.
+    /// The log age in milliseconds, which is the clock used for expiry.
     pub age_ms: u64,
 }
 
-/// The name that a client's key gives it: a hash of the key.
+/// Identifies a client key by its hash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct KeyId(pub [u8; 16]);
 
 impl KeyId {
-    /// That of the servers' own agents. No key gives it: the others are hashes.
+    /// The id used by the servers' proxy sessions. It cannot collide with real ids, which are hashes.
     pub const AGENTS: KeyId = KeyId(*b"syncnet's agents");
 
-    /// By which people can name it.
+    /// Returns the short form shown to users.
     #[must_use]
     pub fn short(&self) -> String {
         self.0.iter().take(4).map(|byte| format!("{byte:02x}")).collect()
@@ -43,66 +45,69 @@ impl KeyId {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct SecretHash(pub [u8; 16]);
 
-/// A command as it stands in the log, behind its [`Stamp`]. The kinds' numbers are in `wire::command`. One that was decoded borrows its texts
-/// from the bytes that it was decoded from: every message is decoded several times, and none of these needs a copy.
+/// A command in the log, where it follows its [`Stamp`]. The numeric tags are in `wire::command`.
+///
+/// A decoded command borrows its strings from the input, because each message is decoded several times and no use needs
+/// a copy.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Command<'a> {
     /// From a session.
     Act(Numbered<'a>),
     /// From a client that has no session yet.
     Open(Open),
-    /// From a server for its clients.
+    /// From a server, on behalf of its clients.
     Server(ServerCommand),
-    /// From the leader; another server that sends one is mistaken.
+    /// From the leader. No other server may submit one.
     Leader(LeaderCommand<'a>),
-    /// From a server for somebody who wants something changed of accounts, keys or invitations.
+    /// From a server, on behalf of a client that changes accounts, keys or invitations.
     Account(Box<AccountCommand<'a>>),
 }
 
-// Commands are moved a few times on their way, a hundred thousand a second: what is rare and large stands in a box.
+// Each command is moved several times, at up to 100,000 commands per second, so rare large variants are boxed.
 const _: () = assert!(size_of::<Command<'_>>() <= size_of::<Numbered<'_>>() + 8);
 
-/// Opens a session. The same secret again finds the session that it opened.
+/// Opens a session. Repeating it with the same secret returns the same session.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Open {
-    /// The name that the session takes.
+    /// The requested user name.
     pub name: Name,
-    /// Who holds the name.
+    /// The key that will hold the name.
     pub key: KeyId,
-    /// What the client proves itself by when it attaches elsewhere.
+    /// Authenticates the client when it resumes the session on another connection.
     pub secret: SecretHash,
     /// The highest Lamport timestamp that the client has seen.
     pub lamport: Lamport,
-    /// Nobody has asked for this name, and that of the key's account is as good.
+    /// Whether the user did not choose `name`, so that the name of the key's account may be used instead.
     pub is_guess: bool,
-    /// From where the client comes: each network may have so many sessions.
+    /// The client's network, for the per-network session limit.
     pub origin: Origin,
 }
 
-/// A change of accounts, keys, invitations or bans. It is done once, however often it is given, so a server repeats it until it is applied.
+/// A change to accounts, keys, invitations or bans. It is idempotent, so a server retries it until it is applied.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct AccountCommand<'a> {
-    /// By which it is known again, and by which the server finds who waits for it.
+    /// Identifies retries of this command, and the client that is waiting for it.
     pub ticket: u64,
-    /// Who wants it. Whether they may is decided when it is applied.
+    /// Who requested the change. Authorization happens when it is applied.
     pub by: By,
-    /// Their name, for the record.
+    /// The requester's name, for the audit log.
     pub author: Cow<'a, str>,
-    /// The name of the account that it is about, for the record and for the rooms that the account leaves.
+    /// The name of the affected account, for the audit log and for leave events in its rooms.
     pub name: Cow<'a, str>,
     pub change: Change,
 }
 
-/// Who wants something of accounts.
+/// Who requested an account change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum By {
-    /// Somebody who has shown a password or an invitation, or nothing.
+    /// A client without a key. It may have presented a password or an invitation.
     Nobody,
-    /// The account for which the key speaks.
+    /// The account that this key authenticates as.
     Key(KeyId),
-    /// Somebody who knows the cluster's secret.
+    /// A client that has the cluster secret.
     Operator,
-    /// As `Nobody`, for a registration that counts against this network's share of accounts. Needs feature level 6.
+    /// Like `Nobody`, for a registration that counts against this network's share of accounts. Requires feature level
+    /// 6.
     Network(Origin),
 }
 
@@ -113,10 +118,10 @@ impl By {
     }
 }
 
-/// What changes.
+/// The change that an [`AccountCommand`] makes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Change {
-    /// There is an account of that name from now on.
+    /// Creates an account.
     Register {
         name: Name,
         password: Option<PasswordHash>,
@@ -124,18 +129,18 @@ pub enum Change {
         key: Option<NewKey>,
         invitation: Option<KeyId>,
     },
-    /// The key speaks for the account. `generation` is that of the password that was shown.
+    /// Adds a key to an account. `generation` is that of the password that was verified.
     AddKey {
         account: AccountId,
         generation: u32,
         key: NewKey,
     },
-    /// These keys speak for the account no more.
+    /// Revokes keys of an account.
     RemoveKeys {
         account: AccountId,
         keys: Vec<KeyId>,
     },
-    /// `generation`, as above, if the old password was shown.
+    /// Sets or removes the password. `generation` is that of the old password, if it was verified.
     Password {
         account: AccountId,
         generation: u32,
@@ -152,7 +157,7 @@ pub enum Change {
     Delete {
         account: AccountId,
     },
-    /// Whoever knows the code of this hash may register.
+    /// Creates an invitation. `code` is the hash of the invitation code.
     Invite {
         code: KeyId,
         uses: u32,
@@ -161,7 +166,7 @@ pub enum Change {
     Uninvite {
         code: KeyId,
     },
-    /// Nobody may connect from there. 0: for ever.
+    /// Bans a network until `expires_ms`, or forever if that is 0.
     Ban {
         network: Network,
         expires_ms: u64,
@@ -169,28 +174,29 @@ pub enum Change {
     Unban {
         network: Network,
     },
-    /// Removes the caller's key. Unlike a revoked one, a login key may then log in again. Needs feature level 6.
+    /// Removes the caller's key. Unlike a revoked key, a logged-out login key may log in again. Requires feature level
+    /// 6.
     LogOut {
         account: AccountId,
     },
-    /// Sets the password and revokes all keys, also those that logged out. Needs feature level 6.
+    /// Sets the password and revokes all keys, including logged-out ones. Requires feature level 6.
     PasswordAndRevoke {
         account: AccountId,
         hash: Option<PasswordHash>,
     },
 }
 
-/// A key on its way to its account.
+/// A key to be added to an account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct NewKey {
     pub id: KeyId,
     pub label: Arc<str>,
     pub reach: Reach,
-    /// In milliseconds since 1970; 0: never.
+    /// Expiry as Unix time in milliseconds, or 0 if the key never expires.
     pub expires_ms: u64,
 }
 
-/// An argon2id hash of a password in its usual text form, with salt and cost.
+/// An Argon2id password hash in PHC string format, which includes the salt and cost parameters.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct PasswordHash(pub Arc<str>);
@@ -202,7 +208,7 @@ impl std::fmt::Debug for PasswordHash {
 }
 
 impl AccountCommand<'_> {
-    /// Returns whether the change is audited below feature level 6. From that level on, all are.
+    /// Returns whether the change is audited below feature level 6. From that level on, all changes are.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
         let is_own = match self.change {
@@ -214,7 +220,7 @@ impl AccountCommand<'_> {
         !self.by.is_anonymous() && !is_own
     }
 
-    /// What was done, in words.
+    /// Returns the text of the audit entry. It is part of the replicated history, so the wording must not change.
     #[must_use]
     pub fn words(&self) -> String {
         let name = &self.name;
@@ -275,42 +281,43 @@ fn count(n: usize, what: &str) -> String {
     format!("{n} {plural}")
 }
 
-/// What a server gives for its clients.
+/// A command that a server submits on behalf of its clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ServerCommand {
-    /// Takes the place of an act that was refused at admission, so that the session goes on after it.
+    /// Replaces an operation that was rejected at admission, so that the session's sequence has no gap.
     Skip { head: Head, code: Code },
-    /// These sessions, at most `limits::TOUCH_SESSIONS_MAX`, are connected to the server.
+    /// Reports sessions that are connected to the server, at most `limits::TOUCH_SESSIONS_MAX`.
     Touch { server: ServerId, sessions: Vec<SessionId> },
-    /// These people, at most `limits::MARKS_PER_COMMAND`, have read rooms so far.
+    /// Advances read markers, at most `limits::MARKS_PER_COMMAND`.
     Seen { marks: Vec<(AccountId, RoomId, Seq)> },
 }
 
-/// What only the leader gives.
+/// A command that only the leader submits.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum LeaderCommand<'a> {
-    /// The session was silent for so long that its name is free; its memberships end. Without effect if it has been heard of since. `user`
-    /// is its name, so that the entry can be read without the state.
+    /// Releases the name of an idle session and removes it from its rooms. Ignored if the session has been active
+    /// since. `user` is its name, so that the entry can be read without the state.
     Release { session: SessionId, user: Cow<'a, str> },
-    /// The session has expired; its outcomes are forgotten.
+    /// Removes an expired session and its outcomes.
     Expire { session: SessionId },
-    /// Idempotency keys older than the session expiry are forgotten.
+    /// Removes idempotency keys that are older than the session expiry.
     ForgetKeys,
-    /// The settings that apply must know.
+    /// Updates the settings that the state machine depends on.
     Settings(Settings),
-    /// What stands in entries up to this one, at most the entry before this command's own, isn't shown any more, by any server. Never takes
-    /// anything back.
+    /// Hides the events of all entries up to `index` on every server. `index` is capped at the entry before this
+    /// command, and the trim point never moves back.
     Trim { index: LogIndex },
-    /// Every member runs a program that supports this feature level: commands that need it may follow.
+    /// Raises the feature level once all members support it. Commands that need this level may follow.
     Raise { level: FeatureLevel },
-    /// Who may talk without an account.
+    /// Sets the authentication mode.
     Admit { auth: Auth },
-    /// Reminds a room of a message. `user` asked for it, and `text` is how it begins, so that the entry can be read without the state.
+    /// Posts a reminder about a message. `user` set the reminder and `text` is the start of the message, so that the
+    /// entry can be read without the state.
     Remind { room: RoomId, seq: Seq, user: Cow<'a, str>, text: Cow<'a, str> },
 }
 
 impl Command<'_> {
-    /// The place in its session, if it has one.
+    /// Returns the command's position in its session, if it belongs to one.
     #[must_use]
     pub fn head(&self) -> Option<&Head> {
         match self {
@@ -322,7 +329,8 @@ impl Command<'_> {
         }
     }
 
-    /// The item that it makes at this place in a room. `None` if commands of its kind make none.
+    /// Builds the event that this command produces at the given location. Returns `None` for kinds that produce no
+    /// events.
     #[must_use]
     pub fn item(&self, stamp: &Stamp, (room, position, seq): (RoomId, Position, Seq)) -> Option<Item<'_>> {
         let none = (SessionId(0), ClientSeq(0));
@@ -332,7 +340,7 @@ impl Command<'_> {
             Command::Leader(LeaderCommand::Remind { user, text, .. }) => {
                 (none.0, none.1, user, What::Message(format!("nobody sees to this yet: {text}").into()))
             }
-            // A message stands in the record; elsewhere the account has left.
+            // An account command produces a message in the audit log and a leave event in any other room.
             Command::Account(command) if seq != Seq(0) => {
                 (none.0, none.1, &command.author, What::Message(command.words().into()))
             }
@@ -353,17 +361,18 @@ impl Command<'_> {
     }
 }
 
-/// What `apply` must know of the configuration: replicated, so that a file that is being edited can't part the replicas.
+/// The configuration that `apply` depends on. It is replicated, so that editing configuration files cannot make the
+/// replicas diverge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Settings {
-    /// Log age after which a silent session and an idempotency key are forgotten, in milliseconds.
+    /// The log age in milliseconds after which an idle session or an idempotency key is removed.
     pub session_expiry_ms: u64,
-    /// Log age after which a silent session's name is free, in milliseconds.
+    /// The log age in milliseconds after which an idle session's name is released.
     pub name_release_ms: u64,
 }
 
 impl Default for Settings {
-    /// What holds before the leader's first settings entry.
+    /// Returns the settings that apply before the leader's first settings entry.
     fn default() -> Settings {
         Settings {
             session_expiry_ms: limits::SESSION_EXPIRY_DEFAULT.as_ms(),

@@ -1,5 +1,6 @@
-//! Idempotency keys: the same key of the same client posts only once, whatever session it comes in. Keys are forgotten by
-//! age, oldest first; the age is the log's, so that every replica forgets the same.
+//! Idempotency keys: a client's key posts only once, whichever session sends it.
+//!
+//! Keys expire oldest first. Expiry uses the log age, so all replicas remove the same keys.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,26 +12,24 @@ use crate::limits;
 use crate::talk::{DedupKey, Outcome};
 use crate::types::{Lamport, Position, RoomId, Seq};
 
-/// Whose key, and which.
+/// An idempotency key, qualified by the client key that sent it.
 pub type Key = (KeyId, DedupKey);
 
-/// Where the message of a key stands.
+/// The location and timestamps of the message posted with a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Posted {
-    /// The room.
     pub room: RoomId,
-    /// Its number there.
+    /// The message number in the room.
     pub seq: Seq,
-    /// Its place there.
+    /// The event position in the room.
     pub position: Position,
-    /// Its Lamport timestamp.
     pub lamport: Lamport,
-    /// The leader's clock, in milliseconds since 1970.
+    /// The leader's clock, as Unix time in milliseconds.
     pub time_ms: u64,
 }
 
 impl Posted {
-    /// As the outcome of a command.
+    /// Converts this to the outcome of the post.
     #[must_use]
     pub fn outcome(self) -> Outcome {
         let Posted { room, seq, position, lamport, time_ms } = self;
@@ -38,11 +37,11 @@ impl Posted {
     }
 }
 
-/// The keys that are known.
+/// The table of unexpired idempotency keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Keys {
     posted: BTreeMap<Key, Posted>,
-    /// In the order of their ages, for the log's age never goes back.
+    /// Sorted by log age, because the log age never decreases.
     ages: VecDeque<(u64, Key)>,
     /// The owners of the newest `charged` keys, run-length encoded in the same order. Older keys predate level 6.
     owners: VecDeque<(Owner, u32)>,
@@ -51,19 +50,19 @@ pub struct Keys {
 }
 
 impl Keys {
-    /// Where the message of that key stands.
+    /// Returns the message that was posted with `key`.
     #[must_use]
     pub fn get(&self, key: &Key) -> Option<&Posted> {
         self.posted.get(key)
     }
 
-    /// Whether there is no room for another.
+    /// Returns whether the table is at its limit.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.posted.len() >= limits::DEDUP_KEYS_MAX
     }
 
-    /// Remembers a key that isn't known, at that log age.
+    /// Adds a new key at the given log age.
     pub fn add(&mut self, key: Key, posted: Posted, age_ms: u64) {
         self.posted.insert(key, posted);
         self.ages.push_back((age_ms, key));
@@ -101,24 +100,24 @@ impl Keys {
         }
     }
 
-    /// All keys, with the age at which each came, the oldest first.
+    /// Returns all keys with the log age at which they were added, oldest first.
     pub(super) fn all(&self) -> impl Iterator<Item = (u64, Key, Posted)> {
         let posted = |key| self.posted.get(key).copied();
         self.ages.iter().filter_map(move |(age_ms, key)| Some((*age_ms, *key, posted(key)?)))
     }
 
-    /// The log age at which the newest came.
+    /// Returns the log age of the newest key.
     pub(super) fn newest_ms(&self) -> Option<u64> {
         self.ages.back().map(|(age_ms, _)| *age_ms)
     }
 
-    /// The log age at which the oldest came.
+    /// Returns the log age of the oldest key.
     #[must_use]
     pub fn oldest_ms(&self) -> Option<u64> {
         self.ages.front().map(|(age_ms, _)| *age_ms)
     }
 
-    /// Forgets what came at that age or before, at most so many.
+    /// Removes up to `max` keys that were added at or before log age `until_ms`.
     pub fn forget(&mut self, until_ms: u64, max: usize) {
         for _ in 0..max {
             match self.ages.front() {
@@ -132,13 +131,13 @@ impl Keys {
         }
     }
 
-    /// How many there are.
+    /// Returns the number of keys.
     #[must_use]
     pub fn len(&self) -> usize {
         self.posted.len()
     }
 
-    /// Whether there are none.
+    /// Returns whether there are no keys.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.posted.is_empty()

@@ -9,7 +9,7 @@ use crate::types::{RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Deletions {
-    /// With the slot of the message's replacement key, if it has one.
+    /// Each value is the slot of the message's replacement key, if it has one.
     messages: SharedTable<(RoomId, Seq), Option<Slot>>,
     /// Earlier messages in these slots are hidden too, however many there are.
     slots: BTreeSet<(RoomId, Slot, Seq)>,
@@ -24,7 +24,7 @@ impl Deletions {
         self.messages.get(&(room, seq)).is_some()
     }
 
-    /// Returns whether an item is a message that a deleted message had replaced.
+    /// Returns whether an event is an earlier version of a deleted message.
     pub fn hides_version(&self, item: &Item<'_>) -> bool {
         let first = self.slots.range((item.room, Slot::default(), Seq(0))..).next();
         if !item.what.is_message() || first.is_none_or(|(room, ..)| *room != item.room) {

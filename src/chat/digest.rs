@@ -1,7 +1,9 @@
-//! The running digest: a 64-bit chain over everything that `apply` has decided (for each command the index of its entry, the answer and
-//! the items), not over the tables themselves. So it costs a few multiplications a command whatever the state's size, and
-//! two replicas that ever decided differently differ from then on. A table that has gone wrong shows as soon as a decision
-//! depends on it. It is against faults, not against an attacker: anybody can compute a collision.
+//! The running digest: a 64-bit hash chain used to detect diverging replicas.
+//!
+//! It covers the results of `apply` (each command's entry index, reply and events), not the tables themselves. It
+//! therefore costs a few multiplications per command whatever the size of the state, and once two replicas produce
+//! different results their digests stay different. A corrupt table is detected as soon as a result depends on it. The
+//! digest detects faults, not attacks: collisions are easy to compute.
 
 use crate::rng::mix;
 use crate::talk::{Code, Outcome};
@@ -9,23 +11,23 @@ use crate::types::{ClientSeq, LogIndex, Position, RoomId, Seq, SessionId};
 
 use super::applied::{ActFate, Reply};
 
-/// The chain.
+/// The state of the hash chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Digest(pub(super) u64);
 
 impl Digest {
-    /// The value so far.
+    /// Returns the current value.
     #[must_use]
     pub fn value(self) -> u64 {
         self.0
     }
 
-    /// Adds an entry that decided nothing.
+    /// Adds an entry that has no commands.
     pub fn skip(&mut self, index: LogIndex) {
         self.number(index.0);
     }
 
-    /// Adds an entry and what it came to.
+    /// Adds the entry index and results of a command.
     pub fn entry(&mut self, index: LogIndex, reply: &Reply, items: &[(RoomId, Position, Seq)]) {
         self.number(index.0);
         self.reply(reply);
@@ -38,7 +40,7 @@ impl Digest {
         self.0 = mix(self.0);
     }
 
-    /// Adds how far the log isn't shown any more.
+    /// Adds the trim point.
     pub fn trimmed(&mut self, until: LogIndex) {
         self.number(until.0);
     }
@@ -98,8 +100,9 @@ impl Digest {
         self.number(second);
     }
 
-    /// The rotation makes the order count, the constant keeps a chain of zeros from standing still. A bijection of what was before, so
-    /// that what has once differed goes on doing so. What this doesn't spread the [`mix`] of each entry does.
+    /// Adds one number. The rotation makes order matter, and the constant makes a run of zeros change the state. The
+    /// step is a bijection of the previous state, so differences persist. The [`mix`] after each entry completes the
+    /// diffusion.
     fn number(&mut self, value: u64) {
         self.0 =
             (self.0.rotate_left(23) ^ value.wrapping_add(0x9E37_79B9_7F4A_7C15)).wrapping_mul(0xD6E8_FEB8_6659_FD93);
@@ -132,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn order_and_boundaries_count() {
+    fn digest_depends_on_order_and_boundaries() {
         assert_ne!(of(|d| d.pair(1, 2)), of(|d| d.pair(2, 1)));
         assert_ne!(of(|d| d.number(0)), of(|d| d.pair(0, 0)));
         let joined = of(|d| {
@@ -147,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn every_part_of_a_decision_counts() {
+    fn digest_depends_on_every_part_of_a_result() {
         let entry = |index: u64, answer: &Reply, items: &[(u64, u64, u64)]| {
             let items: Vec<_> = items.iter().map(|(r, p, s)| (RoomId(*r), Position(*p), Seq(*s))).collect();
             of(|d| d.entry(LogIndex(index), answer, &items))

@@ -1,4 +1,4 @@
-//! The messages that each account may still edit or delete. Replaces `recent` from feature level 6.
+//! The messages that each account may still edit or delete. Replaces `recent` from feature level 6 on.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -65,7 +65,7 @@ fn is_expired(message: &Said, now_ms: u64) -> bool {
     message.time_ms < now_ms.saturating_sub(limits::AMEND_WITHIN.as_ms())
 }
 
-/// Drops expired messages and those beyond `quota`. Returns how many.
+/// Drops expired messages and those beyond `quota`. Returns the number dropped.
 fn drop_oldest(messages: &mut VecDeque<(Lamport, Said)>, quota: usize, now_ms: u64) -> usize {
     let before = messages.len();
     while messages.len() > quota || messages.front().is_some_and(|(_, oldest)| is_expired(oldest, now_ms)) {

@@ -1,4 +1,4 @@
-//! What limits a key beyond its stored scope: the rooms it is pinned to, and the token that issued it.
+//! Token restrictions beyond the stored scope: the rooms that a token is pinned to, and the token that issued it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(super) fn pinned_room(element: &str) -> Option<RoomId> {
 pub(crate) struct Grant {
     /// The token that issued this one; revoking it revokes this one. `None` if a login key or a password did.
     pub issuer: Option<KeyId>,
-    /// The scope in force: each room name is replaced by the room's id once the room exists.
+    /// The effective scope: each room name is replaced by the room's id once the room exists.
     pub scope: Reach,
 }
 
@@ -65,7 +65,7 @@ impl Grants {
         }
     }
 
-    /// Returns the tokens that wait for a room of this name.
+    /// Returns the tokens that are waiting for a room with this name.
     pub fn waiting_for(&self, name: &Arc<str>) -> Vec<KeyId> {
         let range = (name.clone(), KeyId([0; 16]))..=(name.clone(), KeyId([0xFF; 16]));
         self.unpinned.range(range).map(|(_, key)| *key).collect()

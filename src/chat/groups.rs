@@ -1,4 +1,4 @@
-//! Who belongs to a room, and what each may do there.
+//! A room's access control: visibility, archive flag and member roles.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,26 +6,27 @@ use crate::limits;
 use crate::talk::{Code, Privacy, Standing};
 use crate::types::AccountId;
 
-/// What a room has that isn't open to everybody alike. Most have none.
+/// The access settings of a room that is private, archived or has member roles. Other rooms have none.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Group {
     pub privacy: Privacy,
-    /// Nothing more is said there.
+    /// Whether the room is read-only.
     pub is_archived: bool,
     people: BTreeMap<AccountId, Standing>,
-    /// People to whom the name of this private room meant another room first. See `Rooms::find`.
+    /// Members who address this private room by its numbered name, because its plain name already meant another room to
+    /// them. See `Rooms::find`.
     pub(super) numbered_for: BTreeSet<AccountId>,
 }
 
 impl Group {
-    /// Of these people, who are all members.
+    /// Creates a group in which all of `people` have the member role.
     #[must_use]
     pub fn of(privacy: Privacy, people: impl IntoIterator<Item = AccountId>) -> Group {
         let people = people.into_iter().map(|person| (person, Standing::Member)).collect();
         Group { privacy, people, ..Group::default() }
     }
 
-    /// What somebody is there.
+    /// Returns an account's role, if it has one.
     #[must_use]
     pub fn standing(&self, person: AccountId) -> Option<Standing> {
         self.people.get(&person).copied()
@@ -35,15 +36,15 @@ impl Group {
         self.people.len()
     }
 
-    /// Everybody who is something there.
+    /// Returns all accounts that have a role, in id order.
     pub fn people(&self) -> impl Iterator<Item = (AccountId, Standing)> {
         self.people.iter().map(|(person, standing)| (*person, *standing))
     }
 
-    /// Somebody is that from now on; false if it was so already.
+    /// Sets or removes an account's role. Returns false if it was unchanged.
     ///
     /// # Errors
-    /// [`Code::TooManyPeople`].
+    /// [`Code::TooManyPeople`] if the member limit is reached.
     pub fn place(&mut self, person: AccountId, standing: Option<Standing>) -> Result<bool, Code> {
         if standing <= Some(Standing::Banned) {
             self.numbered_for.remove(&person);
@@ -55,7 +56,7 @@ impl Group {
         Ok(self.people.insert(person, standing) != Some(standing))
     }
 
-    /// Whether there is nothing to know of it.
+    /// Returns whether all settings have their defaults, so that the group need not be stored.
     #[must_use]
     pub fn is_plain(&self) -> bool {
         self.privacy == Privacy::Everybody && !self.is_archived && self.people.is_empty()

@@ -1,8 +1,10 @@
-//! The state as rows and back: what a checkpoint holds. Rows say what can't be told from other rows, each thing once and in one
-//! order, so that equal states have equal rows; the tables by which things are found are built anew from them.
+//! The snapshot: the state serialized as rows, as stored in a checkpoint.
 //!
-//! Rows come from a disk or from another server. [`Builder`] takes any: what no history could have led to is an error, and a state
-//! that comes of it is as sound as one that [`State::apply`] made.
+//! Rows hold only what cannot be derived from other rows. Each fact appears once and in a fixed order, so equal states
+//! produce equal rows. Indexes are rebuilt when the rows are loaded.
+//!
+//! Rows come from disk or from another server, so [`Builder`] does not trust them. It rejects rows that no log could
+//! have produced, and a state that it builds satisfies the same invariants as one built by [`State::apply`].
 
 mod builder;
 mod records;
@@ -28,113 +30,113 @@ use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, SessionId,
 };
 
-/// A piece of the state. The number of a variant and the order of its fields are part of the formats.
+/// One row of a snapshot. The order of variants and fields is part of the serialized format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Row {
-    /// First, once: what there is one of.
+    /// The scalar fields of the state. Always the first row, and appears once.
     Head {
-        /// The last entry that was applied.
+        /// The index of the last applied entry.
         applied: LogIndex,
-        /// What stands in entries up to this one isn't shown any more.
+        /// Events of entries up to this index are hidden.
         trimmed: LogIndex,
-        /// The highest stamp.
+        /// The highest timestamps applied.
         clock: Stamp,
         /// The running digest.
         digest: u64,
-        /// Messages in all rooms, ever.
+        /// The total number of messages ever posted in all rooms.
         messages: u64,
-        /// The settings in force.
+        /// The current settings.
         settings: Settings,
     },
-    /// A room, by id; who is in it follows later.
+    /// A room, in id order. The users present in it follow in `Members` rows.
     Room {
-        /// The index of the entry that made it.
+        /// The index of the entry that created the room.
         id: RoomId,
-        /// Its name.
         name: Name,
-        /// Its topic.
         topic: Arc<str>,
-        /// Its last item.
+        /// The position of the latest event.
         position: Position,
-        /// Its last message.
+        /// The number of the latest message.
         seq: Seq,
     },
-    /// A session, by id; its outcomes follow at once.
+    /// A session, in id order. Its `Outcomes` rows follow immediately.
     Session {
-        /// The index of the entry that opened it.
+        /// The index of the entry that opened the session.
         id: SessionId,
-        /// Its name.
+        /// The session's user name.
         name: Name,
-        /// Who holds the name.
+        /// The client key that holds the name.
         key: KeyId,
-        /// By which the client proves itself.
+        /// Authenticates the client when it resumes the session.
         secret: SecretHash,
-        /// The number of the last command that was taken.
+        /// The sequence number of the last applied operation.
         last: ClientSeq,
-        /// Whether it holds its name.
+        /// Whether the session currently holds its name.
         named: bool,
-        /// The log age at which it was last heard of, in milliseconds.
+        /// The log age of its last activity, in milliseconds.
         heard_ms: u64,
-        /// The rooms that it is in, ascending.
+        /// The rooms that it has joined, in ascending order.
         rooms: Vec<RoomId>,
     },
-    /// Outcomes of the session of the row before, oldest first, at most `limits::IMAGE_OUTCOMES_MAX`.
+    /// Outcomes of the preceding session, oldest first. At most `limits::IMAGE_OUTCOMES_MAX` per row.
     Outcomes(Vec<StoredOutcome>),
-    /// How people in a room are shown, by room and folded name, at most `limits::IMAGE_NAMES_MAX`; all who are in it.
-    Members {
-        /// The room.
-        room: RoomId,
-        /// The names.
-        names: Vec<Name>,
-    },
-    /// How names that are held are written, by folded name, at most `limits::IMAGE_NAMES_MAX`; all that are held.
+    /// The display names of all users present in a room, ordered by room and folded name. At most
+    /// `limits::IMAGE_NAMES_MAX` per row.
+    Members { room: RoomId, names: Vec<Name> },
+    /// The display forms of all held names, ordered by folded name. At most `limits::IMAGE_NAMES_MAX` per row.
     Names(Vec<Name>),
-    /// Idempotency keys, the oldest first, at most `limits::IMAGE_KEYS_MAX`: (log age at which it came, whose, which, where its message
-    /// stands).
+    /// Idempotency keys, oldest first: (log age when added, client key, idempotency key, message). At most
+    /// `limits::IMAGE_KEYS_MAX` per row.
     Keys(Vec<(u64, KeyId, DedupKey, Posted)>),
-    /// The feature level, behind the head. Absent at the first release's, which doesn't know such rows.
+    /// The feature level, directly after the head. Omitted at the level of the first release, which cannot read this
+    /// row.
     Level(FeatureLevel),
-    /// Who may talk without an account. Absent if everybody may.
+    /// The authentication mode. Omitted if it is `Auth::Open`.
     Auth(Auth),
-    /// An account, by id.
+    /// An account, in id order.
     Account(Account),
-    /// A key that speaks for an account, by its hash.
+    /// A key of an account, in id order.
     Key(KeyId, Key),
-    /// An invitation, by the hash of its code.
+    /// An invitation, ordered by the hash of its code.
     Invitation(KeyId, Invitation),
-    /// From which networks sessions were opened, by session, at most `limits::IMAGE_ORIGINS_MAX`. Those of this machine aren't named.
+    /// The networks from which sessions were opened, in session order, omitting local sessions. At most
+    /// `limits::IMAGE_ORIGINS_MAX` per row.
     Origins(Vec<(SessionId, Origin)>),
-    /// From which networks rooms were made, by room, at most `limits::IMAGE_ORIGINS_MAX`. Those of this machine aren't named.
+    /// The networks from which rooms were created, in room order, omitting local ones. At most
+    /// `limits::IMAGE_ORIGINS_MAX` per row.
     Makers(Vec<(RoomId, Origin)>),
-    /// What the last changes of accounts came to, the oldest first, at most `limits::IMAGE_CHANGES_MAX`: (log age, ticket, why it was refused).
+    /// Results of recent account changes, oldest first: (log age, ticket, error if rejected). At most
+    /// `limits::IMAGE_CHANGES_MAX` per row.
     Changes(Vec<(u64, u64, Option<Code>)>),
-    /// From where nobody may connect, by network.
+    /// A network ban, in network order.
     Ban(Network, Ban),
-    /// Who may find the room of the next row, whether it is archived, and what people are in it, by account.
+    /// The access settings of the room in the next row: visibility, whether it is archived, and roles in account order.
     Group(RoomId, Privacy, bool, Vec<(AccountId, Standing)>),
-    /// Messages that their authors may still change, the oldest first, at most `limits::IMAGE_SAID_MAX`.
+    /// Messages that their authors may still change, oldest first. At most `limits::IMAGE_SAID_MAX` per row.
     Recent(Vec<Said>),
-    /// Messages that nobody is shown any more, by room and number, at most `limits::IMAGE_SAID_MAX`.
+    /// Deleted messages, ordered by room and number. At most `limits::IMAGE_SAID_MAX` per row.
     Deleted(Vec<(RoomId, Seq)>),
-    /// How many messages there were in rooms that are no more.
+    /// The total number of messages in deleted rooms.
     Gone(u64),
-    /// How far people have read, by person and room, at most `limits::MARKS_PER_COMMAND`.
+    /// Read markers, ordered by account and room. At most `limits::MARKS_PER_COMMAND` per row.
     Seen(Vec<(AccountId, RoomId, Seq)>),
-    /// The last messages that name somebody, the oldest first; by person.
+    /// The latest messages that mention an account, oldest first. Rows are in account order.
     Named(AccountId, Vec<(RoomId, Seq)>),
-    /// A message of which its room is reminded: when that is due, who asked for it, how the message begins, and how often. By when it is due.
+    /// A reminder, ordered by due time: (due time, room, message number, creator's name, start of the message,
+    /// interval).
     Reminder(u64, RoomId, Seq, String, String, u64),
-    /// The people for whom a private room has its numbered name, by account; by room.
+    /// The members who address a private room by its numbered name, in account order. Rows are in room order.
     Numbered(RoomId, Vec<AccountId>),
-    /// The last messages that repeated the reminder of the row before.
+    /// The latest messages posted by the reminder in the preceding row.
     Repeats(Vec<Seq>),
-    /// Where the texts of edited messages stand now, by room and number, at most `limits::IMAGE_SAID_MAX`.
+    /// The position of each edited message's latest edit, ordered by room and number. At most `limits::IMAGE_SAID_MAX`
+    /// per row.
     Edited(Vec<((RoomId, Seq), Position)>),
     /// The tables of feature level 6. They replace `Recent`, `Deleted` and `Edited`.
     Records(Records),
 }
 
-/// An outcome as it stands in a row.
+/// The serializable form of an outcome.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StoredOutcome(#[serde(with = "OutcomeFields")] pub Outcome);
 
@@ -148,7 +150,7 @@ enum OutcomeFields {
 }
 
 impl Row {
-    /// Where rows of this kind stand among the others.
+    /// Returns the sort order of this kind of row within a snapshot.
     fn rank(&self) -> u8 {
         match self {
             Row::Head { .. } => 0,
@@ -177,12 +179,12 @@ impl Row {
     }
 }
 
-/// Why rows aren't those of a state.
+/// Why a sequence of rows is not a valid snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ImageError {
-    /// A row stands where none of its kind can, or says again what was said.
+    /// A row is out of order or duplicated.
     Order(&'static str),
-    /// There is more of something than there can be.
+    /// A count or size exceeds its limit.
     Bounds(&'static str),
     /// Rows contradict each other.
     Contradiction(&'static str),
@@ -193,9 +195,9 @@ pub enum ImageError {
 impl fmt::Display for ImageError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            ImageError::Order(what) => write!(f, "out of order, or there twice: {what}"),
-            ImageError::Bounds(what) => write!(f, "more or larger than it can be: {what}"),
-            ImageError::Contradiction(what) => write!(f, "rows that contradict each other: {what}"),
+            ImageError::Order(what) => write!(f, "out of order or duplicated: {what}"),
+            ImageError::Bounds(what) => write!(f, "count or size out of bounds: {what}"),
+            ImageError::Contradiction(what) => write!(f, "inconsistent rows: {what}"),
             ImageError::Missing(what) => write!(f, "missing: {what}"),
         }
     }
@@ -204,8 +206,8 @@ impl fmt::Display for ImageError {
 impl std::error::Error for ImageError {}
 
 impl State {
-    /// All that there is of the state, in one order: equal states have equal rows. Each is at most `limits::IMAGE_ROW_BYTES_MAX`
-    /// encoded.
+    /// Serializes the whole state as rows in a fixed order, so equal states produce equal rows. Each row encodes to at
+    /// most `limits::IMAGE_ROW_BYTES_MAX` bytes.
     pub fn rows(&self) -> impl Iterator<Item = Row> + '_ {
         let head = Row::Head {
             applied: self.applied,
@@ -295,7 +297,7 @@ fn session_row(session: &Session) -> Row {
     }
 }
 
-/// The items, at most so many at a time.
+/// Groups `items` into chunks of at most `most` elements.
 fn pieces<T>(mut items: impl Iterator<Item = T>, most: usize) -> impl Iterator<Item = Vec<T>> {
     std::iter::from_fn(move || {
         let piece: Vec<T> = items.by_ref().take(most).collect();

@@ -1,18 +1,18 @@
-//! The items that a command makes: nearly always one or none, and these need no memory of their own.
+//! The locations of the events that a command produces. The common case of zero or one needs no allocation.
 
 use std::ops::Deref;
 
 use crate::types::{Position, RoomId, Seq};
 
-/// Where an item that a command made stands: the room, its place there, and its number if it is a message, else 0.
+/// The location of an event: its room, its position, and its message number (0 if it is not a message).
 pub type Placed = (RoomId, Position, Seq);
 
-/// Where the items of a command stand, at most one a room.
+/// The locations of a command's events, at most one per room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Items {
-    /// One or none.
+    /// Zero or one event.
     Few(Option<Placed>),
-    /// Two or more.
+    /// Two or more events.
     Many(Vec<Placed>),
 }
 
@@ -23,7 +23,7 @@ impl Default for Items {
 }
 
 impl Items {
-    /// Adds one.
+    /// Appends a location.
     pub fn push(&mut self, placed: Placed) {
         match self {
             Items::Few(None) => *self = Items::Few(Some(placed)),
@@ -34,7 +34,7 @@ impl Items {
 }
 
 impl Items {
-    /// Puts them into the order of their rooms, where they came in another.
+    /// Sorts the locations by room.
     pub fn sort(&mut self) {
         if let Items::Many(all) = self {
             all.sort_unstable();
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_pushed_is_there_in_its_order() {
+    fn keeps_insertion_order() {
         let (mut items, mut wanted) = (Items::default(), Vec::new());
         for n in 0..5 {
             assert_eq!(*items, *wanted);

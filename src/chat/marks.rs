@@ -1,4 +1,4 @@
-//! How far people have read, and where they were spoken of. What is unread is told from that, so that it is the same on all their machines.
+//! Read markers and mentions. Unread counts are derived from them, so they match on all of a user's devices.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -6,12 +6,12 @@ use super::shares::{Counts, has_share};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
 
-/// The marks of all people.
+/// The read markers and mentions of all accounts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Marks {
-    /// The last message that somebody has seen in a room. It only grows.
+    /// The last message that an account has read in a room. Never decreases.
     seen: BTreeMap<(AccountId, RoomId), Seq>,
-    /// The last messages that name somebody, the oldest first.
+    /// The latest messages that mention each account, oldest first.
     named: BTreeMap<AccountId, VecDeque<(RoomId, Seq)>>,
     /// Read markers per account.
     counts: Counts<AccountId>,
@@ -20,18 +20,18 @@ pub struct Marks {
 }
 
 impl Marks {
-    /// How far somebody has read a room; `None`: they were never there.
+    /// Returns an account's read marker in a room, or `None` if it has none.
     #[must_use]
     pub fn of(&self, person: AccountId, room: RoomId) -> Option<Seq> {
         self.seen.get(&(person, room)).copied()
     }
 
-    /// Where somebody has ever read.
+    /// Returns the rooms in which an account has a read marker.
     pub fn rooms(&self, person: AccountId) -> impl DoubleEndedIterator<Item = RoomId> {
         self.seen.range((person, RoomId(0))..=(person, RoomId(u64::MAX))).map(|((_, room), _)| *room)
     }
 
-    /// How many messages behind the mark name somebody.
+    /// Returns the number of unread messages in a room that mention an account.
     #[must_use]
     pub fn mentions(&self, person: AccountId, room: RoomId) -> usize {
         let after = self.of(person, room).unwrap_or_default();
@@ -39,7 +39,7 @@ impl Marks {
         named.filter(|(there, seq)| *there == room && *seq > after).count()
     }
 
-    /// Somebody has read so far. If there are as many marks as there can be, new ones are left out.
+    /// Advances a read marker. New markers are dropped if the table is full.
     pub(super) fn see(&mut self, person: AccountId, room: RoomId, seq: Seq) {
         let is_full = self.seen.len() >= limits::MARKS_MAX;
         match self.seen.get_mut(&(person, room)) {
@@ -53,7 +53,7 @@ impl Marks {
         }
     }
 
-    /// A message names somebody.
+    /// Records that a message mentions an account.
     pub(super) fn name(&mut self, person: AccountId, room: RoomId, seq: Seq) {
         let named = self.named.entry(person).or_default();
         if named.len() >= limits::MENTIONS_MAX
@@ -100,29 +100,29 @@ impl Marks {
         self.by_room.clear((room, account));
     }
 
-    /// All that was seen, by person and room.
+    /// Returns all read markers, ordered by account and room.
     pub(super) fn all(&self) -> impl Iterator<Item = (AccountId, RoomId, Seq)> {
         self.seen.iter().map(|((person, room), seq)| (*person, *room, *seq))
     }
 
-    /// All who were named, by person.
+    /// Returns all mentions, in account order.
     pub(super) fn all_named(&self) -> impl Iterator<Item = (AccountId, Vec<(RoomId, Seq)>)> {
         self.named.iter().map(|(person, named)| (*person, named.iter().copied().collect()))
     }
 
-    /// The last of all marks.
+    /// Returns the highest key among the read markers.
     pub(super) fn last(&self) -> Option<(AccountId, RoomId)> {
         self.seen.last_key_value().map(|(last, _)| *last)
     }
 
-    /// The last of all who were named.
+    /// Returns the highest account id that has mentions.
     pub(super) fn last_named(&self) -> Option<AccountId> {
         self.named.last_key_value().map(|(last, _)| *last)
     }
 }
 
-/// The names in a text that have a sign in front: `@ann`. They are compared as they stand but for the case of English letters, for every server has
-/// to find the same.
+/// Returns the names that a text mentions, as in `@ann`. Only ASCII letters are case-folded, so that all servers find
+/// the same names whatever their Unicode tables.
 pub fn names(text: &str) -> impl Iterator<Item = String> {
     let ends = |c: char| c.is_whitespace() || ",;:!?()[]{}<>\"'".contains(c);
     let name = move |rest: &str| rest.split(ends).next().unwrap_or_default().trim_end_matches('.').to_ascii_lowercase();
@@ -134,14 +134,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_found_where_people_write_them() {
+    fn finds_mentions_next_to_punctuation() {
         let found = |text: &str| names(text).collect::<Vec<_>>();
         assert_eq!(found("@Ann, can you look? (@bob.) a@b @ zoë@zoë"), ["ann", "bob", "b", "zoë"]);
         assert_eq!(found("nobody"), Vec::<String>::new());
     }
 
     #[test]
-    fn a_mark_only_grows_and_tells_what_is_new() {
+    fn read_marker_only_advances_and_clears_mentions() {
         let (ann, room) = (AccountId(5), RoomId(7));
         let mut marks = Marks::default();
         for seq in [3, 9, 12] {

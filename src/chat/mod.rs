@@ -1,8 +1,11 @@
-//! Pure: the replicated state. Rooms, who is in them, names, accounts, client sessions and what their commands came to. The commands of
-//! the log go in through [`State::command`], which is deterministic and can't fail; what must be checked before an entry enters the log is in
-//! [`admission`]. May call `talk` and the ground floor; it doesn't know of the cluster.
+//! The replicated state machine, without I/O: rooms, members, names, accounts, client sessions and their outcomes.
 //!
-//! Read [`command`] first (the vocabulary), then [`state`] (the dispatch), [`rights`] (who may do what), then the tables that it works on.
+//! Log commands are applied by [`State::command`], which is deterministic and cannot fail. Validation that must happen
+//! before a command enters the log is in [`admission`]. This module depends on `talk` and the utility modules, and
+//! knows nothing about consensus.
+//!
+//! Start with [`command`] (the inputs), then read [`state`] (the dispatch), [`rights`] (authorization), and finally the
+//! tables that they operate on.
 
 pub mod accounts;
 pub mod admission;

@@ -1,5 +1,7 @@
-//! Who holds which name. A name is held by the sessions of one key, as many as it likes, and refused to every other key until the last of
-//! them has let go. One that belongs to an account is held by all its keys together, under [`holder_of`](super::accounts::holder_of).
+//! User name ownership.
+//!
+//! Any number of sessions of one key can hold a name, and other keys cannot use it until the last of them releases it.
+//! A registered name is shared by all keys of its account, under [`holder_of`](super::accounts::holder_of).
 
 use std::sync::Arc;
 
@@ -7,84 +9,84 @@ use super::command::KeyId;
 use crate::ordered_table::OrderedTable;
 use crate::talk::Name;
 
-/// How a name is shown, in a table that has its folded form as key: most are the same, and need nothing more.
+/// The display form of a name in a table keyed by the folded form. Stored only if the two differ, which is rare.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Shown(Option<Box<Arc<str>>>);
 
 impl Shown {
-    /// As the name is.
+    /// Extracts the display form of `name`.
     pub fn of(name: &Name) -> Shown {
         let differs = name.shown != name.folded;
         Shown(differs.then(|| Box::new(name.shown.clone())))
     }
 
-    /// The name whose folded form is this.
+    /// Combines the display form with its folded form.
     pub fn name(&self, folded: &Arc<str>) -> Name {
         Name { shown: self.0.as_deref().unwrap_or(folded).clone(), folded: folded.clone() }
     }
 
-    /// What is shown of the name whose folded form is this.
+    /// Returns the display form, given the folded form.
     pub fn text<'a>(&'a self, folded: &'a str) -> &'a str {
         self.0.as_deref().map_or(folded, |shown| shown)
     }
 }
 
-/// A name that is held.
+/// A name that is in use.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Held {
-    /// As the last session wrote it that took it.
+    /// The spelling used by the session that acquired the name last.
     shown: Shown,
-    /// Who holds it: a key, or an account in the place of its keys.
+    /// The key that holds the name, or the pseudo key of an account.
     holder: KeyId,
-    /// How many sessions hold it; never 0.
+    /// The number of sessions that hold the name. Never 0.
     sessions: u32,
 }
 
-/// All names that are held, by their folded form. At most one for each session.
+/// All names in use, keyed by folded form. There is at most one per session.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Names {
     held: OrderedTable<Arc<str>, Held>,
 }
 
 impl Names {
-    /// Whether a session of this holder may take the name.
+    /// Returns whether a session of `holder` may acquire the name.
     #[must_use]
     pub fn is_free_for(&self, folded: &str, holder: KeyId) -> bool {
         self.held.get(folded).is_none_or(|held| held.holder == holder)
     }
 
-    /// All that held the name hold it together from now on.
+    /// Transfers a name to a new holder. The sessions that hold it keep it.
     pub fn hand_over(&mut self, folded: &str, holder: KeyId) {
         if let Some(held) = self.held.get_mut(folded) {
             held.holder = holder;
         }
     }
 
-    /// The name as the sessions write it that hold it, if any does.
+    /// Returns the name as its holders spell it, if it is in use.
     #[must_use]
     pub fn named(&self, folded: &str) -> Option<Name> {
         let (folded, held) = self.held.get_key_value(folded)?;
         Some(held.shown.name(folded))
     }
 
-    /// All names that are held, by their folded form.
+    /// Returns all names in use, ordered by folded form.
     pub(super) fn all(&self) -> impl Iterator<Item = Name> {
         self.held.iter().map(|(folded, held)| held.shown.name(folded))
     }
 
-    /// How a name is written; false, and nothing changes, if nobody holds it.
+    /// Sets the display form of a name. Returns false if the name is not in use.
     pub(super) fn show(&mut self, name: &Name) -> bool {
         let Some(held) = self.held.get_mut(&name.folded) else {
             return false;
         };
-        // What is the same stays in memory once.
+        // Keep the existing allocation if the spelling is unchanged.
         if held.shown.text(&name.folded) != &*name.shown {
             held.shown = Shown::of(name);
         }
         true
     }
 
-    /// One more session of the holder has the name; false, and nothing changes, if somebody else holds it.
+    /// Acquires a name for one more session of `holder`. Returns false if another holder has it.
     pub fn take(&mut self, name: &Name, holder: KeyId) -> bool {
         match self.held.get_mut(&name.folded) {
             None => {
@@ -101,7 +103,7 @@ impl Names {
         }
     }
 
-    /// One session lets the name go; with the last one it is free.
+    /// Releases a name for one session. The name becomes free when its last session releases it.
     pub fn let_go(&mut self, folded: &str) {
         let Some(held) = self.held.get_mut(folded) else {
             return;
@@ -112,13 +114,13 @@ impl Names {
         }
     }
 
-    /// How many names are held.
+    /// Returns the number of names in use.
     #[must_use]
     pub fn len(&self) -> usize {
         self.held.len()
     }
 
-    /// Whether no name is held.
+    /// Returns whether no name is in use.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.held.is_empty()

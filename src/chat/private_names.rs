@@ -1,4 +1,4 @@
-//! What the names of private rooms mean to each account, now and in the past.
+//! Tracks which private room a name refers to for each account, now and in the past.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,14 +12,14 @@ use crate::types::{AccountId, RoomId};
 /// Added to the rank of a former name that the account has used, so that unwanted invitations cannot evict it.
 const USED_RANK: u64 = 1 << 63;
 
-/// Stands in `former` for a name that the account must settle because several rooms have had it.
+/// The placeholder in `former` for a name that several rooms have had, so that the account must choose one.
 pub(super) const CONTESTED: RoomId = RoomId(0);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct PrivateNames {
     /// (member, folded name, whether the member knows the room by its numbered name, room).
     current: BTreeSet<(AccountId, Arc<str>, bool, RoomId)>,
-    /// Whether the two tables below are maintained: from feature level 6.
+    /// Whether the history tables below are maintained, which is the case from feature level 6 on.
     pub tracks_history: bool,
     /// Names that another user's invitation or rename gave to the account, and that it has not used yet.
     pub unconfirmed: BTreeSet<(AccountId, RoomId)>,

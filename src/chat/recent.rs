@@ -1,4 +1,5 @@
-//! Who said what lately: whoever wants to change a message must be its author, and the log is too far away to look.
+//! The authors of recent messages. Only its author may change a message, and `apply` cannot read the log to find out
+//! who that is.
 
 use std::collections::VecDeque;
 
@@ -13,18 +14,18 @@ pub struct Said {
     pub room: RoomId,
     pub seq: Seq,
     pub author: AccountId,
-    /// In milliseconds since 1970.
+    /// When it was posted, as Unix time in milliseconds.
     pub time_ms: u64,
 }
 
-/// The last messages of people with accounts, the oldest first.
+/// The latest messages posted by accounts, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Recent {
     said: VecDeque<Said>,
 }
 
 impl Recent {
-    /// Somebody has said something.
+    /// Records a message, and drops those that are too old to change or over the limit.
     pub fn push(&mut self, said: Said) {
         let until_ms = said.time_ms.saturating_sub(limits::AMEND_WITHIN.as_ms());
         while self.said.len() >= limits::RECENT_MAX || self.said.front().is_some_and(|first| first.time_ms < until_ms) {
@@ -33,7 +34,7 @@ impl Recent {
         self.said.push_back(said);
     }
 
-    /// Whose message that is, if it may still be changed.
+    /// Returns the author of a message, if it can still be changed.
     #[must_use]
     pub fn author(&self, room: RoomId, seq: Seq, now_ms: u64) -> Option<AccountId> {
         let until_ms = now_ms.saturating_sub(limits::AMEND_WITHIN.as_ms());
@@ -41,7 +42,7 @@ impl Recent {
         (found.time_ms >= until_ms).then_some(found.author)
     }
 
-    /// All of them.
+    /// Returns all recorded messages, oldest first.
     pub(super) fn all(&self) -> impl Iterator<Item = Said> {
         self.said.iter().copied()
     }

@@ -1,4 +1,4 @@
-//! Messages of which the room is reminded until somebody sees to them.
+//! Reminders, which repeat a message in its room until a user takes or settles it.
 
 use std::collections::BTreeMap;
 
@@ -10,15 +10,15 @@ use crate::limits;
 use crate::talk::Code;
 use crate::types::{RoomId, Seq};
 
-/// What the room is reminded of.
+/// A reminder about one message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Reminder {
-    /// Who asked for it.
+    /// The name of the user who set the reminder.
     pub user: String,
-    /// How the message begins.
+    /// The start of the message.
     pub text: String,
     pub every_ms: u64,
-    /// The last messages that repeated it. People take the one that they see.
+    /// The latest messages that this reminder has posted. Users may take one of these instead of the original.
     pub repeats: Vec<Seq>,
 }
 
@@ -35,36 +35,36 @@ impl Reminder {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Creator {
     pub owner: Owner,
-    /// The token with which it was set. `None` for a login key: logging out cancels no reminder.
+    /// The token that set the reminder. `None` for a login key, because logging out cancels no reminder.
     pub token: Option<KeyId>,
 }
 
-/// All of them, by the log age in milliseconds at which each is due.
+/// All reminders, ordered by the log age in milliseconds at which they are due.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Reminders {
     due: BTreeMap<(u64, RoomId, Seq), Reminder>,
-    /// By message, from feature level 6.
+    /// Keyed by message. Maintained from feature level 6 on.
     pub(super) creators: BTreeMap<(RoomId, Seq), Creator>,
 }
 
 impl Reminders {
-    /// The next one, and when.
+    /// Returns the reminder that is due next, with its due time.
     pub fn next(&self) -> Option<(u64, RoomId, Seq, &Reminder)> {
         self.due.first_key_value().map(|(&(at_ms, room, seq), reminder)| (at_ms, room, seq, reminder))
     }
 
-    /// Those that are due at an age.
+    /// Returns the reminders that are due at log age `age_ms`.
     pub fn due(&self, age_ms: u64) -> impl Iterator<Item = (RoomId, Seq, &Reminder)> {
         let due = self.due.iter().take_while(move |((at_ms, ..), _)| *at_ms <= age_ms);
         due.map(|(&(_, room, seq), reminder)| (room, seq, reminder))
     }
 
-    /// Begins one at that age, or gives an earlier one of the same message its interval.
+    /// Schedules a reminder one interval after `age_ms`. If the message already has one, only its interval is replaced.
     ///
     /// # Errors
-    /// [`Code::RemindersFull`].
+    /// [`Code::RemindersFull`] if the table is full.
     pub(super) fn add(&mut self, age_ms: u64, (room, seq): (RoomId, Seq), reminder: Reminder) -> Result<(), Code> {
-        // A repetition stands for its message, and the repetitions until now go on doing so.
+        // A repetition refers to the original message, and earlier repetitions must keep doing so.
         let (seq, reminder) = match self.end(room, seq) {
             Some((of, earlier)) => (of, Reminder { every_ms: reminder.every_ms, ..earlier }),
             None => (seq, reminder),
@@ -109,8 +109,8 @@ impl Reminders {
         self.due.len()
     }
 
-    /// Makes the reminder of a message repeat the start of a new text. A reminder posts under its creator's name,
-    /// so the words of another user are attributed.
+    /// Updates a reminder to quote the start of a new text. A reminder posts under its creator's name, so text written
+    /// by another user is attributed to that user.
     pub(super) fn set_text(&mut self, message: (RoomId, Seq), (user, owner): (&str, Owner), text: &str) {
         if let Some(creator) = self.creators.get(&message)
             && let Some((_, reminder)) = self.due.iter_mut().find(|((_, room, seq), _)| (*room, *seq) == message)
@@ -122,14 +122,14 @@ impl Reminders {
         }
     }
 
-    /// Takes out the one of a message that is due, to be added again.
+    /// Removes a message's reminder if it is due, so that the caller can reschedule it.
     pub(super) fn take(&mut self, age_ms: u64, room: RoomId, seq: Seq) -> Option<Reminder> {
         let key =
             self.due.keys().find(|(at_ms, there, of)| *at_ms <= age_ms && (*there, *of) == (room, seq)).copied()?;
         self.due.remove(&key)
     }
 
-    /// Ends the reminder of a message, or the reminder that the message repeats. Gives it with the number of its message.
+    /// Cancels the reminder that a message has or repeats. Returns it with the number of the original message.
     pub(super) fn end(&mut self, room: RoomId, seq: Seq) -> Option<(Seq, Reminder)> {
         let (at_ms, _, of, _) =
             self.all().find(|(_, there, of, it)| *there == room && (*of == seq || it.repeats.contains(&seq)))?;
@@ -142,17 +142,17 @@ impl Reminders {
         self.creators.retain(|(there, _), _| *there != room);
     }
 
-    /// The one that is due last.
+    /// Returns the reminder that is due last.
     pub(super) fn last_mut(&mut self) -> Option<&mut Reminder> {
         self.due.values_mut().next_back()
     }
 
-    /// All, by when they are due.
+    /// Returns all reminders, ordered by due time.
     pub(super) fn all(&self) -> impl Iterator<Item = (u64, RoomId, Seq, &Reminder)> {
         self.due.iter().map(|(&(at_ms, room, seq), reminder)| (at_ms, room, seq, reminder))
     }
 
-    /// Puts one back as it was; false if it can't be so.
+    /// Restores a reminder from a snapshot. Returns false if it is out of order or over the limit.
     pub(super) fn restore(&mut self, key: (u64, RoomId, Seq), reminder: Reminder) -> bool {
         let fits =
             self.due.last_key_value().is_none_or(|(last, _)| *last < key) && self.due.len() < limits::REMINDERS_MAX;

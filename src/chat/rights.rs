@@ -1,26 +1,26 @@
-//! Who may do what: one function, which every door and every command asks.
+//! Authorization. All protocols and commands use the single function [`may`].
 
 use super::accounts::Person;
 use super::grants::pinned_room;
 use super::groups::Group;
 use super::rooms::Room;
-use crate::talk::{Auth, Code, Privacy, Rank, Reach, Scope, Standing};
+use crate::talk::{Auth, Code, Privacy, Rank, Scope, Standing};
 use crate::types::RoomId;
 
-/// The room in which stands what administrators did. No other room can have such a name.
+/// The name of the audit log room. Users cannot create a room with such a name.
 pub const RECORD: &str = "/audit";
 
-/// A room, as far as rights go.
+/// The properties of a room that matter for authorization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place<'a> {
-    /// As it is compared.
+    /// The case-folded name.
     name: &'a str,
     id: Option<RoomId>,
     group: Option<&'a Group>,
 }
 
 impl<'a> Place<'a> {
-    /// One that isn't there, or of which nothing else is known.
+    /// Refers to a room that does not exist, or of which only the name is known.
     #[must_use]
     pub fn named(name: &'a str) -> Place<'a> {
         Place { name, id: None, group: None }
@@ -33,32 +33,32 @@ impl<'a> From<&'a Room> for Place<'a> {
     }
 }
 
-/// What somebody wants.
+/// An action that needs authorization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wish<'a> {
-    /// To learn where the servers are, and how.
+    /// View the addresses and status of the servers.
     Look,
-    /// To say which server leads.
+    /// Transfer leadership to another server.
     Steer,
-    /// To have a session, and a name.
+    /// Open a session and hold a name.
     Enter,
     Read(Place<'a>),
     Write(Place<'a>),
     Create(Place<'a>),
-    /// To give up one's standing in a room. A private room ends with its last member.
+    /// Give up one's own role in a room. A private room is deleted when its last member does so.
     Resign(Place<'a>),
-    /// To see to the people of a room, and to what they say.
+    /// Manage a room's members and their messages.
     Moderate(Place<'a>),
-    /// To rename, archive or delete it.
+    /// Rename, archive or delete a room.
     Govern(Place<'a>),
-    /// To change something of the own account.
+    /// Change the principal's own account.
     Own,
-    /// To see to the accounts of others.
+    /// Manage other users' accounts.
     Administer,
 }
 
 impl<'a> Wish<'a> {
-    /// Where.
+    /// Returns the room that the action applies to, if any.
     fn place(self) -> Option<Place<'a>> {
         match self {
             Wish::Read(place)
@@ -72,16 +72,16 @@ impl<'a> Wish<'a> {
     }
 }
 
-/// Whether somebody may do it.
+/// Checks whether a principal has a permission.
 ///
 /// # Errors
-/// Why not. Whoever may not know of a room hears that there is none.
+/// The reason for the denial. A principal that may not see a room gets [`Code::NoSuchRoom`].
 pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
     if wish.place().is_some_and(|place| place.name == RECORD) {
         return if let Wish::Read(_) = wish { may(auth, person, Wish::Administer) } else { Err(Code::NotPermitted) };
     }
     let group = wish.place().and_then(|place| place.group);
-    // Before all other refusals: each of them would tell that the room is there.
+    // This check comes first, because any other error would reveal that the room exists.
     if is_private(group) && standing(person, group) <= Some(Standing::Banned) {
         return Err(Code::NoSuchRoom);
     }
@@ -106,7 +106,7 @@ pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
                 };
                 reach.rooms.is_empty() || reach.rooms.iter().any(|element| is_match(element))
             };
-            // One that is bound to rooms must not give itself more.
+            // A token limited to certain rooms must not be able to widen its own access.
             let is_whole = reach.scope == Scope::All && reach.rooms.is_empty();
             let is_permitted = match wish {
                 Wish::Look | Wish::Enter => true,
@@ -116,7 +116,7 @@ pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
                     reach.scope == Scope::All && reaches(room)
                 }
                 Wish::Own => is_whole,
-                // Where strangers may do it, so may members.
+                // In open mode guests may do this, so ordinary accounts may too.
                 Wish::Steer if auth == Auth::Open => is_whole,
                 Wish::Steer | Wish::Administer => is_whole && account.rank == Rank::Administrator,
             };
@@ -139,7 +139,7 @@ fn is_private(group: Option<&Group>) -> bool {
     group.is_some_and(|group| group.privacy != Privacy::Everybody)
 }
 
-/// What somebody is in a room. Administrators own every public room, whatever its owner has made them.
+/// Returns a principal's role in a room. Administrators are owners of every public room, whatever role they were given.
 pub(super) fn standing(person: Person<'_>, group: Option<&Group>) -> Option<Standing> {
     match person {
         Person::Account(account, _) if account.rank == Rank::Administrator && !is_private(group) => {
@@ -150,7 +150,7 @@ pub(super) fn standing(person: Person<'_>, group: Option<&Group>) -> Option<Stan
     }
 }
 
-/// Whether the people of a room let somebody do it who may do such things elsewhere.
+/// Checks the room-level rules (role and archive flag) for a principal that has passed the cluster-level rules.
 fn stands(person: Person<'_>, group: Option<&Group>, wish: Wish<'_>) -> Result<(), Code> {
     let standing = standing(person, group);
     let needed = match wish {
@@ -158,7 +158,7 @@ fn stands(person: Person<'_>, group: Option<&Group>, wish: Wish<'_>) -> Result<(
         Wish::Govern(_) => Standing::Owner,
         Wish::Write(_) if standing == Some(Standing::Muted) => return Err(Code::Muted),
         Wish::Write(_) if group.is_some_and(|group| group.is_archived) => return Err(Code::Archived),
-        // In a public room, somebody without a standing may write again.
+        // In a public room, giving up the role would lift the mute.
         Wish::Resign(_) if standing == Some(Standing::Muted) && !is_private(group) => return Err(Code::Muted),
         Wish::Read(_) | Wish::Write(_) | Wish::Resign(_) if standing == Some(Standing::Banned) => {
             return Err(Code::NotPermitted);
@@ -182,7 +182,7 @@ fn stands(person: Person<'_>, group: Option<&Group>, wish: Wish<'_>) -> Result<(
 mod tests {
     use super::*;
     use crate::chat::accounts::Account;
-    use crate::talk::Name;
+    use crate::talk::{Name, Reach};
     use crate::types::AccountId;
 
     fn account(rank: Rank, is_suspended: bool) -> Account {
@@ -190,7 +190,7 @@ mod tests {
         Account { id, name, rank, is_suspended, password: None, generation: 0, since_ms: 0 }
     }
 
-    /// A letter for each wish that is granted, in the order of the header.
+    /// Returns one letter per granted permission and `-` per denied one, in the order listed below.
     fn row(auth: Auth, person: Person<'_>) -> String {
         let wishes = [
             ('l', Wish::Look),
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn who_may_do_what() {
+    fn cluster_permission_matrix() {
         let reach = |scope, rooms: &[&str]| Reach { scope, rooms: rooms.iter().map(|room| (*room).into()).collect() };
         let [all, write, read] = [Scope::All, Scope::Write, Scope::Read].map(|scope| reach(scope, &[]));
         let (ops, read_ops) = (reach(Scope::All, &["ops"]), reach(Scope::Read, &["ops"]));
@@ -235,7 +235,7 @@ mod tests {
         ];
         for (auth, person, wanted) in table {
             assert_eq!(row(auth, person), wanted, "{auth:?} {person:?}");
-            // What a stricter cluster grants, a less strict one does, too.
+            // Whatever a stricter mode allows, a less strict mode allows too.
             for laxer in [Auth::Open, Auth::Accounts].into_iter().filter(|laxer| *laxer < auth) {
                 assert!(
                     row(laxer, person).chars().zip(wanted.chars()).all(|(lax, strict)| strict == '-' || lax == strict)
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn what_people_may_do_in_a_room_depends_on_what_they_are_there() {
+    fn room_permissions_depend_on_the_role() {
         let all = Reach::default();
         let (ann, root, gone) =
             (account(Rank::Member, false), account(Rank::Administrator, false), account(Rank::Member, true));
@@ -262,7 +262,7 @@ mod tests {
             ];
             let letter = |(letter, wish)| match may(Auth::Open, person, wish) {
                 Ok(()) => letter,
-                // As if it weren't there.
+                // The room is hidden.
                 Err(Code::NoSuchRoom) => '0',
                 Err(_) => '-',
             };

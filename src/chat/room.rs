@@ -12,34 +12,33 @@ use crate::types::{AccountId, Origin, Position, RoomId, Seq};
 /// A room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Room {
-    /// The index of the entry that made it.
+    /// The index of the entry that created the room.
     pub id: RoomId,
-    /// Its name.
     pub name: Name,
-    /// Its topic; empty if none was set.
+    /// Empty if no topic is set.
     pub topic: Arc<str>,
-    /// Its last item; 0 if it has none.
+    /// The position of the latest event, or 0 if there is none.
     pub position: Position,
-    /// Its last message; 0 if it has none.
+    /// The number of the latest message, or 0 if there is none.
     pub seq: Seq,
-    /// Who may find it, and who may do more or less there than others.
+    /// Visibility, archive flag and member roles. `None` if all have their defaults.
     pub group: Option<Box<Group>>,
-    /// From where it was made.
+    /// The network from which the room was created.
     pub(super) maker: Origin,
-    /// By folded name. A person is a member once, however many sessions are in the room.
+    /// The users present, keyed by folded name. A user appears once, however many of their sessions have joined.
     members: OrderedTable<Arc<str>, Member>,
 }
 
-/// Somebody in a room.
+/// A user who is present in a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Member {
     shown: Shown,
-    /// How many sessions of that name are in the room; never 0.
+    /// The number of sessions with this name in the room. Never 0.
     sessions: u32,
 }
 
 impl Room {
-    /// An empty room.
+    /// Creates an empty public room.
     #[must_use]
     pub fn new(id: RoomId, name: Name) -> Room {
         Room {
@@ -59,14 +58,14 @@ impl Room {
         self.group.as_deref().map_or(Privacy::Everybody, |group| group.privacy)
     }
 
-    /// The people who may find a private room; nobody if it is public.
+    /// Returns the accounts that can see a private room. Empty for a public room.
     pub fn insiders(&self) -> impl Iterator<Item = AccountId> {
         let group = self.group.as_deref().filter(|group| group.privacy != Privacy::Everybody);
         let people = group.into_iter().flat_map(Group::people);
         people.filter(|(_, standing)| *standing > Standing::Banned).map(|(person, _)| person)
     }
 
-    /// `plans~4711`: a name that no other room has.
+    /// Returns a name that is unique to this room, such as `plans~4711`.
     pub(super) fn numbered_name(&self) -> String {
         let (name, number) = (&self.name.folded, format!("~{}", self.id));
         name[..name.floor_char_boundary(limits::ROOM_NAME_BYTES_MAX - number.len())].to_string() + &number
@@ -76,13 +75,13 @@ impl Room {
         self.group.as_deref().is_some_and(|group| group.numbered_for.contains(&person))
     }
 
-    /// How many people are in it.
+    /// Returns the number of users present.
     #[must_use]
     pub fn members(&self) -> usize {
         self.members.len()
     }
 
-    /// The people in it: their names as they are compared, by which they are sorted, and as they are shown.
+    /// Returns the (folded, display) names of the users present, sorted by folded name.
     pub fn people(&self) -> impl Iterator<Item = (&str, &str)> {
         self.members.iter().map(|(folded, member)| (&**folded, member.shown.text(folded)))
     }
@@ -91,7 +90,7 @@ impl Room {
         self.people().map(|(_, shown)| shown)
     }
 
-    /// The place of the next item; `message` says whether it takes a number too.
+    /// Allocates the position of the next event, and a message number if `message` is true.
     pub fn place(&mut self, message: bool) -> (RoomId, Position, Seq) {
         self.position = self.position.next();
         if message {
@@ -102,24 +101,24 @@ impl Room {
         }
     }
 
-    /// The names of the people in it, by their folded form.
+    /// Returns the names of the users present, sorted by folded name.
     pub(super) fn names(&self) -> impl Iterator<Item = Name> {
         self.members.iter().map(|(folded, member)| member.shown.name(folded))
     }
 
-    /// How somebody in the room is shown; false, and nothing changes, if nobody of that name is there.
+    /// Sets a user's display name. Returns false if the user is not present.
     pub(super) fn show(&mut self, name: &Name) -> bool {
         let Some(member) = self.members.get_mut(&name.folded) else {
             return false;
         };
-        // What is the same stays in memory once.
+        // Keep the existing allocation if the spelling is unchanged.
         if member.shown.text(&name.folded) != &*name.shown {
             member.shown = Shown::of(name);
         }
         true
     }
 
-    /// One more session of that name is in the room; true if it is the name's first here.
+    /// Adds a session with this name. Returns true if the user was not present before.
     pub fn enter(&mut self, name: &Name) -> bool {
         if let Some(member) = self.members.get_mut(&name.folded) {
             member.sessions += 1;
@@ -130,7 +129,7 @@ impl Room {
         true
     }
 
-    /// One session of that name less is in the room; true if it was the name's last here.
+    /// Removes a session with this name. Returns true if it was the user's last session in the room.
     pub fn exit(&mut self, folded: &str) -> bool {
         let Some(member) = self.members.get_mut(folded) else {
             return false;
@@ -143,7 +142,7 @@ impl Room {
         true
     }
 
-    /// One session in the room takes another name; true if the list of names that people see has changed.
+    /// Renames one session in the room. Returns true if the displayed user list changed.
     pub fn rename(&mut self, old: &str, new: &Name) -> bool {
         let shown = Shown::of(new);
         let shown_before = self.members.get(&new.folded).map(|member| member.shown.clone());

@@ -1,4 +1,4 @@
-//! Rooms, their counters, and who is in them.
+//! The table of rooms, and the resolution of room names.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -12,15 +12,15 @@ use super::shares::Ledger;
 use crate::talk::{Code, Name, Privacy, Standing};
 use crate::types::{AccountId, LogIndex, Origin, RoomId};
 
-/// All rooms, by id and by folded name.
+/// All rooms, indexed by id and by folded name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Rooms {
     rooms: BTreeMap<RoomId, Room>,
-    /// Those that everybody may find.
+    /// The public rooms.
     by_name: BTreeMap<Arc<str>, RoomId>,
-    /// The others, by those who may.
+    /// The private rooms, by member.
     by_person: BTreeSet<(AccountId, RoomId)>,
-    /// How many there are from each network but this machine.
+    /// The number of rooms created from each remote network.
     makers: BTreeMap<Origin, u32>,
     /// Maintained from feature level 6.
     pub(super) owners: Ledger<RoomId>,
@@ -30,12 +30,13 @@ pub struct Rooms {
 }
 
 impl Rooms {
-    /// Adds an empty room for everybody. The caller has made sure that neither its id nor its name is there.
+    /// Adds an empty public room. The caller must ensure that its id and name are unused.
     pub fn add(&mut self, id: RoomId, name: &Name) -> &mut Room {
         self.insert(Room::new(id, Name::new(&name.shown, &name.folded)))
     }
 
-    /// Adds a room. The caller has made sure that its id isn't there, nor, if it is public, a public room of its name.
+    /// Adds a room. The caller must ensure that its id is unused and, if it is public, that no public room has its
+    /// name.
     pub fn insert(&mut self, room: Room) -> &mut Room {
         if room.privacy() == Privacy::Everybody {
             self.by_name.insert(room.name.folded.clone(), room.id);
@@ -50,7 +51,7 @@ impl Rooms {
         self.rooms.entry(room.id).or_insert(room)
     }
 
-    /// Removes a room. Who is in it must have left.
+    /// Removes a room. All sessions must have left it.
     pub fn remove(&mut self, id: RoomId) -> Option<Room> {
         self.keep_contested(id, None);
         let room = self.rooms.remove(&id)?;
@@ -72,7 +73,7 @@ impl Rooms {
         Some(room)
     }
 
-    /// Gives a room another name, which is free.
+    /// Renames a room. The caller must ensure that the name is available.
     pub fn rename(&mut self, id: RoomId, name: &Name) {
         self.keep_contested(id, None);
         let insiders = self.get(id).into_iter().flat_map(Room::insiders);
@@ -90,10 +91,10 @@ impl Rooms {
         }
     }
 
-    /// Somebody is that in a room from now on; false if it was so already.
+    /// Sets or removes an account's role in a room. Returns false if it was unchanged.
     ///
     /// # Errors
-    /// What [`Group::place`](super::groups::Group::place) says.
+    /// [`Code::NoSuchRoom`], or [`Code::TooManyPeople`] if the member limit is reached.
     pub fn place(&mut self, id: RoomId, person: AccountId, standing: Option<Standing>) -> Result<bool, Code> {
         if standing <= Some(Standing::Banned) {
             self.keep_contested(id, Some(person));
@@ -119,7 +120,7 @@ impl Rooms {
         Ok(is_new)
     }
 
-    /// Whether anything more is said in a room.
+    /// Archives or unarchives a room.
     pub fn archive(&mut self, id: RoomId, is_archived: bool) {
         if let Some(room) = self.rooms.get_mut(&id) {
             let group = room.group.get_or_insert_default();
@@ -130,7 +131,8 @@ impl Rooms {
         }
     }
 
-    /// The room was made from there; false, and nothing changes, if that is known of it, or there is no such room.
+    /// Records the network from which a room was created. Returns false if it is already set or the room does not
+    /// exist.
     pub(super) fn came_from(&mut self, id: RoomId, origin: Origin) -> bool {
         let Some(room) = self.rooms.get_mut(&id).filter(|room| room.maker == Origin(0)) else { return false };
         room.maker = origin;
@@ -138,27 +140,29 @@ impl Rooms {
         true
     }
 
-    /// How many there are that were made from there; of this machine's nobody counts them.
+    /// Returns the number of rooms created from `origin`. Rooms created locally are not counted.
     #[must_use]
     pub fn made_from(&self, origin: Origin) -> u32 {
         self.makers.get(&origin).copied().unwrap_or_default()
     }
 
-    /// The rooms that not everybody may find, but this person.
+    /// Returns the private rooms of which an account is a member.
     pub fn of(&self, person: AccountId) -> impl DoubleEndedIterator<Item = &Room> {
         let all = self.by_person.range((person, RoomId(0))..=(person, RoomId(u64::MAX)));
         all.filter_map(|(_, id)| self.rooms.get(id))
     }
 
-    /// The room that somebody means by a folded name. Private rooms may share a name with other rooms, since a refusal would tell of them. For
-    /// each person the name stays with the room that had it first, and the others have their numbered names. Otherwise an invitation into a
-    /// stranger's `ops` would divert all that the person sends to `ops`.
+    /// Returns the room that a folded name refers to for an account, or for a guest if `person` is `None`.
+    ///
+    /// A private room may share its name with other rooms, because rejecting the name would reveal the room. For each
+    /// account the name stays with the room that had it first, and the other rooms go by their numbered names.
+    /// Otherwise an invitation to another user's `ops` would divert everything that the account sends to `ops`.
     #[must_use]
     pub fn find(&self, person: Option<AccountId>, folded: &str) -> Option<&Room> {
         self.resolve(person, folded).ok().flatten()
     }
 
-    /// As [`Rooms::find`], but tells a name that is free from one that must not be used.
+    /// Like [`Rooms::find`], but distinguishes a free name (`Ok(None)`) from one that must not be used (`Err`).
     pub(super) fn resolve(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, Code> {
         let Some(account) = account else { return Ok(self.named(folded)) };
         let name = Arc::from(folded);
@@ -175,7 +179,7 @@ impl Rooms {
         }
     }
 
-    /// As [`Rooms::resolve`], for a caller that creates nothing: a former name that no room has is simply not found.
+    /// Like [`Rooms::resolve`], for a caller that creates nothing: a former name that no room has is simply not found.
     pub(crate) fn lookup(&self, principal: Person<'_>, folded: &str) -> Result<Option<&Room>, Code> {
         if let Some(room) = self.pinned(principal, folded) {
             return Ok(Some(room));
@@ -187,8 +191,8 @@ impl Rooms {
         }
     }
 
-    /// Returns the public room of that name if the principal is a token for that room alone. Such a token keeps working
-    /// when an invitation makes the name ambiguous for its account.
+    /// Returns the public room with this name if the principal is a token for that room alone. Such a token keeps
+    /// working when an invitation makes the name ambiguous for its account.
     pub(super) fn pinned(&self, principal: Person<'_>, folded: &str) -> Option<&Room> {
         let Person::Account(_, reach) = principal else { return None };
         let [only] = &reach.rooms[..] else { return None };
@@ -305,7 +309,7 @@ impl Rooms {
         }
     }
 
-    /// The name by which somebody finds a room.
+    /// Returns the name by which an account addresses a room.
     #[must_use]
     pub fn name_for(&self, person: Option<AccountId>, room: &Room) -> Arc<str> {
         let is_first = room.privacy() == Privacy::Direct
@@ -327,35 +331,35 @@ impl Rooms {
         }
     }
 
-    /// The room of that id.
+    /// Looks up a room by id.
     #[must_use]
     pub fn get(&self, id: RoomId) -> Option<&Room> {
         self.rooms.get(&id)
     }
 
-    /// The room of that id, to be changed.
+    /// Looks up a room by id, for modification.
     pub fn get_mut(&mut self, id: RoomId) -> Option<&mut Room> {
         self.rooms.get_mut(&id)
     }
 
-    /// The room of that folded name that everybody may find.
+    /// Looks up a public room by its folded name.
     #[must_use]
     pub fn named(&self, folded: &str) -> Option<&Room> {
         self.by_name.get(folded).and_then(|id| self.rooms.get(id))
     }
 
-    /// The rooms after this id, ascending.
+    /// Returns the rooms with an id above `id`, in ascending order.
     pub fn after(&self, id: RoomId) -> impl Iterator<Item = &Room> {
         self.rooms.range((Bound::Excluded(id), Bound::Unbounded)).map(|(_, room)| room)
     }
 
-    /// How many there are.
+    /// Returns the number of rooms.
     #[must_use]
     pub fn len(&self) -> usize {
         self.rooms.len()
     }
 
-    /// Whether there are none.
+    /// Returns whether there are no rooms.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.rooms.is_empty()

@@ -1,4 +1,4 @@
-//! Client sessions: who they are, what their last commands came to, and when they were last heard of.
+//! Client sessions: their identity, the outcomes of their recent operations, and their last activity.
 
 use std::collections::BTreeMap;
 
@@ -13,66 +13,66 @@ use crate::types::{ClientSeq, Origin, RoomId, SessionId};
 /// A client session.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Session {
-    /// The index of the entry that opened it.
+    /// The index of the entry that opened the session.
     pub id: SessionId,
-    /// The name that it has, or had while `named` is false.
+    /// The user name that it holds, or last held if `named` is false.
     pub name: Name,
-    /// Who holds the name.
+    /// The client key that holds the name.
     pub key: KeyId,
-    /// By which the client proves itself.
+    /// Authenticates the client when it resumes the session.
     pub secret: SecretHash,
-    /// The number of the last command that was taken.
+    /// The sequence number of the last applied operation.
     pub last: ClientSeq,
-    /// Whether it holds its name; false after a release until it is heard of again and the name is still free.
+    /// Whether it holds its name. False after a release, until the session is active again and the name is still free.
     pub named: bool,
-    /// From where it was opened.
+    /// The network from which it was opened.
     pub(super) origin: Origin,
-    /// The log age at which it was last heard of, in milliseconds.
+    /// The log age of its last activity, in milliseconds.
     pub(super) heard_ms: u64,
-    /// Of the last commands, the newest at the back; the last one's number is `last`.
+    /// The outcomes of its latest operations, oldest first. The newest has sequence number `last`.
     pub(super) outcomes: SmallQueue<Outcome>,
-    /// Ascending.
+    /// The rooms that it has joined, in ascending order.
     pub(super) rooms: SmallList<RoomId>,
 }
 
 impl Session {
-    /// The log age at which it was last heard of, in milliseconds.
+    /// Returns the log age of the session's last activity, in milliseconds.
     #[must_use]
     pub fn heard_ms(&self) -> u64 {
         self.heard_ms
     }
 
-    /// The rooms that it is in, ascending.
+    /// Returns the rooms that the session has joined, in ascending order.
     #[must_use]
     pub fn rooms(&self) -> &[RoomId] {
         &self.rooms
     }
 
-    /// Whether it is in the room.
+    /// Returns whether the session has joined `room`.
     #[must_use]
     pub fn is_in(&self, room: RoomId) -> bool {
         self.rooms.binary_search(&room).is_ok()
     }
 
-    /// It is in the room from now on.
+    /// Adds the session to a room.
     pub fn enter(&mut self, room: RoomId) {
         if let Err(at) = self.rooms.binary_search(&room) {
             self.rooms.change(|rooms| rooms.insert(at, room));
         }
     }
 
-    /// It isn't in the room any more; false if it wasn't.
+    /// Removes the session from a room. Returns false if it had not joined it.
     pub fn leave(&mut self, room: RoomId) -> bool {
         let at = self.rooms.binary_search(&room);
         at.map(|at| self.rooms.change(|rooms| rooms.remove(at))).is_ok()
     }
 
-    /// It is in no room any more. Gives those that it was in, ascending.
+    /// Removes the session from all rooms and returns them in ascending order.
     pub fn take_rooms(&mut self) -> SmallList<RoomId> {
         std::mem::take(&mut self.rooms)
     }
 
-    /// What a command came to, while that is remembered.
+    /// Returns the outcome of an operation, if it is still stored.
     #[must_use]
     pub fn outcome(&self, seq: ClientSeq) -> Option<&Outcome> {
         let back = self.last.0.checked_sub(seq.0)?;
@@ -81,20 +81,20 @@ impl Session {
         self.outcomes.get(at)
     }
 
-    /// How many outcomes are remembered.
+    /// Returns the number of stored outcomes.
     #[must_use]
     pub fn outcomes(&self) -> usize {
         self.outcomes.len()
     }
 
-    /// Forgets the outcomes below the number that the client has said it doesn't know yet.
+    /// Discards the outcomes below `seq`, which the client has acknowledged.
     pub fn acknowledged_below(&mut self, seq: ClientSeq) {
         let first = (self.last.0 + 1).saturating_sub(self.outcomes.len() as u64);
         let known = seq.0.saturating_sub(first).min(self.outcomes.len() as u64);
         self.outcomes.skip(known as usize);
     }
 
-    /// Takes the next command's outcome.
+    /// Stores the outcome of the next operation and advances `last`.
     pub fn record(&mut self, outcome: Outcome) {
         self.last = self.last.next();
         if self.outcomes.len() == limits::SESSION_RESULTS_MAX {
@@ -104,36 +104,35 @@ impl Session {
     }
 }
 
-/// All sessions, with what is needed to find the ones that have been silent without looking at every one.
+/// All sessions, with indexes for finding idle ones without a full scan.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Sessions {
     sessions: OrderedTable<SessionId, Session>,
-    /// By half of the hash of their secret: two with the same half are looked at both.
+    /// Keyed by the first half of the secret's hash. Lookups compare the full hash to resolve collisions.
     by_secret: OrderedTable<(u64, SessionId), ()>,
-    /// Those that hold their name, by when they were last heard of.
+    /// Sessions that hold their name, by last activity.
     named: OrderedTable<(u64, SessionId), ()>,
-    /// Those that don't, by when they were last heard of.
+    /// Sessions whose name was released, by last activity.
     nameless: OrderedTable<(u64, SessionId), ()>,
-    /// How many were opened from each network but this machine; never 0.
+    /// The number of sessions opened from each remote network. Never 0.
     by_origin: BTreeMap<Origin, u32>,
     /// Maintained from feature level 6.
     pub(super) owners: Ledger<SessionId>,
 }
 
 impl Sessions {
-    /// The session of that id.
+    /// Looks up a session by id.
     #[must_use]
     pub fn get(&self, id: SessionId) -> Option<&Session> {
         self.sessions.get(&id)
     }
 
-    /// The session of that id, to be changed. When it was heard of and whether it is named are changed by
-    /// [`Sessions::hear`] only.
+    /// Looks up a session by id, for modification. Only [`Sessions::hear`] may change its last activity and `named`.
     pub fn get_mut(&mut self, id: SessionId) -> Option<&mut Session> {
         self.sessions.get_mut(&id)
     }
 
-    /// The session that was opened with that secret.
+    /// Returns the session that was opened with `secret`.
     #[must_use]
     pub fn by_secret(&self, secret: &SecretHash) -> Option<SessionId> {
         let first = (half(secret), SessionId(0));
@@ -142,7 +141,7 @@ impl Sessions {
         found.map(|key| key.1)
     }
 
-    /// Adds a session that holds its name. The caller has made sure that neither its id nor its secret is there.
+    /// Adds a session that holds its name. The caller must ensure that its id and secret are unused.
     pub fn add(
         &mut self,
         id: SessionId,
@@ -169,7 +168,8 @@ impl Sessions {
         self.came_from(id, origin);
     }
 
-    /// The session was opened from there; false, and nothing changes, if that is known of it.
+    /// Records the network from which a session was opened. Returns false if it is already set or the session is
+    /// unknown.
     pub(super) fn came_from(&mut self, id: SessionId, origin: Origin) -> bool {
         let Some(session) = self.sessions.get_mut(&id).filter(|session| session.origin == Origin(0)) else {
             return false;
@@ -181,13 +181,13 @@ impl Sessions {
         true
     }
 
-    /// How many were opened from there; of this machine's nobody counts them.
+    /// Returns the number of sessions opened from `origin`. Local sessions are not counted.
     #[must_use]
     pub fn from(&self, origin: Origin) -> u32 {
         self.by_origin.get(&origin).copied().unwrap_or_default()
     }
 
-    /// Puts a session back as it was; false, and nothing changes, if its id or its secret is there already.
+    /// Restores a session from a snapshot. Returns false if its id or secret is already in use.
     pub(super) fn restore(&mut self, session: Session) -> bool {
         let (id, secret, heard_ms) = (session.id, session.secret, session.heard_ms);
         if self.sessions.contains_key(&id) || self.by_secret(&secret).is_some() {
@@ -203,12 +203,12 @@ impl Sessions {
         if named { &mut self.named } else { &mut self.nameless }
     }
 
-    /// All sessions, by id.
+    /// Returns all sessions in id order.
     pub(super) fn all(&self) -> impl Iterator<Item = &Session> {
         self.sessions.values()
     }
 
-    /// The session was heard of at that age, and from now on has its name or not.
+    /// Sets a session's last activity and whether it holds its name, and updates the indexes.
     pub fn hear(&mut self, id: SessionId, heard_ms: u64, named: bool) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
@@ -222,7 +222,7 @@ impl Sessions {
         self.silent(named).insert((heard_ms, id), ());
     }
 
-    /// The session says nothing but that it is there: it needs no memory for more to come.
+    /// Frees the spare outcome capacity of a session that is connected but idle.
     pub fn rest(&mut self, id: SessionId) {
         if let Some(session) = self.sessions.get_mut(&id) {
             session.outcomes.rest();
@@ -244,33 +244,33 @@ impl Sessions {
         Some(session)
     }
 
-    /// Those that hold their name, the longest silent first: (when it was last heard of, the session).
+    /// Returns (last activity, id) of the sessions that hold their name, longest idle first.
     pub fn named_by_silence(&self) -> impl Iterator<Item = (u64, SessionId)> {
         self.named.keys().copied()
     }
 
-    /// Those that don't, the longest silent first.
+    /// Returns (last activity, id) of the sessions whose name was released, longest idle first.
     pub fn nameless_by_silence(&self) -> impl Iterator<Item = (u64, SessionId)> {
         self.nameless.keys().copied()
     }
 
-    /// The highest id.
+    /// Returns the highest session id.
     pub(super) fn last(&self) -> Option<SessionId> {
         self.sessions.last().copied()
     }
 
-    /// All ids, ascending.
+    /// Returns all session ids in ascending order.
     pub fn ids(&self) -> impl Iterator<Item = SessionId> {
         self.sessions.keys().copied()
     }
 
-    /// How many there are.
+    /// Returns the number of sessions.
     #[must_use]
     pub fn len(&self) -> usize {
         self.sessions.len()
     }
 
-    /// Whether there are none.
+    /// Returns whether there are no sessions.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.sessions.is_empty()

@@ -1,4 +1,5 @@
-//! Per-user accounting for the bounded tables of the replicated state, so that one user cannot fill a table for all.
+//! Per-user accounting for the bounded tables of the replicated state, so that one user cannot fill a table for
+//! everyone.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeBounds;

@@ -1,10 +1,13 @@
-//! The replicated state and its one way to change: [`State::apply`]. It is deterministic, knows nothing but the log, and is
-//! total: whatever a command says, it comes to an outcome. What a command may not do is an outcome too, and takes the
-//! command's number in its session like any other.
+//! The replicated state, which changes only through [`State::apply`].
 //!
-//! Names. A session holds its name until it closes, renames itself or has been silent for so long that the name is released;
-//! then its memberships end. When it is heard of again it takes the name back if that is still free; if not, all its commands
-//! are refused with `NameTaken`, except those that help: another name, or the end of the session.
+//! Applying is deterministic, depends only on the log, and is total: every command produces an outcome. A rejection is
+//! an outcome too, and consumes the operation's sequence number like any other.
+//!
+//! # Names
+//!
+//! A session holds its name until it closes, renames itself, or is idle for so long that the name is released, which
+//! also removes it from its rooms. When it becomes active again, it reacquires the name if that is still free.
+//! Otherwise its operations are rejected with `NameTaken`, except for renaming and closing the session.
 
 mod accounts;
 mod acts;
@@ -46,7 +49,7 @@ pub struct State {
     pub(super) clock: Stamp,
     pub(super) digest: Digest,
     pub(super) messages: u64,
-    /// Those of rooms that are no more.
+    /// The total number of messages in deleted rooms.
     pub(super) gone: u64,
     pub(super) settings: Settings,
     pub(super) level: FeatureLevel,
@@ -54,9 +57,9 @@ pub struct State {
     pub(super) accounts: Accounts,
     pub(super) bans: Bans,
     pub(super) rooms: Rooms,
-    /// Messages that nobody is shown any more.
+    /// Deleted messages.
     pub(super) deleted: Deletions,
-    /// Where the text of an edited message stands now.
+    /// The position of each edited message's latest edit.
     pub(super) edited: SharedTable<(RoomId, Seq), Position>,
     pub(super) recent: Recent,
     pub(super) editable: Editable,
@@ -64,7 +67,7 @@ pub struct State {
     pub(super) marks: Marks,
     pub(super) reminders: Reminders,
     pub(super) sessions: Sessions,
-    /// Outcomes that are kept for all of them.
+    /// The total number of outcomes stored for all sessions.
     pub(super) kept: usize,
     pub(super) names: Names,
     pub(super) keys: Keys,
@@ -77,7 +80,7 @@ impl Default for State {
 }
 
 impl State {
-    /// The state before the first entry: the lobby is there, and nobody in it.
+    /// Creates the state before the first entry, which contains only the empty lobby.
     #[must_use]
     pub fn new() -> State {
         let mut rooms = Rooms::default();
@@ -109,29 +112,29 @@ impl State {
         }
     }
 
-    /// Applies the next entry, which has this one command.
+    /// Applies the next entry, which consists of a single command.
     ///
     /// # Panics
-    /// If `index` isn't the one after [`State::applied`]: the caller has lost its place in the log.
+    /// If `index` does not directly follow [`State::applied`], which means that the caller lost its place in the log.
     pub fn apply(&mut self, index: LogIndex, stamp: &Stamp, command: &Command<'_>) -> Applied {
         self.begin(index);
         self.command(stamp, command)
     }
 
-    /// Begins the next entry: its commands follow.
+    /// Starts applying the next entry. Call [`State::command`] for each of its commands.
     ///
     /// # Panics
-    /// As [`State::apply`].
+    /// In the same case as [`State::apply`].
     pub fn begin(&mut self, index: LogIndex) {
-        assert_eq!(index, self.applied.next(), "entries are applied one after the other");
+        assert_eq!(index, self.applied.next(), "log entries must be applied in order");
         self.applied = index;
         self.prune_trimmed();
     }
 
-    /// Applies the next command of the entry that was begun.
+    /// Applies the next command of the current entry.
     pub fn command(&mut self, stamp: &Stamp, command: &Command<'_>) -> Applied {
         let index = self.applied;
-        // Leaders stamp values that never go back. The maximum keeps expiry in order even if one did.
+        // The leader's timestamps never decrease. Taking the maximum keeps expiry ordered even if one did.
         self.clock.lamport = self.clock.lamport.max(stamp.lamport);
         self.clock.time_ms = self.clock.time_ms.max(stamp.time_ms);
         self.clock.age_ms = self.clock.age_ms.max(stamp.age_ms);
@@ -148,48 +151,48 @@ impl State {
         Applied { result, items }
     }
 
-    /// Passes an entry that isn't a command: only the applied index and the digest move.
+    /// Skips an entry that has no commands, advancing the applied index and the digest.
     ///
     /// # Panics
-    /// As [`State::apply`].
+    /// In the same case as [`State::apply`].
     pub fn skip(&mut self, index: LogIndex) {
         self.begin(index);
         self.digest.skip(index);
     }
 
-    // --- What can be asked ----------------------------------------------------------------------
+    // --- Queries ---
 
-    /// The last entry that was applied.
+    /// Returns the index of the last applied entry.
     #[must_use]
     pub fn applied(&self) -> LogIndex {
         self.applied
     }
 
-    /// What stands in entries up to this one isn't shown any more.
+    /// Returns the trim point: events of entries up to this index are hidden.
     #[must_use]
     pub fn trimmed(&self) -> LogIndex {
         self.trimmed
     }
 
-    /// A digest of all that has been decided up to [`State::applied`].
+    /// Returns the digest of all results up to [`State::applied`].
     #[must_use]
     pub fn digest(&self) -> u64 {
         self.digest.value()
     }
 
-    /// The highest stamp that was applied, each part for itself.
+    /// Returns the highest applied value of each timestamp.
     #[must_use]
     pub fn clock(&self) -> Stamp {
         self.clock
     }
 
-    /// Messages in all rooms, ever.
+    /// Returns the total number of messages ever posted in all rooms.
     #[must_use]
     pub fn messages(&self) -> u64 {
         self.messages
     }
 
-    /// What has a limit: its name, how many there are, and how many there may be.
+    /// Returns the name, size and capacity of the main bounded tables.
     #[must_use]
     pub fn limited(&self) -> [(&'static str, usize, usize); 4] {
         [
@@ -234,49 +237,49 @@ impl State {
         &self.rooms
     }
 
-    /// The settings in force.
+    /// Returns the current settings.
     #[must_use]
     pub fn settings(&self) -> Settings {
         self.settings
     }
 
-    /// What every server of the cluster understands.
+    /// Returns the cluster's feature level.
     #[must_use]
     pub fn level(&self) -> FeatureLevel {
         self.level
     }
 
-    /// Who may talk without an account.
+    /// Returns the authentication mode.
     #[must_use]
     pub fn auth(&self) -> Auth {
         self.auth
     }
 
-    /// Accounts, keys and invitations.
+    /// Returns the accounts, keys and invitations.
     #[must_use]
     pub fn accounts(&self) -> &Accounts {
         &self.accounts
     }
 
-    /// Networks from which nobody may connect.
+    /// Returns the network bans.
     #[must_use]
     pub fn bans(&self) -> &Bans {
         &self.bans
     }
 
-    /// The room that somebody means by a folded name.
+    /// Returns the room that a folded name refers to for an account, or for a guest if `person` is `None`.
     #[must_use]
     pub fn room_named(&self, person: Option<AccountId>, folded: &str) -> Option<&Room> {
         self.rooms.find(person, folded)
     }
 
-    /// The name by which somebody finds a room.
+    /// Returns the name by which an account addresses a room.
     #[must_use]
     pub fn room_name(&self, person: Option<AccountId>, room: &Room) -> Arc<str> {
         self.rooms.name_for(person, room)
     }
 
-    /// The rooms of somebody: those that not everybody may find, and then those where they have read, each the newest first.
+    /// Returns an account's private rooms, then the public rooms in which it has a read marker, each newest first.
     pub fn rooms_of(&self, person: AccountId) -> impl Iterator<Item = &Room> {
         let read = self.marks.rooms(person).rev().filter_map(|room| self.rooms.get(room));
         // A flood of invitations must not push the account's own rooms off the list.
@@ -292,19 +295,19 @@ impl State {
         private(false).chain(read.filter(|room| room.privacy() == Privacy::Everybody)).chain(private(true))
     }
 
-    /// How far people have read.
+    /// Returns the read markers.
     #[must_use]
     pub fn marks(&self) -> &Marks {
         &self.marks
     }
 
-    /// The room of that id.
+    /// Looks up a room by id.
     #[must_use]
     pub fn room(&self, id: RoomId) -> Option<&Room> {
         self.rooms.get(id)
     }
 
-    /// The rooms after that id, ascending.
+    /// Returns the rooms with an id above `id`, in ascending order.
     pub fn rooms_after(&self, id: RoomId) -> impl Iterator<Item = &Room> {
         self.rooms.after(id)
     }
@@ -317,13 +320,13 @@ impl State {
         self.rooms.len()
     }
 
-    /// All rooms: id, last position, last number.
+    /// Returns the id, latest event position and latest message number of every room.
     pub fn room_ends(&self) -> impl Iterator<Item = (RoomId, Position, Seq)> + '_ {
         let rooms = self.rooms.after(RoomId(0));
         rooms.map(|room| (room.id, room.position, room.seq))
     }
 
-    /// The names of those in the room as they are shown, sorted as they are compared, each once. Of a crowd only the first ones.
+    /// Returns the display names of the users in a room, sorted by folded name. At most `limits::WHO_USERS_MAX`.
     #[must_use]
     pub fn users_in(&self, id: RoomId) -> Vec<String> {
         let room = self.rooms.get(id).into_iter();
@@ -331,28 +334,28 @@ impl State {
         users.map(str::to_string).collect()
     }
 
-    /// The session of that id.
+    /// Looks up a session by id.
     #[must_use]
     pub fn session(&self, id: SessionId) -> Option<&Session> {
         self.sessions.get(id)
     }
 
-    /// The session that was opened with that secret.
+    /// Returns the session that was opened with `secret`.
     #[must_use]
     pub fn session_by_secret(&self, secret: &SecretHash) -> Option<SessionId> {
         self.sessions.by_secret(secret)
     }
 
-    /// What a session's command came to, while that is remembered.
+    /// Returns the outcome of a session's operation, if it is still stored.
     #[must_use]
     pub fn outcome(&self, session: SessionId, seq: ClientSeq) -> Option<&Outcome> {
         self.sessions.get(session)?.outcome(seq)
     }
 
-    // --- What the leader should propose ---------------------------------------------------------
+    // --- Commands for the leader to propose ---
 
-    /// What has run out at that log age, at most `max` commands. It is the same until the commands are applied, so the leader
-    /// asks again only then.
+    /// Returns up to `max` commands for the expiries and reminders that are due at log age `age_ms`. The result stays
+    /// the same until they are applied, so the leader waits for that before calling this again.
     #[must_use]
     pub fn due(&self, age_ms: u64, max: usize) -> Vec<Command<'static>> {
         let release_ms = self.settings.name_release_ms;
@@ -384,7 +387,8 @@ impl State {
             .collect()
     }
 
-    /// The log age in milliseconds at which [`State::due`] next has something; `None` if nothing can run out.
+    /// Returns the log age in milliseconds at which [`State::due`] next has a command, or `None` if nothing is
+    /// scheduled.
     #[must_use]
     pub fn next_due(&self) -> Option<u64> {
         let release = self.sessions.named_by_silence().next();
@@ -400,7 +404,7 @@ impl State {
         .min()
     }
 
-    /// Somewhat later than the oldest key runs out, so that one command forgets many.
+    /// Returns when to remove idempotency keys: somewhat after the oldest expires, so that one command removes many.
     fn forget_due(&self) -> Option<u64> {
         let expiry_ms = self.settings.session_expiry_ms;
         let slack_ms = limits::FORGET_KEYS_INTERVAL.as_ms();
@@ -408,13 +412,12 @@ impl State {
         Some(oldest_ms.saturating_add(expiry_ms).saturating_add(slack_ms))
     }
 
-    /// For tests: how much there is of everything (sessions, names, keys).
+    /// Returns the number of sessions, names and idempotency keys.
     #[cfg(test)]
     pub(super) fn sizes(&self) -> (usize, usize, usize) {
         (self.sessions.len(), self.names.len(), self.keys.len())
     }
 
-    /// For tests: all sessions.
     #[cfg(test)]
     pub(super) fn sessions(&self) -> &Sessions {
         &self.sessions

@@ -1,4 +1,4 @@
-//! The promises of the replicated state, case by case. Random histories are in [`random`].
+//! Example-based tests of the state machine's guarantees. Randomized tests are in [`random`].
 
 mod accounts;
 mod identities;
@@ -28,7 +28,7 @@ fn key(n: u8) -> KeyId {
     KeyId([n; 16])
 }
 
-/// A log under test: every command is the next entry, a millisecond of log age after the one before.
+/// A test harness that applies each command as the next log entry, one millisecond of log age after the previous one.
 struct Log {
     state: State,
     age_ms: u64,
@@ -61,21 +61,22 @@ impl Log {
         });
         match self.apply(&command).result {
             Reply::Opened { result, .. } => result,
-            other => panic!("an Open is answered by Opened, not {other:?}"),
+            other => panic!("expected Reply::Opened, got {other:?}"),
         }
     }
 
     fn open(&mut self, user: &str, n: u8) -> SessionId {
-        self.try_open(user, n, n).expect("the name is free")
+        self.try_open(user, n, n).expect("name should be free")
     }
 
-    /// The session's next command, made by `make` from its head and name: what it came to, and its items.
+    /// Applies the session's next command, which `make` builds from its header and name. Returns the outcome and
+    /// events.
     fn next(
         &mut self,
         id: SessionId,
         make: impl FnOnce(Head, Cow<'static, str>) -> Command<'static>,
     ) -> (Outcome, Vec<(RoomId, Position, Seq)>) {
-        let session = self.state.session(id).expect("an open session");
+        let session = self.state.session(id).expect("session should be open");
         let command = make(head(id, session.last.0 + 1), session.name.shown.to_string().into());
         let applied = self.apply(&command);
         (outcome(&applied), applied.items.to_vec())
@@ -112,14 +113,14 @@ impl Log {
     }
 
     fn touch(&mut self, id: SessionId) {
-        let server = ServerId::new("server1").expect("an id");
+        let server = ServerId::new("valid server id").expect("an id");
         self.apply(&Command::Server(ServerCommand::Touch { server, sessions: vec![id] }));
     }
 
-    /// Applies all that is due, as a leader would, until nothing is.
+    /// Applies due commands, as a leader would, until none are left.
     fn settle(&mut self) -> Vec<Applied> {
         let mut all = Vec::new();
-        // Many times more rounds than any test here needs: what stays due for ever must fail, not hang.
+        // Far more rounds than any test needs, so that a command that stays due fails the test instead of hanging it.
         for _ in 0..10_000 {
             let due = self.state.due(self.age_ms, 3);
             if due.is_empty() {
@@ -130,7 +131,7 @@ impl Log {
                 all.push(self.state.apply(self.state.applied().next(), &stamp, &command));
             }
         }
-        panic!("something is due for ever: {:?}", self.state.due(self.age_ms, 3));
+        panic!("commands are still due: {:?}", self.state.due(self.age_ms, 3));
     }
 }
 
@@ -149,14 +150,14 @@ fn post(id: SessionId, seq: u64, user: &str) -> Command<'_> {
 fn fate(applied: &Applied) -> ActFate {
     match &applied.result {
         Reply::Act { fate, .. } => fate.clone(),
-        other => panic!("a session's command is answered to the session, not {other:?}"),
+        other => panic!("expected a reply to the session, got {other:?}"),
     }
 }
 
 fn outcome(applied: &Applied) -> Outcome {
     match fate(applied) {
         ActFate::Outcome(outcome) => outcome,
-        other => panic!("expected an outcome, not {other:?}"),
+        other => panic!("expected an outcome, got {other:?}"),
     }
 }
 
@@ -167,7 +168,7 @@ fn refused(code: Code) -> Outcome {
 // --- Exactly once -------------------------------------------------------------------------------
 
 #[test]
-fn a_retry_gets_the_first_outcome_and_posts_nothing() {
+fn retry_returns_the_first_outcome_and_posts_nothing() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     let first = log.apply(&post(ann, 1, "ann"));
@@ -180,8 +181,8 @@ fn a_retry_gets_the_first_outcome_and_posts_nothing() {
 }
 
 #[test]
-fn a_gap_is_not_jumped() {
-    // 1 to 10 are lost with a leader, 11 reaches the next one: "the highest wins" would acknowledge what is lost.
+fn sequence_gap_is_not_skipped() {
+    // If operations up to 10 are lost with a leader and 11 reaches the next one, accepting it would acknowledge them.
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     log.apply(&post(ann, 1, "ann"));
@@ -193,7 +194,7 @@ fn a_gap_is_not_jumped() {
 }
 
 #[test]
-fn a_refusal_takes_its_number() {
+fn rejection_consumes_its_sequence_number() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     let code = Code::TextTooLong;
@@ -217,7 +218,7 @@ fn acknowledged_outcomes_are_forgotten_and_the_window_is_bounded() {
     log.apply(&Command::Server(ServerCommand::Skip { head, code: Code::BadText }));
     assert_eq!(fate(&log.apply(&post(ann, 7, "ann"))), ActFate::Forgotten);
     assert!(matches!(fate(&log.apply(&post(ann, 8, "ann"))), ActFate::Outcome(Outcome::Posted { .. })));
-    // A number beyond all that was sent forgets all, and no more.
+    // An acknowledgment beyond the last operation discards all stored outcomes, but not later ones.
     head.seq = ClientSeq(12);
     head.unacknowledged = ClientSeq(u64::MAX);
     log.apply(&Command::Server(ServerCommand::Skip { head, code: Code::BadText }));
@@ -236,7 +237,7 @@ fn acknowledged_outcomes_are_forgotten_and_the_window_is_bounded() {
 fn an_idempotency_key_posts_once_across_sessions_of_its_key() {
     let mut log = Log::new();
     let one = log.open("ann", 1);
-    let two = log.try_open("ann", 1, 2).expect("the same key");
+    let two = log.try_open("ann", 1, 2).expect("same key should share the name");
     let bob = log.open("bob", 3);
     let keyed = |head, user| {
         Command::Act(Numbered {
@@ -250,11 +251,11 @@ fn an_idempotency_key_posts_once_across_sessions_of_its_key() {
     let (second, items) = log.next(two, keyed);
     assert_eq!((second, items.len()), (first.clone(), 0));
     let (other, items) = log.next(bob, keyed);
-    assert_ne!(other, first, "another principal's key is another key");
+    assert_ne!(other, first, "idempotency keys should be scoped to the client key");
     assert_eq!(items.len(), 1);
     assert_eq!(log.state.messages(), 2);
 
-    // The keys are forgotten with age, and then it is a new message.
+    // Once the key has expired, it posts a new message.
     log.age_ms += limits::SESSION_EXPIRY_DEFAULT.as_ms() + limits::FORGET_KEYS_INTERVAL.as_ms();
     log.touch(one);
     log.settle();
@@ -263,7 +264,7 @@ fn an_idempotency_key_posts_once_across_sessions_of_its_key() {
 }
 
 #[test]
-fn the_same_secret_finds_its_session_and_only_for_its_key() {
+fn secret_reopens_its_session_only_with_the_same_key() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     assert_eq!(log.try_open("ann", 1, 1), Ok(ann));
@@ -277,7 +278,7 @@ fn the_same_secret_finds_its_session_and_only_for_its_key() {
 fn a_name_belongs_to_one_key_until_its_last_session_ends() {
     let mut log = Log::new();
     let one = log.open("Ann", 1);
-    let two = log.try_open("ann", 1, 2).expect("the same key");
+    let two = log.try_open("ann", 1, 2).expect("same key should share the name");
     assert_eq!(log.state.session(two).map(|s| &*s.name.shown), Some("Ann"));
     assert_eq!(log.try_open("ANN", 9, 9), Err(Code::NameTaken));
     assert_eq!(log.close(one).0, Outcome::Done);
@@ -287,7 +288,7 @@ fn a_name_belongs_to_one_key_until_its_last_session_ends() {
 }
 
 #[test]
-fn of_a_crowd_only_the_first_are_named() {
+fn user_list_of_a_large_room_is_truncated() {
     let mut log = Log::new();
     for n in 0..=limits::WHO_USERS_MAX as u64 {
         let mut secret = SecretHash([1; 16]);
@@ -300,7 +301,7 @@ fn of_a_crowd_only_the_first_are_named() {
             ..Open::default()
         });
         log.apply(&open);
-        let id = log.state.session_by_secret(&secret).expect("there is room for it");
+        let id = log.state.session_by_secret(&secret).expect("session should have been opened");
         log.join(id, "lobby");
     }
     let users = log.state.users_in(LOBBY);
@@ -309,17 +310,17 @@ fn of_a_crowd_only_the_first_are_named() {
 }
 
 #[test]
-fn a_silent_session_loses_its_name_and_takes_it_back_if_it_is_free() {
+fn idle_session_loses_its_name_and_reacquires_it_if_free() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     log.join(ann, "lobby");
     let release = Command::Leader(LeaderCommand::Release { session: ann, user: "ann".into() });
     log.age_ms += limits::NAME_RELEASE.as_ms() - 10;
     log.touch(ann);
-    assert!(log.apply(&release).items.is_empty(), "heard of since it was proposed");
+    assert!(log.apply(&release).items.is_empty(), "session was active after the release was proposed");
     assert_eq!(log.state.users_in(LOBBY), ["ann"]);
 
-    let due_ms = log.state.next_due().expect("a name can be released");
+    let due_ms = log.state.next_due().expect("name release should be scheduled");
     assert!(log.state.due(due_ms - 1, 10).is_empty());
     assert_eq!(log.state.due(due_ms, 10), [release]);
     log.age_ms = due_ms;
@@ -331,7 +332,7 @@ fn a_silent_session_loses_its_name_and_takes_it_back_if_it_is_free() {
 }
 
 #[test]
-fn a_session_whose_name_is_gone_is_refused_until_it_takes_another() {
+fn session_that_lost_its_name_is_rejected_until_it_renames() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     log.age_ms += limits::NAME_RELEASE.as_ms() + 1;
@@ -342,7 +343,7 @@ fn a_session_whose_name_is_gone_is_refused_until_it_takes_another() {
     assert_eq!(log.rename(ann, "ann"), (refused(Code::NameTaken), 0));
     assert_eq!(log.rename(ann, "anna"), (Outcome::Done, 0));
     assert!(matches!(log.say(ann, LOBBY, "x"), Outcome::Posted { .. }));
-    // Its end doesn't free what another holds.
+    // Closing the session does not free a name that another key holds.
     assert_eq!(log.close(ann).0, Outcome::Done);
     assert_eq!(log.try_open("ann", 1, 3), Err(Code::NameTaken));
     assert_eq!(log.close(thief).0, Outcome::Done);
@@ -355,7 +356,7 @@ fn an_expired_session_is_forgotten() {
     let ann = log.open("ann", 1);
     log.join(ann, "lobby");
     log.apply(&Command::Leader(LeaderCommand::Expire { session: ann }));
-    assert!(log.state.session(ann).is_some(), "not silent for long enough");
+    assert!(log.state.session(ann).is_some(), "session has not been idle long enough");
     log.age_ms += limits::SESSION_EXPIRY_DEFAULT.as_ms() + 1;
     log.settle();
     assert!(log.state.session(ann).is_none());
@@ -367,7 +368,7 @@ fn an_expired_session_is_forgotten() {
 }
 
 #[test]
-fn a_command_under_another_name_is_refused() {
+fn operation_under_another_name_is_rejected() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     let (outcome, items) = log.next(ann, |head, _| post(head.session, head.seq.0, "bob"));
@@ -377,7 +378,7 @@ fn a_command_under_another_name_is_refused() {
 // --- Rooms --------------------------------------------------------------------------------------
 
 #[test]
-fn two_creates_in_flight_make_one_room() {
+fn concurrent_creates_produce_one_room() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     let bob = log.open("bob", 2);
@@ -385,24 +386,24 @@ fn two_creates_in_flight_make_one_room() {
         move |head, user| Command::Act(Numbered { head, user, act: Act::Create { room: name("Ops"), or_find } })
     };
     let (first, items) = log.next(ann, create(false));
-    let Outcome::Room { room, created: true, .. } = first else { panic!("made: {first:?}") };
+    let Outcome::Room { room, created: true, .. } = first else { panic!("expected a new room, got {first:?}") };
     assert_eq!(items, [(room, Position(1), Seq(0))]);
     assert_eq!(log.next(bob, create(false)), (refused(Code::RoomExists), vec![]));
     let (found, items) = log.next(bob, create(true));
     assert!(matches!(found, Outcome::Room { room: same, created: false, .. } if same == room));
     assert!(items.is_empty());
     assert_eq!(log.state.room_named(None, "ops").map(|r| &*r.name.shown), Some("Ops"));
-    assert!(log.state.users_in(room).is_empty(), "creating isn't joining");
+    assert!(log.state.users_in(room).is_empty(), "creating a room should not join it");
     let all: Vec<RoomId> = log.state.rooms_after(RoomId(0)).map(|r| r.id).collect();
     assert_eq!(all, [LOBBY, room]);
     assert_eq!(log.state.rooms_after(LOBBY).count(), 1);
 }
 
 #[test]
-fn a_person_joins_and_leaves_once_however_many_sessions() {
+fn user_with_several_sessions_joins_and_leaves_once() {
     let mut log = Log::new();
     let one = log.open("ann", 1);
-    let two = log.try_open("ann", 1, 2).expect("the same key");
+    let two = log.try_open("ann", 1, 2).expect("same key should share the name");
     assert_eq!(log.join(one, "nowhere"), (refused(Code::NoSuchRoom), 0));
     assert_eq!(log.join(one, "lobby").1, 1);
     assert_eq!(log.join(one, "lobby").1, 0);
@@ -416,7 +417,7 @@ fn a_person_joins_and_leaves_once_however_many_sessions() {
 }
 
 #[test]
-fn a_topic_needs_membership() {
+fn setting_the_topic_requires_membership() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     let topic =
@@ -428,10 +429,10 @@ fn a_topic_needs_membership() {
 }
 
 #[test]
-fn a_rename_shows_in_every_room_of_the_session() {
+fn rename_updates_the_rooms_of_the_session() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
-    let other = log.try_open("ann", 1, 2).expect("the same key");
+    let other = log.try_open("ann", 1, 2).expect("same key should share the name");
     let bob = log.open("bob", 3);
     log.join(ann, "lobby");
     assert_eq!(log.rename(ann, "bob"), (refused(Code::NameTaken), 0));
@@ -448,7 +449,7 @@ fn a_rename_shows_in_every_room_of_the_session() {
 }
 
 #[test]
-fn a_session_is_in_a_bounded_number_of_rooms() {
+fn rooms_per_session_are_limited() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     for n in 0..=limits::ROOMS_PER_SESSION_MAX {
@@ -459,14 +460,14 @@ fn a_session_is_in_a_bounded_number_of_rooms() {
         assert_eq!(log.join(ann, &format!("r{n}")).1, 1);
     }
     assert_eq!(log.join(ann, "lobby"), (refused(Code::TooManyRooms), 0));
-    // One entry with an item in each of them.
+    // One entry produces an event in each room.
     assert_eq!(log.close(ann), (Outcome::Done, limits::ROOMS_PER_SESSION_MAX));
 }
 
-// --- What isn't shown any more ------------------------------------------------------------------
+// --- Trimming ---
 
 #[test]
-fn a_trim_never_goes_back_nor_beyond_what_was_before_it() {
+fn trim_point_never_decreases_or_reaches_its_own_entry() {
     let mut log = Log::new();
     for _ in 0..10 {
         log.apply(&Command::Leader(LeaderCommand::ForgetKeys));
@@ -484,7 +485,7 @@ fn a_trim_never_goes_back_nor_beyond_what_was_before_it() {
 }
 
 #[test]
-fn replicas_that_show_different_parts_are_told_apart() {
+fn digest_detects_different_trim_points() {
     let mut one = Log::new();
     for _ in 0..10 {
         one.apply(&Command::Leader(LeaderCommand::ForgetKeys));

@@ -1,8 +1,8 @@
-//! Which messages replace each other, by author id.
+//! Tracks which messages replace each other, by author id.
 //!
-//! Clients treat a message as a replacement if it has the user name of an earlier one, and that message's key or id as
-//! its key. Names change hands, so the server chooses the key that is stored: one that matches only messages of the
-//! same author. This also protects released clients, and history needs no lookup.
+//! Clients treat a message as a replacement if it has the same user name as an earlier message, and its key is that
+//! message's key or id. Names can pass to other users, so the server chooses the key that is stored: one that matches
+//! only messages by the same author. This also protects released clients, and reading history needs no lookup.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -84,7 +84,8 @@ impl Versions {
         }
     }
 
-    /// Returns whether clients could take `key` to replace another author's message. `newest` is the last message id.
+    /// Returns whether clients could interpret `key` as replacing another author's message. `newest` is the last
+    /// message id.
     pub fn is_foreign(&self, room: RoomId, name: &Name, author: KeyId, key: &str, newest: Lamport) -> bool {
         let precedes_tenure = |id| id <= newest && self.tenure_start(name, author).is_none_or(|since| id < since);
         Lamport::from_message_id(key).is_some_and(precedes_tenure)

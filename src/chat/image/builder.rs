@@ -1,4 +1,4 @@
-//! Makes a state of rows again. Rows come from a disk or from another server, and may say anything.
+//! Rebuilds the state from snapshot rows. The rows come from disk or from another server and are not trusted.
 
 use std::sync::Arc;
 
@@ -21,22 +21,22 @@ use crate::small_list::SmallQueue;
 use crate::talk::{Code, DedupKey, Name, Outcome, Privacy, Standing};
 use crate::types::{AccountId, Origin, Position, RoomId, Seq, SessionId};
 
-/// Makes a state of rows again. What it holds is bounded by what a state may hold, whatever the rows say.
+/// Rebuilds a [`State`] from rows. Its memory use is bounded by the limits of the state, whatever the input.
 #[derive(Clone, Debug)]
 pub struct Builder {
     state: State,
-    /// The rank of the last row; `None` before the head.
+    /// The section of the previous row, or `None` before the head.
     rank: Option<u8>,
-    /// The first error: nothing comes of these rows any more.
+    /// The first error. Once it is set, the builder rejects all further input.
     failed: Option<ImageError>,
-    /// The session whose outcomes may follow; it isn't in the state yet.
+    /// The session whose outcomes may still follow. It has not been added to the state yet.
     open: Option<Session>,
-    /// Who belongs to the room that comes next.
+    /// The access settings of the room in the next row.
     group: Option<(RoomId, Group)>,
-    /// The last member that was told.
+    /// The last member restored, for checking the order.
     member: Option<(RoomId, Arc<str>)>,
     members_told: usize,
-    /// The last name that was told.
+    /// The last name restored, for checking the order.
     name: Option<Arc<str>>,
     names_told: usize,
 }
@@ -48,7 +48,7 @@ impl Default for Builder {
 }
 
 impl Builder {
-    /// Before the first row.
+    /// Creates a builder that expects the head row.
     #[must_use]
     pub fn new() -> Builder {
         let state = State {
@@ -72,10 +72,10 @@ impl Builder {
         }
     }
 
-    /// Takes the next row.
+    /// Adds the next row.
     ///
     /// # Errors
-    /// What is wrong with it; nothing comes of the rows then, whatever follows.
+    /// If the row is invalid. All later calls then fail with the same error.
     pub fn take(&mut self, row: Row) -> Result<(), ImageError> {
         let taken = self.try_take(row);
         if let Err(error) = taken {
@@ -84,10 +84,10 @@ impl Builder {
         taken
     }
 
-    /// The state that the rows are of.
+    /// Returns the rebuilt state.
     ///
     /// # Errors
-    /// What is missing, or was wrong with a row.
+    /// If a row was invalid, or rows are missing or inconsistent.
     pub fn finish(mut self) -> Result<State, ImageError> {
         if let Some(error) = self.failed {
             return Err(error);
@@ -96,24 +96,24 @@ impl Builder {
         let mut state = self.state;
         state.rooms.private.tracks_history = state.is_hardened();
         if self.rank.is_none() {
-            return Err(ImageError::Missing("the head"));
+            return Err(ImageError::Missing("head row"));
         }
         if state.rooms.get(RoomId::LOBBY).is_none() {
-            return Err(ImageError::Missing("the lobby"));
+            return Err(ImageError::Missing("lobby room"));
         }
         let members: usize = state.rooms_after(RoomId(0)).map(|room| room.members()).sum();
         if self.members_told != members {
-            return Err(ImageError::Missing("how a member is shown"));
+            return Err(ImageError::Missing("display name of a room member"));
         }
         if self.names_told != state.names.len() {
-            return Err(ImageError::Missing("how a name is written"));
+            return Err(ImageError::Missing("display form of a user name"));
         }
         if self.group.is_some() {
-            return Err(ImageError::Missing("the room of a group"));
+            return Err(ImageError::Missing("room row after a group row"));
         }
         let messages = state.rooms_after(RoomId(0)).try_fold(state.gone, |sum, room| sum.checked_add(room.seq.0));
         if messages != Some(state.messages) {
-            return Err(ImageError::Contradiction("the number of all messages"));
+            return Err(ImageError::Contradiction("total message count"));
         }
         Ok(state)
     }
@@ -126,7 +126,7 @@ impl Builder {
         match row {
             Row::Head { applied, trimmed, clock, digest, messages, settings } => {
                 if trimmed > applied.previous() {
-                    return Err(ImageError::Contradiction("entries that are gone before they came"));
+                    return Err(ImageError::Contradiction("trim point is not before the applied index"));
                 }
                 let state = &mut self.state;
                 (state.applied, state.trimmed, state.clock) = (applied, trimmed, clock);
@@ -146,7 +146,7 @@ impl Builder {
                 self.state.level = level;
                 Ok(())
             }
-            Row::Level(_) => Err(ImageError::Order("the feature level")),
+            Row::Level(_) => Err(ImageError::Order("feature level")),
             Row::Origins(origins) => self.restore_session_origins(origins),
             Row::Changes(changes) => self.restore_change_results(changes),
             Row::Makers(makers) => self.restore_room_origins(makers),
@@ -166,21 +166,21 @@ impl Builder {
                 self.state.gone = messages;
                 Ok(())
             }
-            Row::Gone(_) => Err(ImageError::Order("messages of rooms that are gone")),
+            Row::Gone(_) => Err(ImageError::Order("message count of deleted rooms")),
             Row::Auth(auth) if auth > self.state.auth => {
                 self.state.auth = auth;
                 Ok(())
             }
-            Row::Auth(_) => Err(ImageError::Order("who may talk")),
+            Row::Auth(_) => Err(ImageError::Order("authentication mode")),
             Row::Account(account) => self.account(account),
             Row::Key(id, key) => self.restore_key(id, key),
             Row::Invitation(code, invitation) => {
                 let fits = self.state.accounts.restore_invitation(code, invitation);
-                fits.then_some(()).ok_or(ImageError::Order("an invitation"))
+                fits.then_some(()).ok_or(ImageError::Order("invitation"))
             }
             Row::Ban(network, ban) => {
                 let fits = self.state.bans.restore(network, ban);
-                fits.then_some(()).ok_or(ImageError::Order("a network that is kept out"))
+                fits.then_some(()).ok_or(ImageError::Order("network ban"))
             }
         }
     }
@@ -193,14 +193,14 @@ impl Builder {
             Some(last) => rank > 0 && rank >= last,
         };
         if !in_order {
-            return Err(ImageError::Order("a kind of rows"));
+            return Err(ImageError::Order("row type"));
         }
         self.rank = Some(rank);
         if !matches!(row, Row::Outcomes(_)) {
             self.close_session()?;
         }
         if self.group.is_some() && !matches!(row, Row::Room { .. }) {
-            return Err(ImageError::Order("a group without its room"));
+            return Err(ImageError::Order("group row not followed by its room"));
         }
         Ok(())
     }
@@ -208,25 +208,25 @@ impl Builder {
     fn open_session(&mut self, session: Session) -> Result<(), ImageError> {
         check_name(&session.name, limits::NAME_BYTES_MAX)?;
         if !ascending(session.rooms()) {
-            return Err(ImageError::Order("the rooms of a session"));
+            return Err(ImageError::Order("rooms of a session"));
         }
         self.open = Some(Session { name: Name::new(&session.name.shown, &session.name.folded), ..session });
         Ok(())
     }
 
     fn restore_session_origins(&mut self, origins: Vec<(SessionId, Origin)>) -> Result<(), ImageError> {
-        check_piece(origins.len(), limits::IMAGE_ORIGINS_MAX, "origins in a row")?;
+        check_piece(origins.len(), limits::IMAGE_ORIGINS_MAX, "session origins per row")?;
         let sessions = &mut self.state.sessions;
         let is_new = |(id, origin): (SessionId, Origin)| origin != Origin(0) && sessions.came_from(id, origin);
-        origins.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("where a session comes from"))
+        origins.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("session origin"))
     }
 
     fn restore_change_results(&mut self, changes: Vec<(u64, u64, Option<Code>)>) -> Result<(), ImageError> {
-        check_piece(changes.len(), limits::IMAGE_CHANGES_MAX, "changes in a row")?;
+        check_piece(changes.len(), limits::IMAGE_CHANGES_MAX, "account changes per row")?;
         for (age_ms, ticket, refused) in changes {
             let last_ms = self.state.accounts.recent().last().map_or(0, |(last_ms, ..)| last_ms);
             if age_ms < last_ms || age_ms > self.state.clock.age_ms {
-                return Err(ImageError::Order("changes of accounts"));
+                return Err(ImageError::Order("account changes"));
             }
             self.state.accounts.note(ticket, refused.map_or(Ok(()), Err), age_ms);
         }
@@ -234,10 +234,10 @@ impl Builder {
     }
 
     fn restore_room_origins(&mut self, makers: Vec<(RoomId, Origin)>) -> Result<(), ImageError> {
-        check_piece(makers.len(), limits::IMAGE_ORIGINS_MAX, "makers of rooms in a row")?;
+        check_piece(makers.len(), limits::IMAGE_ORIGINS_MAX, "room origins per row")?;
         let rooms = &mut self.state.rooms;
         let is_new = |(room, origin)| origin != Origin(0) && rooms.came_from(room, origin);
-        makers.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("where a room comes from"))
+        makers.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("room origin"))
     }
 
     fn restore_group(
@@ -251,22 +251,22 @@ impl Builder {
         group.is_archived = is_archived;
         for (person, standing) in people {
             let is_new = group.place(*person, Some(*standing));
-            is_new.map_err(|_| ImageError::Bounds("the people of a room"))?;
+            is_new.map_err(|_| ImageError::Bounds("member roles of a room"))?;
         }
         if group.is_plain() || !people.is_sorted_by(|one, next| one.0 < next.0) {
-            return Err(ImageError::Order("the people of a room"));
+            return Err(ImageError::Order("member roles of a room"));
         }
         self.group = Some((id, group));
         Ok(())
     }
 
     fn restore_recent_messages(&mut self, said: Vec<Said>) -> Result<(), ImageError> {
-        check_piece(said.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
+        check_piece(said.len(), limits::IMAGE_SAID_MAX, "recent messages per row")?;
         let state = &mut self.state;
         for said in said {
             let last_ms = state.recent.all().last().map_or(0, |last| last.time_ms);
             if said.time_ms < last_ms || said.time_ms > state.clock.time_ms {
-                return Err(ImageError::Order("messages that can be changed"));
+                return Err(ImageError::Order("recent messages"));
             }
             state.recent.push(said);
         }
@@ -274,15 +274,15 @@ impl Builder {
     }
 
     fn restore_deletions(&mut self, messages: Vec<(RoomId, Seq)>) -> Result<(), ImageError> {
-        check_piece(messages.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
+        check_piece(messages.len(), limits::IMAGE_SAID_MAX, "deleted messages per row")?;
         let state = &mut self.state;
         for message in messages {
             let is_there = state.rooms.get(message.0).is_some_and(|room| (Seq(1)..=room.seq).contains(&message.1));
             if !is_there || state.deleted.table().keys(message..).next().is_some() {
-                return Err(ImageError::Order("messages that aren't shown"));
+                return Err(ImageError::Order("deleted messages"));
             }
             if state.deleted.table().len() >= limits::DELETED_MAX {
-                return Err(ImageError::Bounds("messages that aren't shown"));
+                return Err(ImageError::Bounds("deleted messages"));
             }
             state.deleted.insert(message, state.entry(Owner::Unknown, None));
         }
@@ -290,10 +290,10 @@ impl Builder {
     }
 
     fn restore_read_markers(&mut self, marks: Vec<(AccountId, RoomId, Seq)>) -> Result<(), ImageError> {
-        check_piece(marks.len(), limits::MARKS_PER_COMMAND, "marks in a row")?;
+        check_piece(marks.len(), limits::MARKS_PER_COMMAND, "read markers per row")?;
         for (person, room, seq) in marks {
             if self.state.marks.last().is_some_and(|last| last >= (person, room)) {
-                return Err(ImageError::Order("how far somebody has read"));
+                return Err(ImageError::Order("read markers"));
             }
             self.check_message(person, room, seq)?;
             self.state.marks.see(person, room, seq);
@@ -302,9 +302,9 @@ impl Builder {
     }
 
     fn restore_mentions(&mut self, person: AccountId, named: Vec<(RoomId, Seq)>) -> Result<(), ImageError> {
-        check_piece(named.len(), limits::MENTIONS_MAX, "messages that name somebody")?;
+        check_piece(named.len(), limits::MENTIONS_MAX, "mentions of an account")?;
         if self.state.marks.last_named().is_some_and(|last| last >= person) {
-            return Err(ImageError::Order("who was named"));
+            return Err(ImageError::Order("mentions"));
         }
         for (room, seq) in named {
             self.check_message(person, room, seq)?;
@@ -321,7 +321,7 @@ impl Builder {
         let is_there = self.state.rooms.get(room).is_some_and(|room| (Seq(1)..=room.seq).contains(&seq));
         let fits = reminder.user.len() <= limits::NAME_BYTES_MAX && reminder.text.len() <= limits::REMINDER_BYTES_MAX;
         let is_taken = is_there && fits && self.state.reminders.restore((at_ms, room, seq), reminder);
-        is_taken.then_some(()).ok_or(ImageError::Order("a reminder"))
+        is_taken.then_some(()).ok_or(ImageError::Order("reminder"))
     }
 
     fn restore_reminder_repeats(&mut self, repeats: Vec<Seq>) -> Result<(), ImageError> {
@@ -332,7 +332,7 @@ impl Builder {
     }
 
     fn restore_edits(&mut self, edits: Vec<((RoomId, Seq), Position)>) -> Result<(), ImageError> {
-        check_piece(edits.len(), limits::IMAGE_SAID_MAX, "messages in a row")?;
+        check_piece(edits.len(), limits::IMAGE_SAID_MAX, "edited messages per row")?;
         let state = &mut self.state;
         for (message, position) in edits {
             let is_there = state.rooms.get(message.0).is_some_and(|room| position <= room.position);
@@ -345,7 +345,7 @@ impl Builder {
     }
 
     fn restore_numbered_names(&mut self, id: RoomId, people: Vec<AccountId>) -> Result<(), ImageError> {
-        check_piece(people.len(), limits::PEOPLE_PER_ROOM_MAX, "the people of a room")?;
+        check_piece(people.len(), limits::PEOPLE_PER_ROOM_MAX, "members with a numbered room name")?;
         let are_members = people.into_iter().all(|person| self.state.rooms.set_numbered(person, id, true));
         are_members.then_some(()).ok_or(ImageError::Contradiction("a numbered name for a non-member"))
     }
@@ -354,14 +354,16 @@ impl Builder {
         let fits = key.label.len() <= limits::KEY_LABEL_BYTES_MAX
             && key.reach.rooms.len() <= limits::ROOMS_PER_KEY_MAX
             && key.reach.rooms.iter().all(|room| room.len() <= limits::ROOM_NAME_BYTES_MAX);
-        (fits && self.state.accounts.restore_key(id, key)).then_some(()).ok_or(ImageError::Order("a key"))
+        (fits && self.state.accounts.restore_key(id, key)).then_some(()).ok_or(ImageError::Order("account key"))
     }
 
-    /// Whether there are such a person, room and message; number 0 is before the first.
+    /// Checks that the account, room and message exist. Message number 0 means "before the first message".
     fn check_message(&self, person: AccountId, room: RoomId, seq: Seq) -> Result<(), ImageError> {
         let is_there = self.state.rooms.get(room).is_some_and(|room| seq <= room.seq);
         let is_known = is_there && self.state.accounts.get(person).is_some();
-        is_known.then_some(()).ok_or(ImageError::Contradiction("a mark of nobody, or at nothing"))
+        is_known
+            .then_some(())
+            .ok_or(ImageError::Contradiction("read marker or mention refers to an unknown account, room or message"))
     }
 
     fn account(&mut self, account: Account) -> Result<(), ImageError> {
@@ -374,7 +376,7 @@ impl Builder {
         }
         let password = account.password.as_ref().map_or(0, |hash| hash.0.len());
         if account.id.0 > self.state.applied.0 || password > limits::PASSWORD_HASH_BYTES_MAX {
-            return Err(ImageError::Contradiction("an account that can't be yet"));
+            return Err(ImageError::Contradiction("account is ahead of the log, or its password hash is too long"));
         }
         let name = Name::new(&account.name.shown, &account.name.folded);
         accounts.add(Account { name, ..account }).map_err(|_| ImageError::Bounds("accounts"))
@@ -391,30 +393,30 @@ impl Builder {
         check_name(name, limits::DIRECT_NAME_BYTES_MAX)?;
         let group = match self.group.take() {
             Some((of, group)) if of == id => Some(Box::new(group)),
-            Some(_) => return Err(ImageError::Order("a group before another room")),
+            Some(_) => return Err(ImageError::Order("group row followed by a different room")),
             None => None,
         };
         let is_public = group.as_ref().is_none_or(|group| group.privacy == Privacy::Everybody);
         if topic.len() > limits::TOPIC_BYTES_MAX {
-            return Err(ImageError::Bounds("a topic"));
+            return Err(ImageError::Bounds("room topic"));
         }
         let rooms = &mut self.state.rooms;
-        // The record of administrators finds a place in any case.
+        // The audit log room may exceed the limit by one.
         if rooms.len() > limits::ROOMS_MAX {
             return Err(ImageError::Bounds("rooms"));
         }
         let applied = self.state.applied;
         if id == RoomId(0) || (id.0 > applied.0 && id != RoomId::LOBBY) {
-            return Err(ImageError::Contradiction("a room that isn't there yet"));
+            return Err(ImageError::Contradiction("room id is zero or ahead of the log"));
         }
         if rooms.after(id.previous()).next().is_some() {
             return Err(ImageError::Order("rooms"));
         }
         if is_public && rooms.named(&name.folded).is_some() {
-            return Err(ImageError::Order("the name of a room"));
+            return Err(ImageError::Order("room name"));
         }
         if seq.0 > position.0 || position.0 > commands_max(applied.0) {
-            return Err(ImageError::Contradiction("the last item of a room"));
+            return Err(ImageError::Contradiction("latest event position of a room"));
         }
         if *name.folded == *RECORD {
             self.state.accounts.record = Some(id);
@@ -427,7 +429,7 @@ impl Builder {
     }
 
     fn outcomes(&mut self, mut outcomes: Vec<StoredOutcome>) -> Result<(), ImageError> {
-        check_piece(outcomes.len(), limits::IMAGE_OUTCOMES_MAX, "outcomes in a row")?;
+        check_piece(outcomes.len(), limits::IMAGE_OUTCOMES_MAX, "outcomes per row")?;
         let Some(session) = &mut self.open else {
             return Err(ImageError::Order("outcomes without a session"));
         };
@@ -439,9 +441,9 @@ impl Builder {
                 continue;
             };
             if name.len() > limits::DIRECT_NAME_BYTES_MAX || topic.len() > limits::TOPIC_BYTES_MAX {
-                return Err(ImageError::Bounds("the name or topic of an outcome"));
+                return Err(ImageError::Bounds("room name or topic in an outcome"));
             }
-            // What is the same is in memory once, as it was.
+            // Share equal strings with the room, as the original state did.
             if let Some(room) = self.state.rooms.get(*room) {
                 for (told, held) in [(name, &room.name.shown), (topic, &room.topic)] {
                     if told == held {
@@ -454,7 +456,7 @@ impl Builder {
         Ok(())
     }
 
-    /// The session is whole: it goes into the state, with its name, and into its rooms.
+    /// Adds the pending session to the state, along with its name and its presence in rooms.
     fn close_session(&mut self) -> Result<(), ImageError> {
         let Some(session) = self.open.take() else {
             return Ok(());
@@ -466,42 +468,42 @@ impl Builder {
         if state.sessions.last().is_some_and(|last| last >= session.id) {
             return Err(ImageError::Order("sessions"));
         }
-        // Every command that it took is in an entry after the one that opened it.
+        // All operations of a session are in entries after the one that opened it.
         let entries = state.applied.0.checked_sub(session.id.0);
         if entries.is_none_or(|entries| session.last.0 > commands_max(entries)) || session.heard_ms > state.clock.age_ms
         {
-            return Err(ImageError::Contradiction("a session ahead of the log"));
+            return Err(ImageError::Contradiction("session is ahead of the log"));
         }
         if session.outcomes.len() as u64 > session.last.0 {
-            return Err(ImageError::Contradiction("outcomes of commands that weren't given"));
+            return Err(ImageError::Contradiction("session has more outcomes than operations"));
         }
         if session.rooms.len() > limits::ROOMS_PER_SESSION_MAX {
             return Err(ImageError::Bounds("rooms of a session"));
         }
         if !session.named && !session.rooms.is_empty() {
-            return Err(ImageError::Contradiction("a session without a name in a room"));
+            return Err(ImageError::Contradiction("session without a name is in a room"));
         }
         let holder = state.accounts.holder(&session.name.folded, session.key);
         if session.named && !holder.is_some_and(|holder| state.names.take(&session.name, holder)) {
-            return Err(ImageError::Contradiction("a name that two keys hold"));
+            return Err(ImageError::Contradiction("name is held by two keys"));
         }
         for room in session.rooms() {
             let Some(room) = state.rooms.get_mut(*room) else {
-                return Err(ImageError::Contradiction("a session in a room that isn't there"));
+                return Err(ImageError::Contradiction("session is in an unknown room"));
             };
             room.enter(&session.name);
         }
         state.kept += session.outcomes();
         if !state.sessions.restore(session) {
-            return Err(ImageError::Order("the secret of a session"));
+            return Err(ImageError::Order("session secret"));
         }
         Ok(())
     }
 
     fn members(&mut self, id: RoomId, names: Vec<Name>) -> Result<(), ImageError> {
-        check_piece(names.len(), limits::IMAGE_NAMES_MAX, "members in a row")?;
+        check_piece(names.len(), limits::IMAGE_NAMES_MAX, "members per row")?;
         let Some(room) = self.state.rooms.get_mut(id) else {
-            return Err(ImageError::Contradiction("members of a room that isn't there"));
+            return Err(ImageError::Contradiction("members of an unknown room"));
         };
         for name in names {
             check_name(&name, limits::NAME_BYTES_MAX)?;
@@ -510,7 +512,7 @@ impl Builder {
                 return Err(ImageError::Order("members"));
             }
             if !room.show(&name) {
-                return Err(ImageError::Contradiction("a member without a session"));
+                return Err(ImageError::Contradiction("room member has no session"));
             }
             self.member = Some(member);
             self.members_told += 1;
@@ -519,7 +521,7 @@ impl Builder {
     }
 
     fn names(&mut self, names: Vec<Name>) -> Result<(), ImageError> {
-        check_piece(names.len(), limits::IMAGE_NAMES_MAX, "names in a row")?;
+        check_piece(names.len(), limits::IMAGE_NAMES_MAX, "names per row")?;
         for name in names {
             check_name(&name, limits::NAME_BYTES_MAX)?;
             if self.name.as_ref().is_some_and(|last| *last >= name.folded) {
@@ -527,7 +529,7 @@ impl Builder {
             }
             self.name = Some(name.folded.clone());
             if !self.state.names.show(&name) {
-                return Err(ImageError::Contradiction("a name that nobody holds"));
+                return Err(ImageError::Contradiction("name is not held by any session"));
             }
             self.names_told += 1;
         }
@@ -535,26 +537,26 @@ impl Builder {
     }
 
     fn keys(&mut self, keys: &[(u64, KeyId, DedupKey, Posted)]) -> Result<(), ImageError> {
-        check_piece(keys.len(), limits::IMAGE_KEYS_MAX, "idempotency keys in a row")?;
+        check_piece(keys.len(), limits::IMAGE_KEYS_MAX, "idempotency keys per row")?;
         let state = &mut self.state;
         for &(age_ms, whose, which, posted) in keys {
             if state.keys.is_full() {
                 return Err(ImageError::Bounds("idempotency keys"));
             }
             if state.keys.newest_ms().is_some_and(|newest_ms| newest_ms > age_ms) {
-                return Err(ImageError::Order("the ages of idempotency keys"));
+                return Err(ImageError::Order("ages of idempotency keys"));
             }
             if age_ms > state.clock.age_ms {
-                return Err(ImageError::Contradiction("an idempotency key ahead of the log"));
+                return Err(ImageError::Contradiction("idempotency key is ahead of the log"));
             }
             let key = (whose, which);
             if state.keys.get(&key).is_some() {
-                return Err(ImageError::Order("an idempotency key"));
+                return Err(ImageError::Order("idempotency key"));
             }
             let room = state.rooms.get(posted.room);
-            // A room that is gone leaves its keys behind.
+            // Keys outlive a deleted room, so the room may be missing.
             if room.is_some_and(|room| posted.seq > room.seq || posted.position > room.position) {
-                return Err(ImageError::Contradiction("where the message of a key stands"));
+                return Err(ImageError::Contradiction("idempotency key refers to an unknown message"));
             }
             state.keys.add(key, posted, age_ms);
         }
@@ -562,14 +564,14 @@ impl Builder {
     }
 }
 
-/// As many commands as so many entries can have, each of which makes at most one item in a room.
+/// Returns the maximum number of commands in `entries` entries. Each command adds at most one event to a room.
 fn commands_max(entries: u64) -> u64 {
     entries.saturating_mul(limits::ENTRY_COMMANDS_MAX as u64)
 }
 
 fn check_name(name: &Name, bytes_max: usize) -> Result<(), ImageError> {
     let fits = name.shown.len() <= bytes_max && name.folded.len() <= bytes_max;
-    fits.then_some(()).ok_or(ImageError::Bounds("a name"))
+    fits.then_some(()).ok_or(ImageError::Bounds("name length"))
 }
 
 fn check_piece(len: usize, most: usize, what: &'static str) -> Result<(), ImageError> {

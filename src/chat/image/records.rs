@@ -68,7 +68,7 @@ impl Records {
         pieces(records.take_while(|_| state.is_hardened()), limits::IMAGE_RECORDS_MAX).map(Records)
     }
 
-    /// Adds the records to a state that has all other rows.
+    /// Adds the records to a state in which all other rows have been restored.
     pub(super) fn restore(self, state: &mut State) -> Result<(), ImageError> {
         if !state.is_hardened() || !(1..=limits::IMAGE_RECORDS_MAX).contains(&self.0.len()) {
             return Err(ImageError::Bounds("records of feature level 6"));

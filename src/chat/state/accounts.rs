@@ -1,4 +1,4 @@
-//! What becomes of a change of accounts, keys or invitations.
+//! Applies changes to accounts, keys, invitations and bans.
 
 use super::super::accounts::{Account, FormerKey, Invitation, Person, holder_of};
 use super::super::bans::Ban;
@@ -32,7 +32,7 @@ impl State {
         Reply::Account { ticket: command.ticket, result }
     }
 
-    /// Whether whoever gives the command may.
+    /// Checks that the requester may make the change.
     fn permit(&self, command: &AccountCommand<'_>) -> Result<(), Code> {
         let person = match &command.by {
             By::Nobody | By::Network(_) => Person::Guest,
@@ -44,7 +44,7 @@ impl State {
             Person::Account(own, _) if own.id == account => may(self.auth, person, Wish::Own),
             _ => administers,
         };
-        // A password was shown for it, and is still the same.
+        // Checks that the password that the server verified is still the current one.
         let proved = |account: AccountId, generation: u32| match self
             .accounts
             .get(account)
@@ -94,7 +94,7 @@ impl State {
         }
     }
 
-    /// Whether anything is another than before.
+    /// Applies an authorized change. Returns whether it modified anything.
     fn change(&mut self, index: LogIndex, command: &AccountCommand<'_>, items: &mut Items) -> Result<bool, Code> {
         let now_ms = self.clock.time_ms;
         match &command.change {
@@ -163,7 +163,7 @@ impl State {
 
     fn set_password(&mut self, account: AccountId, hash: &Option<PasswordHash>) -> Result<bool, Code> {
         let account = self.accounts.get_mut(account).ok_or(Code::NoSuchAccount)?;
-        // Each hash has a salt of its own: the same is that of an earlier try.
+        // Every hash has its own salt, so an identical hash means that this is a retry.
         let is_new = account.password != *hash;
         account.password = hash.clone();
         account.generation = account.generation.wrapping_add(u32::from(is_new));
@@ -182,9 +182,9 @@ impl State {
         if let Some(there) = self.accounts.named(&name.folded) {
             let is_same = match key {
                 Some(key) => self.accounts.key(&key.id).is_some_and(|key| key.account == there.id),
-                // The server has answered a true repeat itself, after checking the password.
+                // A real retry never gets here: the server responds to it directly, after checking the password.
                 None if self.is_hardened() => false,
-                // Whoever sees to accounts wants it to be there, with at least this rank.
+                // An administrator's request ensures that the account exists with at least this role.
                 None if there.rank < account.rank => {
                     let id = there.id;
                     self.accounts.get_mut(id).ok_or(Code::NoSuchAccount)?.rank = account.rank;
@@ -200,7 +200,7 @@ impl State {
         if key.is_some_and(|key| self.accounts.is_revoked(&key.id)) {
             return Err(Code::KeyRevoked);
         }
-        // A guest keeps the name that it holds, also from others who want to register it. An administrator may take it.
+        // A name that a guest holds cannot be registered by another client, only by an administrator.
         let is_free = key.is_some_and(|key| self.names.is_free_for(&name.folded, key.id));
         if !is_free {
             if by.is_anonymous() {
@@ -228,7 +228,8 @@ impl State {
         Ok(true)
     }
 
-    /// Ends all these sessions, which have one name: their clients may open others. Looks at every session, as few commands do.
+    /// Closes the matching sessions, which must all have the same name. Their clients may open new ones. This scans all
+    /// sessions, which is acceptable because few commands need it.
     pub(super) fn end_sessions(&mut self, is_meant: impl Fn(&Session) -> bool, items: &mut Items) {
         let meant: Vec<SessionId> =
             self.sessions.all().filter(|session| is_meant(session)).map(|session| session.id).collect();
@@ -239,7 +240,7 @@ impl State {
         }
     }
 
-    /// Puts a message into the room of records, which is made with the first.
+    /// Appends a message to the audit log room, creating the room on first use.
     fn record(&mut self, index: LogIndex, items: &mut Items) {
         let id = *self.accounts.record.get_or_insert(RoomId(index.0));
         if self.rooms.get(id).is_none() {

@@ -1,4 +1,4 @@
-//! What each act of a session does to the state.
+//! Applies session operations: sequencing, authorization and dispatch, and the basic room operations.
 
 use super::super::accounts::Person;
 use super::super::command::Stamp;
@@ -18,13 +18,14 @@ impl State {
         Reply::Act { session: head.session, seq: head.seq, fate }
     }
 
-    /// Takes the number of an act that was refused at admission.
+    /// Consumes the sequence number of an operation that was rejected at admission.
     pub(super) fn skip_act(&mut self, head: &Head, code: Code) -> Reply {
         let fate = self.take_turn(LogIndex(0), &Stamp::default(), head, Err(code), &mut Items::default());
         Reply::Act { session: head.session, seq: head.seq, fate }
     }
 
-    /// Applies an act, under the name with which it was sent, if it is the next of its session.
+    /// Applies an operation if it is next in its session's sequence. `act` holds the sender's name and the operation,
+    /// or the error from admission.
     fn take_turn(
         &mut self,
         index: LogIndex,
@@ -45,7 +46,7 @@ impl State {
             return session.outcome(head.seq).map_or(ActFate::Forgotten, |outcome| ActFate::Outcome(outcome.clone()));
         }
         let expected = session.last.next();
-        // Whoever acknowledges nothing is asked again and again for the same.
+        // Backpressure: when the outcome table is full, a client that does not acknowledge is told to resend.
         let is_full = self.kept >= limits::OUTCOMES_MAX && session.outcomes() >= limits::OUTCOMES_FEW;
         if head.seq != expected || is_full {
             return ActFate::Gap { expected };
@@ -58,16 +59,16 @@ impl State {
             } else if *user != *session.name.shown {
                 Err(Code::WrongName)
             } else if self.auth == Auth::Open && self.accounts.is_unused() {
-                // As in most clusters: nobody needs to be looked up.
+                // Fast path for clusters without accounts.
                 Ok(act)
             } else {
                 let is_owned = self.accounts.named(&session.name.folded).is_some();
                 match person {
-                    // The key of an account has run out.
+                    // The key has expired or was revoked.
                     Person::Guest if is_owned || self.accounts.is_ended_token(&session.key, self.clock.time_ms) => {
                         Err(Code::LoginNeeded)
                     }
-                    // The session is from before names told who somebody is.
+                    // The session took this name while the authentication mode was still open.
                     Person::Account(account, _)
                         if self.auth != Auth::Open && account.name.folded != session.name.folded && needs_name(act) =>
                     {
@@ -128,7 +129,7 @@ impl State {
         outcome
     }
 
-    /// A room for everybody. Whoever has an account owns it.
+    /// Creates a public room. If the caller has an account, it becomes the owner.
     fn create(
         &mut self,
         session: SessionId,
@@ -141,14 +142,14 @@ impl State {
         if or_find {
             self.check_former_key(session, name)?;
         }
-        // A private room of that name is what its people mean, and no business of others.
+        // A private room with this name matters only to its members. Other users must not learn that it exists.
         let pinned = self.rooms.pinned(self.person_in(session)?, &name.folded);
         match (pinned.map_or_else(|| self.rooms.resolve(owner, &name.folded), |room| Ok(Some(room))), owner) {
             (Ok(Some(room)), _) => {
                 return if or_find { self.find_readable(session, room.id) } else { Err(Code::RoomExists) };
             }
             (Ok(None), _) => {}
-            // Only an explicit request reuses the name of a private room. A sender's request to find it does not.
+            // Only an explicit create reuses the name of a private room; a sender's find-or-create does not.
             (Err(_), Some(account)) if !or_find => {
                 if let Some(successor) = self.rooms.successor(account, &name.folded)? {
                     let outcome = self.find_readable(session, successor)?;
@@ -173,7 +174,7 @@ impl State {
         if self.may_mean_private_room(key, &room.folded) { Err(Code::LoginNeeded) } else { Ok(()) }
     }
 
-    /// Describes an existing room. The outcome has its topic, which a banned account may not read.
+    /// Describes an existing room. The outcome includes the topic, which a banned account may not read.
     fn find_readable(&self, session: SessionId, room: RoomId) -> Result<Outcome, Code> {
         let room = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
         if self.is_hardened() {
@@ -225,8 +226,8 @@ impl State {
         Ok(Outcome::Done)
     }
 
-    /// Every room of the session in which the list of names changes gets an item: also where another session of the key
-    /// stays behind under the old name, for there a name has been added.
+    /// Renames a session and adds an event to each of its rooms whose user list changes. That includes rooms where
+    /// another session keeps the old name, because the new name is added there.
     fn rename(&mut self, id: SessionId, name: &Name, items: &mut Items) -> Result<Outcome, Code> {
         let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
         let holder = self.accounts.holder(&name.folded, session.key).ok_or(Code::NameOwned)?;
@@ -251,7 +252,7 @@ impl State {
     }
 }
 
-/// Whether somebody may do it.
+/// Checks that a principal may perform an operation.
 fn permit<'a>(auth: Auth, person: Person<'_>, rooms: &'a Rooms, act: &'a Act<'_>) -> Result<(), Code> {
     let place = |id: RoomId| rooms.get(id).map(Place::from).ok_or(Code::NoSuchRoom);
     let own = match person {
@@ -273,7 +274,7 @@ fn permit<'a>(auth: Auth, person: Person<'_>, rooms: &'a Rooms, act: &'a Act<'_>
         Act::Gather { name, .. } => Wish::Create(Place::named(name.as_ref().map_or("", |name| &name.folded))),
         Act::Join { room } => Wish::Read(named(room)),
         Act::Rename { name } => match own {
-            // Where names tell who somebody is, an account has its own.
+            // Unless the authentication mode is open, an account must use its own name.
             Some(account) if auth != Auth::Open && name.folded != account.name.folded => {
                 return Err(Code::NotPermitted);
             }
@@ -283,7 +284,7 @@ fn permit<'a>(auth: Auth, person: Person<'_>, rooms: &'a Rooms, act: &'a Act<'_>
             Wish::Resign(place(*room)?)
         }
         Act::Place { room, .. } => Wish::Moderate(place(*room)?),
-        // A name affects the whole account, so a token for some rooms may neither take nor probe one.
+        // A name affects the whole account, so a token limited to certain rooms may neither take nor probe one.
         Act::Change { room, change: RoomChange::Name(_) } if rooms.private.tracks_history => {
             may(auth, person, Wish::Govern(place(*room)?))?;
             Wish::Own
@@ -294,7 +295,8 @@ fn permit<'a>(auth: Auth, person: Person<'_>, rooms: &'a Rooms, act: &'a Act<'_>
     may(auth, person, wish)
 }
 
-/// Whether a session whose name somebody else has taken must not do it. Another name, or the end of the session, helps.
+/// Returns whether an operation requires the session to hold its name. Renaming and closing do not, so that a session
+/// that has lost its name can recover.
 fn needs_name(act: &Act<'_>) -> bool {
     match act {
         Act::Post { .. }

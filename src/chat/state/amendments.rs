@@ -1,4 +1,4 @@
-//! What becomes of messages: edits, deletions, reactions, and reminders until somebody takes them.
+//! Applies amendments to messages: edits, deletions, reactions and reminders.
 
 use std::ops::RangeInclusive;
 
@@ -19,7 +19,7 @@ pub(super) fn messages_of(room: RoomId) -> RangeInclusive<(RoomId, Seq)> {
 }
 
 impl State {
-    /// Takes or leaves what somebody wants to become of a message.
+    /// Validates and applies an amendment to a message.
     pub(super) fn amend(
         &mut self,
         id: SessionId,
@@ -77,7 +77,7 @@ impl State {
         {
             return Ok(());
         }
-        // Under the author's name, a moderator's edit would pass for the author's own.
+        // Under the author's name, a moderator's edit would look like the author's own.
         let uses_alias = self.sessions.get(id).is_some_and(|session| session.name.folded != account.name.folded);
         if self.is_hardened() && uses_alias && *amendment != Amendment::Deleted {
             return Err(Code::NotAuthor);
@@ -103,7 +103,7 @@ impl State {
         Ok(())
     }
 
-    /// Wraps a value for a shared table. Checkpoints below level 6 have no place for owner and rank.
+    /// Wraps a value for a shared table. Checkpoints below level 6 cannot store the owner and rank.
     pub(in crate::chat) fn entry<V>(&self, owner: Owner, value: V) -> Entry<V> {
         let (owner, rank) = if self.is_hardened() { (owner, self.applied.0) } else { (Owner::Unknown, 0) };
         Entry { owner, rank, value }
@@ -162,7 +162,7 @@ impl State {
         principal.is_some_and(|principal| may(self.auth, principal, Wish::Write(room.into())).is_ok())
     }
 
-    /// Repeats a reminder if it is due. `user` and `text` are what the log entry would post.
+    /// Posts a reminder if it is due. `user` and `text` are what the log entry would post.
     pub(super) fn remind(&mut self, (room, seq): (RoomId, Seq), user: &str, text: &str, items: &mut Items) {
         if self.is_hardened() {
             // If it changed after the leader proposed this entry, it stays due and is proposed again.
@@ -182,18 +182,18 @@ impl State {
             self.messages += 1;
             reminder.repeated_as(there.seq);
             self.versions.mark_quoted((room, seq), self.applied);
-            // Its place is free.
+            // Cannot fail: taking the reminder out freed its slot.
             let _ = self.reminders.add(self.clock.age_ms, (room, seq), reminder);
         }
     }
 
-    /// Whether a message was deleted: nobody is shown it.
+    /// Returns whether a message was deleted.
     #[must_use]
     pub fn is_deleted(&self, room: RoomId, seq: Seq) -> bool {
         self.deleted.contains(room, seq)
     }
 
-    /// Whether an item, made by that command, is a deleted message or repeats its words.
+    /// Returns whether an event produced by `command` is a deleted message or repeats the text of one.
     #[must_use]
     pub fn is_withdrawn(&self, command: &Command<'_>, item: &Item<'_>) -> bool {
         let reminds =
@@ -201,7 +201,7 @@ impl State {
         reminds || self.is_deleted(item.room, item.subject()) || self.deleted.hides_version(item)
     }
 
-    /// Whether a later edit has replaced the text of an item.
+    /// Returns whether a later edit has replaced the text of an event.
     #[must_use]
     pub fn is_outdated(&self, item: &Item<'_>) -> bool {
         self.edited.get(&(item.room, item.subject())).is_some_and(|edit| *edit > item.position)

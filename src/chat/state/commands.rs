@@ -1,4 +1,4 @@
-//! What commands do to the state that aren't acts of a session: opening one, and what servers and the leader see to.
+//! Applies the commands that are not session operations: opening a session, and server and leader commands.
 
 use super::super::accounts::Person;
 use super::super::command::{LeaderCommand, Open, ServerCommand};
@@ -73,11 +73,11 @@ impl State {
             return Err(Code::TooManySessions);
         }
         let name = match person {
-            // Where names tell who somebody is, an account has its own.
+            // Unless the authentication mode is open, an account must use its own name.
             Person::Account(account, _) if *is_guess || self.auth != Auth::Open => &account.name,
             _ => name,
         };
-        // All sessions that hold a name write it alike: the newcomer gets it as it is.
+        // All sessions that hold a name spell it the same way, so a new session adopts the existing spelling.
         let name = match self.names.named(&name.folded) {
             Some(held) => held,
             None => Name::new(&name.shown, &name.folded),
@@ -95,12 +95,12 @@ impl State {
         Ok(id)
     }
 
-    /// The session has been heard of now. Tells whether it has its name.
+    /// Records activity on a session, reacquiring its name if possible. Returns whether the session holds its name.
     pub(super) fn hear(&mut self, id: SessionId) -> bool {
         let Some(session) = self.sessions.get(id) else {
             return false;
         };
-        // As nearly always: it has said something else in the same moment.
+        // Fast path: the session was already active at this log age.
         if session.named && session.heard_ms == self.clock.age_ms {
             return true;
         }
@@ -112,7 +112,7 @@ impl State {
         named
     }
 
-    /// Without effect if the session has been heard of since it was proposed, or has another name by now.
+    /// Releases an idle session's name. Ignored if the session has been active or renamed since this was proposed.
     fn release(&mut self, id: SessionId, user: &str, items: &mut Items) {
         let Some(session) = self.sessions.get(id) else {
             return;
@@ -125,7 +125,8 @@ impl State {
         self.let_name_go(id);
     }
 
-    /// Only after the release: that is what ends the memberships, for it alone has the name that the items need.
+    /// Removes an expired session, but only after its name was released. The release must remove it from its rooms,
+    /// because only that command carries the name that the leave events need.
     fn expire(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get(id) else {
             return;
@@ -136,8 +137,8 @@ impl State {
         }
     }
 
-    /// The entry at `index` itself and what is to come can't be given up. The digest takes in what came of it, for there is no answer
-    /// and no item by which two replicas that differ here would be told apart.
+    /// Advances the trim point, at most to the entry before `index`. The result is added to the digest, because there
+    /// is no reply or event that would reveal a difference between replicas.
     fn trim(&mut self, index: LogIndex, until: LogIndex) {
         self.trimmed = self.trimmed.max(until.min(index.previous()));
         self.digest.trimmed(self.trimmed);
@@ -156,7 +157,7 @@ impl State {
         }
     }
 
-    /// The session is no more, nor what its commands came to.
+    /// Removes a session and its stored outcomes.
     pub(super) fn forget_session(&mut self, id: SessionId) {
         self.kept -= self.sessions.remove(id).map_or(0, |session| session.outcomes());
     }

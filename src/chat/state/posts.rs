@@ -66,7 +66,7 @@ impl State {
             Act::Notify { notice, .. } if is_hardened && !notice.key.is_empty() => Some(notice),
             _ => None,
         };
-        // Admission qualifies such a key, unless the name changed hands while the message was on its way.
+        // Admission qualifies such a key, unless the name passed to another user while the message was in flight.
         let is_foreign = |key| self.versions.is_foreign(room, &session.name, author.id, key, self.clock.lamport);
         if replacement.is_some_and(|notice| is_foreign(&notice.key)) {
             return Err(Code::NotAuthor);

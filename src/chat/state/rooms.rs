@@ -1,4 +1,4 @@
-//! What people do to rooms: private rooms, who belongs to one, names and ends.
+//! Applies room management: private rooms, direct messages, member roles, renaming, archiving and deletion.
 
 use std::collections::BTreeSet;
 
@@ -16,13 +16,13 @@ use crate::talk::{Code, Name, Outcome, Privacy, RoomChange, Standing};
 use crate::types::{AccountId, Position, RoomId, SessionId};
 
 impl State {
-    /// Who speaks in a session.
+    /// Returns the principal of a session.
     pub(super) fn person_in(&self, id: SessionId) -> Result<Person<'_>, Code> {
         let key = self.sessions.get(id).ok_or(Code::NoSuchSession)?.key;
         Ok(self.accounts.person(&key, self.clock.time_ms))
     }
 
-    /// The account that speaks in a session.
+    /// Returns the account of a session, or [`Code::LoginNeeded`] if it has none.
     pub(super) fn speaker(&self, id: SessionId) -> Result<AccountId, Code> {
         match self.person_in(id)? {
             Person::Account(account, _) => Ok(account.id),
@@ -46,7 +46,7 @@ impl State {
         if !Quota::ROOMS.allows(maker, own, self.rooms.made_from(maker), self.rooms.len()) {
             return Err(Code::TooManyOwnRooms);
         }
-        // Entry 1 is never a command, so that no room can get the lobby's id; if it were, this keeps the lobby.
+        // Entry 1 is never a command, so no room can get the lobby's id. This check protects the lobby regardless.
         if self.rooms.get(id).is_some() {
             return Err(Code::RoomExists);
         }
@@ -111,7 +111,7 @@ impl State {
         if is_numbered && self.is_hardened() { Err(Code::ConfusableName) } else { Ok(()) }
     }
 
-    /// Finds the direct message of exactly these accounts, and brings back those who have left it.
+    /// Finds the direct message between exactly these accounts, and adds back those who have left it.
     fn reopen_direct(&mut self, name: &Name, group: &Group) -> Option<&Room> {
         let members = |group: &Group| group.people().map(|(account, _)| account).collect::<Vec<_>>();
         let indexed = members(group).into_iter().flat_map(|account| {
@@ -137,7 +137,7 @@ impl State {
         let public = self.rooms.find(Some(member), &name).filter(|other| other.privacy() == Privacy::Everybody);
         let Some(public) = public.filter(|_| self.is_hardened()) else { return };
         let named_at = |room: RoomId| self.rooms.renamed.get(&room).map_or(room.0, |index| index.0);
-        // Only the inviter's view tells of renames before feature level 6.
+        // For renames before feature level 6, the inviter's view is the only evidence.
         let was_first = named_at(id) < named_at(public.id) || !room.is_numbered_for(inviter);
         // A renamed room may have been in use under another name.
         let is_in_use = self.editable.has_posted_in(member, public.id) && !self.rooms.renamed.contains_key(&public.id);
@@ -146,7 +146,7 @@ impl State {
         }
     }
 
-    /// No other room can have such a name: others have no blanks.
+    /// Builds the name of a direct message. It cannot collide with other room names, which contain no spaces.
     fn direct_name(&self, group: &Group) -> Name {
         let names = || group.people().filter_map(|(person, _)| self.accounts.get(person)).map(|account| &account.name);
         let shown: Vec<&str> = names().map(|name| &*name.shown).collect();
@@ -154,7 +154,7 @@ impl State {
         Name::new(&shown.join(" & "), &folded.join(" & "))
     }
 
-    /// Whoever says so may see to members, or goes of their own accord.
+    /// Sets or removes a user's role. The caller has been authorized to moderate the room or to give up their own role.
     pub(super) fn place(
         &mut self,
         id: SessionId,
@@ -175,7 +175,7 @@ impl State {
         if !is_permitted || (privacy == Privacy::Direct && !leaves) {
             return Err(Code::NotPermitted);
         }
-        // Where everybody may come, a member is nothing special.
+        // In a public room, the member role is the same as having no role.
         let standing = standing.filter(|standing| privacy != Privacy::Everybody || *standing != Standing::Member);
         // A direct message remembers who has left, so that the next one between its members continues it.
         let standing = if privacy == Privacy::Direct { Some(Standing::Banned) } else { standing };
@@ -192,7 +192,8 @@ impl State {
         Ok(Outcome::Done)
     }
 
-    /// Somebody who may not read there any more goes. A private room goes with the last of its people, and always has an owner.
+    /// Restores the room's invariants after a role change: a user who may no longer read it is removed, and a private
+    /// room is deleted with its last member or otherwise always has an owner.
     fn after_place(&mut self, id: RoomId, person: AccountId) {
         let Some(room) = self.rooms.get(id) else { return };
         let group = room.group.as_deref();
@@ -216,7 +217,7 @@ impl State {
             _ if !is_private => {}
             None => self.remove_room(id),
             Some((heir, standing)) if standing < Standing::Owner && needs_owner => {
-                // There is room for whoever is there already.
+                // Cannot fail: the account is already a member.
                 let _ = self.rooms.place(id, heir, Some(Standing::Owner));
             }
             Some(_) => {}
@@ -230,7 +231,8 @@ impl State {
         }
     }
 
-    /// These sessions aren't in the room any more. Looks at every session, as few commands do.
+    /// Removes the sessions with a matching key from a room. This scans all sessions, which is acceptable because few
+    /// commands need it.
     fn empty_seats(&mut self, id: RoomId, is_meant: impl Fn(&State, &KeyId) -> bool) {
         if self.rooms.get(id).is_none_or(|room| room.members() == 0) {
             return;
@@ -246,13 +248,13 @@ impl State {
         }
     }
 
-    /// An account is no more: neither are the rooms that only it was in.
+    /// Removes a deleted account from its private rooms, and deletes those in which it was the only member.
     pub(super) fn leave_groups(&mut self, person: AccountId, items: &mut Items) {
         let rooms: Vec<RoomId> = self.rooms.of(person).map(|room| room.id).collect();
-        // Ending the account's sessions has announced its departure in these rooms.
+        // Closing the account's sessions has already added a leave event to these rooms.
         let announced: BTreeSet<RoomId> = items.iter().map(|(room, ..)| *room).collect();
         for room in rooms {
-            // There is room for nobody.
+            // Cannot fail: removing a member never exceeds the limit.
             let _ = self.rooms.place(room, person, None);
             self.after_place(room, person);
             if !announced.contains(&room) {
@@ -272,7 +274,7 @@ impl State {
         let own = self.speaker(id)?;
         let there = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
         let privacy = there.privacy();
-        // Everybody's first room stays, and people who talk among themselves have no say over each other.
+        // The lobby cannot be changed, and no member of a direct message has authority over the others.
         if room == RoomId::LOBBY || privacy == Privacy::Direct {
             return Err(Code::NotPermitted);
         }
@@ -298,7 +300,7 @@ impl State {
             RoomChange::Archived(is_archived) => {
                 self.rooms.archive(room, *is_archived);
                 if *is_archived {
-                    // Nobody could take their messages any more.
+                    // Messages cannot be taken in an archived room, so its reminders would never stop.
                     self.reminders.end_all(room);
                 }
             }
@@ -331,7 +333,7 @@ impl State {
         }
     }
 
-    /// The last item of a room, if there is the room.
+    /// Returns the position of a room's latest event, or `None` if the room does not exist.
     #[must_use]
     pub fn end_of(&self, room: RoomId) -> Option<(RoomId, Position)> {
         self.rooms.get(room).map(|room| (room.id, room.position))

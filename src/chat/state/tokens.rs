@@ -89,8 +89,8 @@ impl State {
         self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, items).map(drop)
     }
 
-    /// Remembers tokens as revoked and login keys as `logins`, and ends the sessions that they still have under other
-    /// names than the account's.
+    /// Records tokens as revoked and login keys as `logins`, and closes any sessions that they still have under names
+    /// other than the account's.
     pub(super) fn retire_keys(&mut self, account: AccountId, keys: &[KeyId], logins: FormerKey) {
         if !self.is_hardened() {
             return;
@@ -102,7 +102,7 @@ impl State {
         }
         let aliases = self.sessions.all().filter(|session| keys.contains(&session.key));
         for session in aliases.cloned().collect::<Vec<_>>() {
-            // No event announces this: the log entry has only the account's name.
+            // No event announces this, because the log entry has only the account's name.
             for room in session.rooms() {
                 if let Some(room) = self.rooms.get_mut(*room) {
                     room.exit(&session.name.folded);
@@ -113,13 +113,13 @@ impl State {
         }
     }
 
-    /// Returns whether a guest who names a room may mean a private room of the account that its key
-    /// belonged to. A script does not notice that it has become a guest.
+    /// Returns whether a room name sent by a guest may refer to a private room of the account that its key belonged to.
+    /// A script does not notice that it has become a guest.
     pub(crate) fn may_mean_private_room(&self, key: &KeyId, folded: &str) -> bool {
         match self.accounts.former_keys.entry(key) {
             None => false,
             Some(&Entry { owner: Owner::Account(account), rank, .. }) if self.accounts.get(account).is_some() => {
-                // The answer must not reveal rooms that were created later.
+                // The response must not reveal rooms that were created later.
                 self.rooms.private_meanings(account, folded).any(|room| room.0 <= rank)
             }
             Some(_) => self.rooms.named(folded).is_none(),

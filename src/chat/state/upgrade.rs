@@ -1,4 +1,4 @@
-//! Converts the state when the feature level rises. Entries before that point keep their results.
+//! Migrates the state when the feature level is raised. Entries before that point keep their results.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ impl State {
         }
     }
 
-    /// Binds everything that went by name to the account or room that has the name now.
+    /// Binds everything that was identified by name to the account or room that has the name now.
     fn harden(&mut self) {
         self.rooms.private.tracks_history = true;
         for key in self.accounts.all_keys().map(|(id, _)| *id).collect::<Vec<_>>() {
@@ -40,7 +40,7 @@ impl State {
             self.rooms.owners.charge(room, Owner::Network(origin));
         }
 
-        // A reminder has only the name as it was shown, and apply must not depend on Unicode case tables.
+        // A reminder stores only the display name, and `apply` must not depend on Unicode case tables.
         let by_name: BTreeMap<_, _> =
             self.accounts.all().map(|account| (account.name.shown.to_ascii_lowercase(), account.id)).collect();
         let creators = self.reminders.all().map(|(_, room, seq, reminder)| {

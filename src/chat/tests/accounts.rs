@@ -1,4 +1,4 @@
-//! Accounts: whose a name is, who may do what, and what happens when that changes.
+//! Tests of accounts: name ownership, permissions, and the effects of changing them.
 
 use super::*;
 use crate::chat::accounts::Account;
@@ -14,7 +14,7 @@ impl Log {
         let applied = self.apply(&Command::Account(command.into()));
         match applied.result {
             Reply::Account { result, .. } => (result, applied.items.len()),
-            other => panic!("a change is answered by Account, not {other:?}"),
+            other => panic!("expected Reply::Account, got {other:?}"),
         }
     }
 
@@ -25,7 +25,7 @@ impl Log {
     }
 
     pub(super) fn account(&self, user: &str) -> &Account {
-        self.state.accounts().named(user).expect("an account")
+        self.state.accounts().named(user).expect("account should exist")
     }
 
     pub(super) fn admit(&mut self, auth: Auth) {
@@ -38,41 +38,45 @@ pub(super) fn new_key(n: u8) -> NewKey {
 }
 
 #[test]
-fn an_account_has_its_name_also_while_nobody_is_there() {
+fn account_reserves_its_name_without_a_session() {
     let mut log = Log::new();
     let ann = log.open("Ann", 1);
     assert_eq!(log.register(By::Nobody, "ann", 2), Err(Code::NameTaken), "a guest keeps the name that it holds");
     assert_eq!(log.register(By::Nobody, "ann", 1), Ok(()));
-    assert_eq!(log.register(By::Nobody, "ann", 1), Ok(()), "asked again");
+    assert_eq!(log.register(By::Nobody, "ann", 1), Ok(()), "a retry should succeed");
     assert!(matches!(log.say(ann, LOBBY, "still here"), Outcome::Posted { .. }));
     log.close(ann);
     assert_eq!(log.try_open("ann", 2, 2), Err(Code::NameOwned));
     assert_eq!(log.register(By::Nobody, "bob", 1), Err(Code::HasAccount));
-    log.try_open("ann", 1, 3).expect("its own");
+    log.try_open("ann", 1, 3).expect("the account's key should get its name");
 }
 
 #[test]
-fn every_key_of_an_account_has_its_name_until_it_is_removed() {
+fn every_key_of_an_account_can_use_its_name_until_removed() {
     let mut log = Log::new();
     log.register(By::Nobody, "ann", 1).unwrap();
     let account = log.account("ann").id;
     let add = |generation, n| Change::AddKey { account, generation, key: new_key(n) };
-    assert_eq!(log.change(By::Nobody, "ann", add(1, 2)).0, Err(Code::WrongPassword), "the password is another by now");
+    assert_eq!(
+        log.change(By::Nobody, "ann", add(1, 2)).0,
+        Err(Code::WrongPassword),
+        "password generation does not match"
+    );
     assert_eq!(log.change(By::Key(key(9)), "ann", add(0, 2)).0, Err(Code::LoginNeeded));
     assert_eq!(log.change(By::Nobody, "ann", add(0, 2)).0, Ok(()));
     let (home, work) = (log.open("ann", 1), log.try_open("ann", 2, 2).unwrap());
     log.join(home, "lobby");
     log.join(work, "lobby");
     let remove = |n| Change::RemoveKeys { account, keys: vec![key(n)] };
-    assert_eq!(log.change(By::Key(key(1)), "ann", remove(2)), (Ok(()), 0), "the other one is still in the room");
+    assert_eq!(log.change(By::Key(key(1)), "ann", remove(2)), (Ok(()), 0), "the other session is still in the room");
     assert!(log.state.session(work).is_none() && log.state.session(home).is_some());
     assert_eq!(log.try_open("ann", 2, 4), Err(Code::NameOwned));
-    assert_eq!(log.change(By::Key(key(1)), "ann", remove(1)), (Ok(()), 1), "the last one leaves it");
+    assert_eq!(log.change(By::Key(key(1)), "ann", remove(1)), (Ok(()), 1), "the last session should leave the room");
     assert_eq!(log.state.users_in(LOBBY), Vec::<String>::new());
 }
 
 #[test]
-fn who_is_suspended_or_deleted_does_nothing_more() {
+fn suspended_or_deleted_account_loses_access() {
     let mut log = Log::new();
     log.register(By::Nobody, "ann", 1).unwrap();
     let account = log.account("ann").id;
@@ -80,36 +84,40 @@ fn who_is_suspended_or_deleted_does_nothing_more() {
     log.join(ann, "lobby");
     let suspend = |is_suspended| Change::Suspend { account, is_suspended };
     assert_eq!(log.change(By::Key(key(1)), "ann", suspend(true)).0, Err(Code::NotPermitted));
-    // She leaves the lobby, and it goes on record.
+    // One leave event in the lobby and one audit entry.
     assert_eq!(log.change(By::Operator, "ann", suspend(true)), (Ok(()), 2));
     assert_eq!(log.try_open("ann", 1, 2), Err(Code::Suspended));
     assert_eq!(log.try_open("other", 1, 2), Err(Code::Suspended));
-    assert_eq!(log.change(By::Operator, "ann", suspend(true)), (Ok(()), 0), "nothing new");
+    assert_eq!(
+        log.change(By::Operator, "ann", suspend(true)),
+        (Ok(()), 0),
+        "a repeated change should produce no events"
+    );
     assert_eq!(log.change(By::Operator, "ann", suspend(false)).0, Ok(()));
-    log.try_open("ann", 1, 3).expect("back again");
+    log.try_open("ann", 1, 3).expect("account should be reinstated");
     assert_eq!(log.change(By::Operator, "ann", Change::Delete { account }).0, Ok(()));
-    log.try_open("ann", 2, 4).expect("a name that is free");
+    log.try_open("ann", 2, 4).expect("name should be free");
 }
 
 #[test]
-fn guests_lose_what_the_cluster_no_longer_grants() {
+fn stricter_auth_mode_restricts_existing_guests() {
     let mut log = Log::new();
     let guest = log.open("guest", 1);
     log.register(By::Nobody, "ann", 2).unwrap();
     let ann = log.try_open("someone", 2, 2).unwrap();
-    assert_eq!(&*log.state.session(ann).unwrap().name.shown, "someone", "as she asked for it");
+    assert_eq!(&*log.state.session(ann).unwrap().name.shown, "someone", "open mode should keep the requested name");
     log.admit(Auth::Accounts);
     assert_eq!(log.say(guest, LOBBY, "hello"), Outcome::Refused(Code::LoginNeeded));
     assert_eq!(log.try_open("other", 3, 3), Err(Code::LoginNeeded));
     let ann = log.try_open("someone", 2, 4).unwrap();
-    assert_eq!(&*log.state.session(ann).unwrap().name.shown, "ann", "who one is stands in the name");
+    assert_eq!(&*log.state.session(ann).unwrap().name.shown, "ann", "the account's name should be enforced");
     assert_eq!(log.rename(ann, "bob").0, Outcome::Refused(Code::NotPermitted));
     assert!(matches!(log.say(ann, LOBBY, "hello"), Outcome::Posted { .. }));
     assert_eq!(log.register(By::Nobody, "bob", 3), Err(Code::BadInvitation));
 }
 
 #[test]
-fn a_guessed_name_gives_way_to_that_of_the_account() {
+fn account_name_overrides_a_guessed_name() {
     let mut log = Log::new();
     log.register(By::Nobody, "ann", 1).unwrap();
     let open = |is_guess, n| Open {
@@ -122,14 +130,14 @@ fn a_guessed_name_gives_way_to_that_of_the_account() {
     for (is_guess, wanted) in [(true, "ann"), (false, "root")] {
         let n = 1 + u8::from(is_guess);
         let Reply::Opened { result: Ok(id), .. } = log.apply(&Command::Open(open(is_guess, n))).result else {
-            panic!("it may");
+            panic!("session should have been opened");
         };
         assert_eq!(&*log.state.session(id).unwrap().name.shown, wanted);
     }
 }
 
 #[test]
-fn a_key_reaches_as_far_as_it_was_given() {
+fn token_is_limited_by_its_scope_and_expiry() {
     let mut log = Log::new();
     log.register(By::Nobody, "ann", 1).unwrap();
     let account = log.account("ann").id;
@@ -146,13 +154,21 @@ fn a_key_reaches_as_far_as_it_was_given() {
     assert!(matches!(log.say(ci, ops, "built"), Outcome::Posted { .. }));
     assert_eq!(log.say(ci, LOBBY, "hello"), Outcome::Refused(Code::NotPermitted));
     let more = Change::AddKey { account, generation: 0, key: new_key(3) };
-    assert_eq!(log.change(By::Key(key(2)), "ann", more).0, Err(Code::NotPermitted), "a token makes no tokens");
+    assert_eq!(
+        log.change(By::Key(key(2)), "ann", more).0,
+        Err(Code::NotPermitted),
+        "a restricted token must not issue tokens"
+    );
     log.age_ms += 100;
-    assert_eq!(log.say(ci, ops, "too late"), Outcome::Refused(Code::LoginNeeded), "not as a guest under her name");
+    assert_eq!(
+        log.say(ci, ops, "too late"),
+        Outcome::Refused(Code::LoginNeeded),
+        "an expired token must not post as a guest"
+    );
 }
 
 #[test]
-fn an_invitation_is_good_for_so_many_and_so_long() {
+fn invitation_is_limited_by_uses_and_expiry() {
     let mut log = Log::new();
     log.admit(Auth::Closed);
     let code = key(77);
@@ -167,7 +183,7 @@ fn an_invitation_is_good_for_so_many_and_so_long() {
     assert_eq!(
         [register(&mut log, "ann", 1), register(&mut log, "ann", 1)],
         [Ok(()); 2],
-        "asked again, it counts once"
+        "a retry should consume only one use"
     );
     assert_eq!(register(&mut log, "bob", 2), Ok(()));
     assert_eq!(register(&mut log, "cy", 3), Err(Code::BadInvitation));
@@ -177,15 +193,19 @@ fn an_invitation_is_good_for_so_many_and_so_long() {
 }
 
 #[test]
-fn what_administrators_did_stands_in_a_room_of_their_own() {
+fn administrative_changes_are_written_to_the_audit_log() {
     let mut log = Log::new();
     let add =
         |user: &str, rank| Change::Register { name: name(user), password: None, rank, key: None, invitation: None };
     assert_eq!(log.change(By::Operator, "ann", add("ann", Rank::Administrator)), (Ok(()), 1));
-    assert_eq!(log.change(By::Operator, "ann", add("ann", Rank::Administrator)), (Ok(()), 0), "once");
+    assert_eq!(
+        log.change(By::Operator, "ann", add("ann", Rank::Administrator)),
+        (Ok(()), 0),
+        "a retry should not be audited"
+    );
     let record = log.state.room_named(None, RECORD).unwrap().clone();
     assert_eq!((record.position, record.seq), (Position(1), Seq(1)));
-    // What they do to themselves, too, but for the own keys.
+    // Changes to an administrator's own account are audited too, except for changes to their own keys.
     let account = log.account("ann").id;
     assert_eq!(
         log.change(By::Operator, "ann", Change::AddKey { account, generation: 0, key: new_key(7) }),
@@ -194,7 +214,7 @@ fn what_administrators_did_stands_in_a_room_of_their_own() {
     let ann = By::Key(key(7));
     assert_eq!(log.change(ann, "ann", Change::AddKey { account, generation: 0, key: new_key(8) }), (Ok(()), 0));
     assert_eq!(log.change(ann, "ann", Change::Rank { account, rank: Rank::Member }), (Ok(()), 1));
-    // Asked for again, there is an account of this rank, whatever it was.
+    // Adding an existing account raises its role to the requested one, but never lowers it.
     assert_eq!(log.change(By::Operator, "ann", add("ann", Rank::Administrator)), (Ok(()), 1));
     assert_eq!(log.change(By::Operator, "ann", add("ann", Rank::Member)), (Ok(()), 0));
     assert_eq!(log.account("ann").rank, Rank::Administrator);
@@ -204,7 +224,7 @@ fn what_administrators_did_stands_in_a_room_of_their_own() {
 }
 
 #[test]
-fn one_network_cannot_use_up_what_is_there_for_all() {
+fn sessions_and_rooms_are_limited_per_network() {
     let mut log = Log::new();
     let open = |log: &mut Log, n: u32, origin| {
         let mut secret = [0; 16];
@@ -221,10 +241,10 @@ fn one_network_cannot_use_up_what_is_there_for_all() {
         open(&mut log, n, Origin(9)).unwrap();
     }
     assert_eq!(open(&mut log, most + 1, Origin(9)), Err(Code::TooManySessions));
-    open(&mut log, most + 2, Origin(0)).expect("this machine's own");
-    open(&mut log, most + 3, Origin(8)).expect("another network");
+    open(&mut log, most + 2, Origin(0)).expect("local sessions should not be limited");
+    open(&mut log, most + 3, Origin(8)).expect("other networks should not be affected");
     log.close(first);
-    let session = open(&mut log, most + 4, Origin(9)).expect("there is room again");
+    let session = open(&mut log, most + 4, Origin(9)).expect("closing a session should free its slot");
     let make = |log: &mut Log, room: u32| {
         let act = Act::Create { room: name(&format!("room{room}")), or_find: false };
         log.next(session, |head, user| Command::Act(Numbered { head, user, act })).0
@@ -236,7 +256,7 @@ fn one_network_cannot_use_up_what_is_there_for_all() {
 }
 
 #[test]
-fn a_change_that_comes_again_after_another_does_nothing() {
+fn delayed_retry_does_not_undo_a_later_change() {
     let mut log = Log::new();
     log.register(By::Nobody, "ann", 1).unwrap();
     let account = log.account("ann").id;
@@ -248,12 +268,12 @@ fn a_change_that_comes_again_after_another_does_nothing() {
         log.account("ann").is_suspended
     };
     assert!(suspend(101, true) && !suspend(102, false));
-    assert!(!suspend(101, true), "it was on its way for long");
+    assert!(!suspend(101, true), "the delayed retry should have no effect");
     assert!(suspend(103, true));
 }
 
 #[test]
-fn a_network_is_kept_out_until_it_is_let_in_or_its_time_is_over() {
+fn network_ban_lasts_until_lifted_or_expired() {
     let mut log = Log::new();
     let network: Network = "192.0.2.0/24".parse().unwrap();
     let from = Origin::of("192.0.2.7".parse().unwrap());
@@ -263,7 +283,7 @@ fn a_network_is_kept_out_until_it_is_let_in_or_its_time_is_over() {
     assert_eq!(log.change(By::Operator, "", ban(expires_ms)), (Ok(()), 1));
     let kept_out = |log: &Log, now_ms| log.state.bans().keep_out(from, now_ms);
     assert!(kept_out(&log, expires_ms - 1) && !kept_out(&log, expires_ms));
-    assert_eq!(log.change(By::Operator, "", ban(0)), (Ok(()), 1), "for longer");
+    assert_eq!(log.change(By::Operator, "", ban(0)), (Ok(()), 1), "the ban should be extended");
     assert_eq!(log.change(By::Operator, "", ban(0)), (Ok(()), 0));
     assert!(kept_out(&log, u64::MAX) && !log.state.bans().keep_out(Origin(0), 0));
     let unban = || Change::Unban { network };

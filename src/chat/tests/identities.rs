@@ -1,4 +1,4 @@
-//! Feature level 6: rights go by id instead of by name, and end when their basis does.
+//! Feature level 6: permissions are bound to ids instead of names, and end when the key or role behind them does.
 
 use super::accounts::new_key;
 use super::rooms::{is_posted, people};
@@ -13,7 +13,7 @@ pub(super) fn hardened() -> (Log, [SessionId; 3]) {
     (log, sessions)
 }
 
-/// A message as the log holds it.
+/// A message as stored in the log.
 type Stored = (Command<'static>, Stamp, Placed);
 
 impl Log {
@@ -128,7 +128,7 @@ fn a_token_creates_its_room_once() {
 }
 
 #[test]
-fn the_former_name_of_a_private_room_leads_nowhere() {
+fn former_name_of_a_private_room_is_rejected() {
     let losses: [fn(RoomId) -> Act<'static>; 4] = [
         |room| Act::Change { room, change: RoomChange::Name(name("other")) },
         |room| Act::Change { room, change: RoomChange::Deleted },
@@ -153,7 +153,7 @@ fn the_former_name_of_a_private_room_leads_nowhere() {
 }
 
 #[test]
-fn a_former_name_returns_with_its_room_or_on_request() {
+fn former_name_is_usable_again_with_its_room_or_on_request() {
     let (mut log, [ann, bob, _]) = hardened();
     let pay = log.gather(ann, Some("pay"), &["bob"]).unwrap();
     log.place(ann, pay, "bob", None);
@@ -380,7 +380,7 @@ fn a_member_can_leave_a_direct_message_and_no_other_takes_it_over() {
 }
 
 #[test]
-fn an_ambiguous_name_does_not_fall_to_the_room_that_remains() {
+fn ambiguous_name_does_not_pass_to_the_remaining_room() {
     let (mut log, [ann, bob, cy]) = hardened();
     log.gather(bob, Some("incident"), &["ann"]).unwrap();
     let real = log.gather(cy, Some("incident"), &["ann"]).unwrap();
@@ -389,7 +389,7 @@ fn an_ambiguous_name_does_not_fall_to_the_room_that_remains() {
 }
 
 #[test]
-fn the_name_of_a_public_room_does_not_pass_to_a_private_one_unasked() {
+fn public_room_name_does_not_pass_to_a_private_room_implicitly() {
     for invites_first in [false, true] {
         let (mut log, [ann, bob, cy]) = hardened();
         let private = log.gather(bob, Some("ops"), &[]).unwrap();
@@ -536,7 +536,7 @@ fn a_later_public_room_does_not_capture_the_name_for_new_members() {
 }
 
 #[test]
-fn a_numbered_name_does_not_capture_a_private_room_that_is_called_so() {
+fn numbered_name_does_not_capture_a_private_room_with_that_literal_name() {
     let (mut log, [ann, bob, _]) = people();
     let literal = format!("v~{}", log.state.applied().0 + 3);
     let own = log.gather(ann, Some(&literal), &[]).unwrap();

@@ -1,4 +1,4 @@
-//! The state as rows: nothing is lost on the way, and no rows make a state that isn't sound.
+//! Snapshot tests: the round trip loses nothing, and no input produces a state that violates the invariants.
 
 use super::random::{check, random_command, random_stamp};
 use super::*;
@@ -17,7 +17,7 @@ pub(super) fn build(rows: impl IntoIterator<Item = Row>) -> Result<State, ImageE
     builder.finish()
 }
 
-/// Goes on with a random history for so many entries.
+/// Extends a random history by `entries` entries.
 fn go_on(rng: &mut Rng, state: &mut State, age_ms: &mut u64, entries: u64) {
     for _ in 0..entries {
         let index = state.applied().next();
@@ -40,7 +40,7 @@ fn history(rng: &mut Rng, entries: u64) -> (State, u64) {
 }
 
 #[test]
-fn a_state_of_rows_is_the_state_and_goes_on_as_it_would() {
+fn snapshot_round_trip_preserves_the_state() {
     assert_eq!(build(State::new().rows()), Ok(State::new()));
     for seed in 0..60 {
         let mut rng = Rng::new(seed);
@@ -71,7 +71,7 @@ fn a_room_may_have_more_messages_than_the_log_has_entries() {
 }
 
 #[test]
-fn a_name_is_in_memory_once_after_rows_as_before() {
+fn restored_names_share_memory_like_the_originals() {
     let mut log = Log::new();
     let ann = log.open("Ann", 1);
     log.join(ann, "lobby");
@@ -80,7 +80,7 @@ fn a_name_is_in_memory_once_after_rows_as_before() {
         let (session, room) = (state.session(ann).unwrap(), state.room(RoomId::LOBBY).unwrap());
         assert!(Arc::ptr_eq(&room.name.shown, &room.name.folded));
         let Some(Outcome::Room { name: told, topic, .. }) = session.outcome(session.last) else {
-            panic!("no outcome");
+            panic!("expected a room outcome");
         };
         assert!(Arc::ptr_eq(told, &room.name.shown) && Arc::ptr_eq(topic, &room.topic));
         let held = state.names.named("ann").unwrap();
@@ -90,7 +90,7 @@ fn a_name_is_in_memory_once_after_rows_as_before() {
 }
 
 #[test]
-fn a_session_with_all_its_outcomes_and_a_full_room_fit_in_rows() {
+fn large_sessions_and_rooms_are_split_across_rows() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     for _ in 0..=limits::SESSION_RESULTS_MAX {
@@ -98,7 +98,7 @@ fn a_session_with_all_its_outcomes_and_a_full_room_fit_in_rows() {
     }
     for n in 0..600 {
         let id = log.open(&format!("user{n}"), 2);
-        // The secrets of `open` are one byte; these people need one each.
+        // `open` derives the secret from one byte, but each of these users needs a distinct one.
         if n == 0 {
             log.close(id);
         }
@@ -110,7 +110,7 @@ fn a_session_with_all_its_outcomes_and_a_full_room_fit_in_rows() {
             ..Open::default()
         });
         let Reply::Opened { result: Ok(id), .. } = log.apply(&command).result else {
-            panic!("it is free");
+            panic!("name should be free");
         };
         log.join(id, "lobby");
     }
@@ -122,7 +122,7 @@ fn a_session_with_all_its_outcomes_and_a_full_room_fit_in_rows() {
     assert_eq!(build(rows), Ok(log.state));
 }
 
-/// Makes the rows wrong in one place, perhaps in a way that doesn't matter.
+/// Corrupts the rows in one place, possibly harmlessly.
 fn spoil(rng: &mut Rng, rows: &mut Vec<Row>) {
     let at = rng.below(rows.len() as u64) as usize;
     let other = rng.below(rows.len() as u64) as usize;
@@ -146,7 +146,7 @@ fn spoil_number(rng: &mut Rng, number: &mut u64) {
 fn spoil_name(rng: &mut Rng, name: &mut Name) {
     match rng.below(3) {
         0 => name.folded = rng.pick(&["ann", "bob", "x", ""]).copied().unwrap_or("ann").into(),
-        // How a name is shown is free, only its length isn't.
+        // Any display name is valid unless it is too long.
         1 => name.shown = "y".repeat(rng.between(65, 100) as usize).into(),
         _ => name.folded = "y".repeat(rng.below(100) as usize).into(),
     }
@@ -239,7 +239,7 @@ fn spoil_row(rng: &mut Rng, row: &mut Row) {
 }
 
 #[test]
-fn whatever_rows_say_a_state_that_comes_of_them_is_sound_and_goes_on() {
+fn corrupt_rows_are_rejected_or_produce_a_valid_state() {
     let (mut refused, mut built) = (0, 0);
     for seed in 0..40 {
         let mut rng = Rng::new(seed);
@@ -259,29 +259,29 @@ fn whatever_rows_say_a_state_that_comes_of_them_is_sound_and_goes_on() {
             built += 1;
             check(&state);
             assert_eq!(build(state.rows()).as_ref(), Ok(&state));
-            // A history that has used up all indexes or ages ends here.
+            // Skip states that are close to running out of indexes or log ages.
             if state.applied().0 < u64::MAX / 2 && state.clock().age_ms < u64::MAX / 2 {
                 go_on(&mut rng, &mut state, &mut age_ms, 30);
                 check(&state);
             }
         }
     }
-    assert!(refused > 400 && built > 100, "{refused} refused, {built} built");
+    assert!(refused > 400 && built > 100, "{refused} rejected, {built} built");
 }
 
 #[test]
-fn after_an_error_nothing_comes_of_the_rows() {
+fn builder_keeps_failing_after_an_error() {
     let mut builder = Builder::new();
-    assert_eq!(Builder::new().finish(), Err(ImageError::Missing("the head")));
+    assert_eq!(Builder::new().finish(), Err(ImageError::Missing("head row")));
     assert!(builder.take(Row::Names(vec![name("ann")])).is_err());
     for row in State::new().rows() {
-        assert_eq!(builder.take(row), Err(ImageError::Order("a kind of rows")));
+        assert_eq!(builder.take(row), Err(ImageError::Order("row type")));
     }
-    assert_eq!(builder.finish(), Err(ImageError::Order("a kind of rows")));
+    assert_eq!(builder.finish(), Err(ImageError::Order("row type")));
 }
 
 #[test]
-fn what_contradicts_itself_is_refused() {
+fn inconsistent_rows_are_rejected() {
     let mut log = Log::new();
     let ann = log.open("ann", 1);
     log.join(ann, "lobby");
@@ -299,25 +299,25 @@ fn what_contradicts_itself_is_refused() {
             rooms.clear();
         }
     });
-    assert_eq!(nobody, Err(ImageError::Contradiction("a member without a session")));
+    assert_eq!(nobody, Err(ImageError::Contradiction("room member has no session")));
     let nameless = spoilt(&|row| {
         if let Row::Session { named, .. } = row {
             *named = false;
         }
     });
-    assert_eq!(nameless, Err(ImageError::Contradiction("a session without a name in a room")));
+    assert_eq!(nameless, Err(ImageError::Contradiction("session without a name is in a room")));
     let ahead = spoilt(&|row| {
         if let Row::Session { last, .. } = row {
             last.0 = u64::MAX;
         }
     });
-    assert_eq!(ahead, Err(ImageError::Contradiction("a session ahead of the log")));
+    assert_eq!(ahead, Err(ImageError::Contradiction("session is ahead of the log")));
     let unshown = build(rows.iter().filter(|row| !matches!(row, Row::Members { .. })).cloned());
-    assert_eq!(unshown, Err(ImageError::Missing("how a member is shown")));
+    assert_eq!(unshown, Err(ImageError::Missing("display name of a room member")));
     let more = spoilt(&|row| {
         if let Row::Head { messages, .. } = row {
             *messages += 1;
         }
     });
-    assert_eq!(more, Err(ImageError::Contradiction("the number of all messages")));
+    assert_eq!(more, Err(ImageError::Contradiction("total message count")));
 }

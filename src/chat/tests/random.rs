@@ -1,4 +1,4 @@
-//! Random histories: they find what no list of cases would.
+//! Randomized histories, which find bugs that hand-written cases miss.
 
 use super::*;
 use crate::chat::command::{LeaderCommand, Open, ServerCommand};
@@ -10,7 +10,8 @@ use crate::talk::{
 use crate::types::{AccountId, FeatureLevel, Network, Origin};
 use std::collections::BTreeMap;
 
-/// Mostly sensible commands of few sessions, names, rooms and keys, so that they meet; some senseless ones.
+/// Generates a command that is usually valid. Sessions, names, rooms and keys come from small sets, so that commands
+/// interact.
 pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     let sessions: Vec<SessionId> = state.sessions().ids().collect();
     let id = rng.pick(&sessions).copied().unwrap_or(SessionId(rng.below(4)));
@@ -51,7 +52,7 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
         }),
         21 => Command::Server(ServerCommand::Skip { head, code: Code::BadText }),
         23 => Command::Server(ServerCommand::Touch {
-            server: ServerId::new("server1").expect("an id"),
+            server: ServerId::new("valid server id").expect("an id"),
             sessions: sessions.iter().copied().filter(|_| rng.chance(50)).collect(),
         }),
         24 if rng.chance(50) => {
@@ -120,7 +121,7 @@ fn random_operation(
             let seq = Seq(rng.below(state.room(room).map_or(0, |room| room.seq.0) + 2));
             let reminder = Amendment::Reminder { text: "x".into(), every_ms: rng.between(60_000, 90_000) };
             let amendments = [Amendment::Text("new".into()), Amendment::Deleted, Amendment::Taken, reminder];
-            let amendment = rng.pick(&amendments).cloned().expect("some");
+            let amendment = rng.pick(&amendments).cloned().expect("list is not empty");
             Act::Amend { room, seq, amendment }
         }
         _ => Act::Post {
@@ -133,7 +134,7 @@ fn random_operation(
 
 const AUTHS: [Auth; 4] = [Auth::Open, Auth::Open, Auth::Accounts, Auth::Closed];
 
-/// A change by anybody, of anything that there is or isn't.
+/// Generates an account change with a random requester and a target that may not exist.
 fn random_change(rng: &mut Rng, state: &State, name: Name) -> AccountCommand<'static> {
     let accounts: Vec<AccountId> = state.accounts().after("").map(|account| account.id).collect();
     let account = rng.pick(&accounts).copied().unwrap_or(AccountId(rng.below(5)));
@@ -155,7 +156,7 @@ fn random_change(rng: &mut Rng, state: &State, name: Name) -> AccountCommand<'st
     let shown =
         state.accounts().get(account).map_or_else(|| name.shown.to_string(), |account| account.name.shown.to_string());
     let network: Network =
-        rng.pick(&["192.0.2.7", "192.0.2.0/24", "2001:db8::/48"]).expect("some").parse().expect("one");
+        rng.pick(&["192.0.2.7", "192.0.2.0/24", "2001:db8::/48"]).expect("not empty").parse().expect("valid network");
     let change = match rng.below(14) {
         0..=3 => {
             let (key, invitation) = (rng.chance(70).then_some(new), rng.chance(50).then_some(id));
@@ -188,23 +189,23 @@ pub(super) fn random_stamp(rng: &mut Rng, age_ms: &mut u64) -> Stamp {
     }
 }
 
-/// What holds of every state, whatever was applied.
+/// Asserts the invariants that hold for every state.
 pub(super) fn check(state: &State) {
     let mut holders: BTreeMap<String, (KeyId, u32)> = BTreeMap::new();
     for id in state.sessions().ids() {
-        let session = state.session(id).expect("it is listed");
+        let session = state.session(id).expect("listed session should exist");
         assert!(session.outcomes() <= limits::SESSION_RESULTS_MAX);
         assert_eq!(state.session_by_secret(&session.secret), Some(id));
         if session.named {
-            let by = state.accounts().holder(&session.name.folded, session.key).expect("a name of its own");
+            let by = state.accounts().holder(&session.name.folded, session.key).expect("session should own its name");
             let holder = holders.entry(session.name.folded.to_string()).or_insert((by, 0));
-            assert_eq!(holder.0, by, "two hold one name");
+            assert_eq!(holder.0, by, "two keys hold the same name");
             holder.1 += 1;
         } else {
-            assert!(session.rooms().is_empty(), "who has no name is nowhere");
+            assert!(session.rooms().is_empty(), "a session without a name must not be in a room");
         }
     }
-    assert_eq!(state.sizes().1, holders.len(), "a name is held by nobody");
+    assert_eq!(state.sizes().1, holders.len(), "a name in use has no session");
     for room in state.rooms_after(RoomId(0)) {
         let mut there: Vec<String> = state
             .sessions()
@@ -223,7 +224,7 @@ pub(super) fn check(state: &State) {
 }
 
 #[test]
-fn random_histories_are_total_gapless_exactly_once_and_the_same_everywhere() {
+fn random_histories_are_deterministic_gapless_and_exactly_once() {
     for seed in 0..60 {
         let mut rng = Rng::new(seed);
         let mut state = State::new();
@@ -250,11 +251,11 @@ fn random_histories_are_total_gapless_exactly_once_and_the_same_everywhere() {
 
             let mut last_room = RoomId(0);
             for (room, position, seq) in applied.items.iter() {
-                assert!(*room > last_room, "at most one item a room, by room");
+                assert!(*room > last_room, "expected at most one event per room, in room order");
                 last_room = *room;
                 let at = rooms.entry(*room).or_default();
                 at.0 = at.0.next();
-                assert_eq!(*position, at.0, "seed {seed} entry {n}: positions have no gaps");
+                assert_eq!(*position, at.0, "seed {seed} entry {n}: gap in positions");
                 let is_record = state.room(*room).is_some_and(|room| *room.name.folded == *RECORD);
                 let is_message = is_record
                     || matches!(
@@ -266,7 +267,7 @@ fn random_histories_are_total_gapless_exactly_once_and_the_same_everywhere() {
                     at.1 = at.1.next();
                 }
                 assert_eq!(*seq, if is_message { at.1 } else { Seq(0) });
-                assert!(command.item(&stamp, (*room, *position, *seq)).is_some(), "an item says something");
+                assert!(command.item(&stamp, (*room, *position, *seq)).is_some(), "command should produce an event");
             }
             if let Reply::Act { session, seq, fate } = &applied.result {
                 assert_eq!((*session, *seq), command.head().map(|head| (head.session, head.seq)).unwrap());
@@ -295,7 +296,7 @@ fn random_histories_are_total_gapless_exactly_once_and_the_same_everywhere() {
 }
 
 #[test]
-fn what_is_due_comes_to_an_end() {
+fn due_commands_eventually_remove_everything() {
     let mut rng = Rng::new(7);
     let mut log = Log::new();
     for _ in 0..400 {
@@ -305,12 +306,12 @@ fn what_is_due_comes_to_an_end() {
     log.apply(&Command::Leader(LeaderCommand::Settings(Settings::default())));
     log.age_ms += 2 * limits::SESSION_EXPIRY_DEFAULT.as_ms();
     log.settle();
-    assert_eq!(log.state.sizes(), (0, 0, 0), "sessions, names and keys are all gone");
+    assert_eq!(log.state.sizes(), (0, 0, 0), "all sessions, names and keys should have expired");
     assert_eq!(log.state.next_due(), None);
 }
 
 #[test]
-fn a_different_decision_is_seen_in_the_digest_for_ever() {
+fn digests_stay_different_after_diverging() {
     let mut one = Log::new();
     let mut two = Log::new();
     let ann = one.open("ann", 1);

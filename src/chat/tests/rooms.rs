@@ -1,10 +1,10 @@
-//! Private rooms and their people, names and ends of rooms, and messages that change.
+//! Tests of private rooms, member roles, room changes and message amendments.
 
 use super::*;
 use crate::chat::accounts::Account;
 use crate::talk::{Amendment, Notice, Privacy, Rank, Reach, RoomChange, Standing};
 
-/// Ann, Bob and Cy, each with an account and a session.
+/// Sets up Ann, Bob and Cy, each with an account and a session.
 pub(super) fn people() -> (Log, [SessionId; 3]) {
     let mut log = Log::new();
     let names = ["ann", "bob", "cy"];
@@ -23,7 +23,7 @@ pub(super) fn people() -> (Log, [SessionId; 3]) {
 impl Log {
     pub(super) fn does(&mut self, id: SessionId, act: Act<'static>) -> Outcome {
         let (outcome, _) = self.next(id, |head, user| Command::Act(Numbered { head, user, act }));
-        assert_eq!(super::image::build(self.state.rows()).as_ref(), Ok(&self.state), "a checkpoint has all of it");
+        assert_eq!(super::image::build(self.state.rows()).as_ref(), Ok(&self.state), "snapshot should round-trip");
         outcome
     }
 
@@ -45,7 +45,7 @@ impl Log {
     }
 
     fn named(&self, user: &str) -> &Account {
-        self.state.accounts().named(user).expect("an account")
+        self.state.accounts().named(user).expect("account should exist")
     }
 }
 
@@ -54,10 +54,10 @@ pub(super) fn is_posted(outcome: &Outcome) -> bool {
 }
 
 #[test]
-fn a_private_room_is_not_there_for_others_whatever_they_try() {
+fn private_room_is_invisible_to_non_members() {
     let (mut log, [ann, bob, cy]) = people();
     let room = log.gather(ann, Some("plans"), &["bob"]).unwrap();
-    assert_eq!(log.gather(ann, Some("plans"), &[]), Err(Code::RoomExists), "she has one of that name");
+    assert_eq!(log.gather(ann, Some("plans"), &[]), Err(Code::RoomExists), "ann already has a room with that name");
     assert!(is_posted(&log.say(bob, room, "hello")));
     let nothing = refused(Code::NoSuchRoom);
     assert_eq!(log.say(cy, room, "me too"), nothing);
@@ -70,7 +70,7 @@ fn a_private_room_is_not_there_for_others_whatever_they_try() {
     assert_eq!(log.leave(cy, room).0, nothing);
     let guest = log.open("guest", 9);
     assert_eq!(log.does(guest, Act::Change { room, change: RoomChange::Deleted }), nothing);
-    // Nor does the name tell.
+    // Creating a room with the same name does not reveal it either.
     let own = log.does(cy, Act::Create { room: name("plans"), or_find: false });
     assert!(matches!(own, Outcome::Room { created: true, .. }), "{own:?}");
     assert_eq!(log.state.room_named(Some(log.named("bob").id), "plans").map(|room| room.id), Some(room));
@@ -78,7 +78,7 @@ fn a_private_room_is_not_there_for_others_whatever_they_try() {
 }
 
 #[test]
-fn nobody_takes_over_the_name_of_another_persons_room() {
+fn room_name_cannot_be_hijacked_by_another_room() {
     let (mut log, [ann, bob, cy]) = people();
     let older = log.gather(bob, Some("harmless"), &["ann"]).unwrap();
     let own = log.gather(ann, Some("plans"), &[]).unwrap();
@@ -91,7 +91,7 @@ fn nobody_takes_over_the_name_of_another_persons_room() {
         let numbered = format!("plans~{other}");
         assert_eq!(meant(log, &numbered), (other, numbered));
     };
-    let newer = log.gather(cy, Some("plans"), &["ann"]).expect("he learns nothing of hers");
+    let newer = log.gather(cy, Some("plans"), &["ann"]).expect("ann's room should be invisible to cy");
     stays_hers(&mut log, newer);
     log.place(cy, newer, "ann", None);
     assert_eq!(log.join(ann, &format!("plans~{newer}")).0, refused(Code::NoSuchRoom));
@@ -109,13 +109,13 @@ fn nobody_takes_over_the_name_of_another_persons_room() {
 }
 
 #[test]
-fn people_who_talk_among_themselves_have_one_room() {
+fn direct_message_is_created_once_per_set_of_users() {
     let (mut log, [ann, bob, cy]) = people();
     let room = log.gather(ann, None, &["Bob"]).unwrap();
     assert_eq!(log.gather(bob, None, &["ann"]), Ok(room));
     assert_eq!(&*log.state.room(room).unwrap().name.shown, "ann & bob");
     assert!(log.gather(cy, None, &["ann", "bob"]).is_ok_and(|other| other != room));
-    assert_eq!(log.gather(ann, None, &["ann"]), Err(Code::NoSuchAccount), "nobody to talk to");
+    assert_eq!(log.gather(ann, None, &["ann"]), Err(Code::NoSuchAccount), "a direct message needs another user");
     assert_eq!(log.place(ann, room, "cy", Some(Standing::Member)), refused(Code::NotPermitted));
     assert_eq!(log.place(ann, room, "ann", None), refused(Code::NotPermitted));
     let guest = log.open("guest", 9);
@@ -123,7 +123,7 @@ fn people_who_talk_among_themselves_have_one_room() {
 }
 
 #[test]
-fn nobody_rises_above_whom_they_may() {
+fn role_changes_cannot_escalate_privileges() {
     let (mut log, [ann, bob, cy]) = people();
     let room = log.gather(ann, Some("plans"), &["bob", "cy"]).unwrap();
     let no = refused(Code::NotPermitted);
@@ -137,8 +137,8 @@ fn nobody_rises_above_whom_they_may() {
     log.join(cy, "plans");
     assert_eq!(log.place(bob, room, "cy", Some(Standing::Banned)), Outcome::Done);
     assert_eq!(log.say(cy, room, "x"), refused(Code::NoSuchRoom));
-    assert_eq!(log.state.users_in(room), Vec::<String>::new(), "she has left");
-    // The room is handed on, and goes with the last.
+    assert_eq!(log.state.users_in(room), Vec::<String>::new(), "the banned user should have been removed");
+    // Ownership passes to the next member, and the room is deleted when the last one leaves.
     assert_eq!(log.place(ann, room, "ann", None), Outcome::Done);
     let group = log.state.room(room).unwrap().group.clone().unwrap();
     assert_eq!((group.privacy, group.standing(log.named("bob").id)), (Privacy::Members, Some(Standing::Owner)));
@@ -147,7 +147,7 @@ fn nobody_rises_above_whom_they_may() {
 }
 
 #[test]
-fn leaving_a_public_room_lifts_no_mute_and_no_ban() {
+fn leaving_a_public_room_does_not_lift_a_mute_or_ban() {
     let (mut log, [ann, bob, _]) = people();
     log.does(ann, Act::Create { room: name("ops"), or_find: false });
     let room = log.state.room_named(None, "ops").unwrap().id;
@@ -177,13 +177,13 @@ fn rooms_are_renamed_archived_and_deleted_by_their_owners() {
     let (messages, rooms) = (log.state.messages(), log.state.limited()[0].1);
     assert_eq!(log.does(ann, change(RoomChange::Deleted)), Outcome::Done);
     assert_eq!(log.say(bob, room, "x"), refused(Code::NoSuchRoom));
-    assert_eq!((log.state.messages(), log.state.limited()[0].1), (messages, rooms - 1), "its place is free");
+    assert_eq!((log.state.messages(), log.state.limited()[0].1), (messages, rooms - 1), "room count should decrease");
     let everybodys = Act::Change { room: LOBBY, change: RoomChange::Deleted };
     assert_eq!(log.does(ann, everybodys), refused(Code::NotPermitted));
 }
 
 #[test]
-fn a_message_is_changed_by_its_author_for_an_hour() {
+fn author_can_change_a_message_for_an_hour() {
     let (mut log, [ann, bob, _]) = people();
     log.say(ann, LOBBY, "hullo");
     log.say(bob, LOBBY, "hi");
@@ -202,7 +202,7 @@ fn a_message_is_changed_by_its_author_for_an_hour() {
 }
 
 #[test]
-fn a_room_is_reminded_until_somebody_sees_to_it() {
+fn reminder_repeats_until_the_message_is_taken() {
     let (mut log, [ann, bob, _]) = people();
     log.say(ann, LOBBY, "the disk is full");
     let minute = 60_000;
@@ -213,7 +213,7 @@ fn a_room_is_reminded_until_somebody_sees_to_it() {
     };
     let messages = |log: &Log| log.state.room(LOBBY).unwrap().seq.0;
     log.apply(&remind());
-    assert_eq!(messages(&log), 1, "before its time, as if an earlier leader had done it already");
+    assert_eq!(messages(&log), 1, "a reminder that is not due should post nothing");
     for n in [2, 3] {
         log.age_ms += minute + 10;
         assert!(log.state.due(log.age_ms, 9).contains(&remind()), "{n}");
@@ -222,7 +222,10 @@ fn a_room_is_reminded_until_somebody_sees_to_it() {
         assert_eq!(messages(&log), n);
     }
     log.amend(bob, LOBBY, 3, Amendment::Reminder { text: "nobody sees".into(), every_ms: minute });
-    assert!(log.state.due(log.age_ms + minute, 9).contains(&remind()), "a repetition stands for its message");
+    assert!(
+        log.state.due(log.age_ms + minute, 9).contains(&remind()),
+        "a repetition should refer to the original message"
+    );
     assert_eq!(log.amend(ann, LOBBY, 1, Amendment::Taken), Outcome::Done);
     log.age_ms += 2 * minute;
     assert!(!log.state.due(log.age_ms, 9).contains(&remind()));
@@ -265,7 +268,7 @@ fn moderators_change_messages_at_any_time() {
 }
 
 #[test]
-fn what_is_read_on_one_machine_is_read_on_all() {
+fn read_markers_advance_and_count_mentions() {
     let (mut log, [ann, bob, _]) = people();
     log.say(ann, LOBBY, "@Bob, look");
     log.say(ann, LOBBY, "again");
@@ -276,10 +279,10 @@ fn what_is_read_on_one_machine_is_read_on_all() {
         log.apply(&Command::Server(ServerCommand::Seen { marks: vec![(person, LOBBY, Seq(seq))] }));
         (log.state.marks().of(person, LOBBY), log.state.marks().mentions(person, LOBBY))
     };
-    assert_eq!(see(4), (None, 2), "there is no such message");
+    assert_eq!(see(4), (None, 2), "a marker beyond the last message should be ignored");
     assert_eq!(see(2), (Some(Seq(2)), 1));
     assert_eq!(see(1), (Some(Seq(2)), 1));
-    // What an account has read goes with it.
+    // Deleting a room removes its read markers.
     let room = log.gather(bob, Some("plans"), &[]).unwrap();
     log.say(bob, room, "x");
     log.apply(&Command::Server(ServerCommand::Seen { marks: vec![(person, room, Seq(1))] }));
@@ -289,17 +292,17 @@ fn what_is_read_on_one_machine_is_read_on_all() {
 }
 
 #[test]
-fn who_acknowledges_nothing_does_not_fill_the_memory() {
+fn unacknowledged_outcomes_are_bounded() {
     let mut log = Log::new();
     let (ann, bob) = (log.open("ann", 1), log.open("bob", 2));
     for _ in 0..limits::OUTCOMES_FEW {
         log.say(ann, LOBBY, "x");
     }
-    // As if many sessions had kept as much as each may.
+    // Simulate many sessions that each store the maximum number of outcomes.
     log.state.kept += limits::OUTCOMES_MAX;
     let seq = limits::OUTCOMES_FEW as u64 + 1;
     assert_eq!(fate(&log.apply(&post(ann, seq, "ann"))), ActFate::Gap { expected: ClientSeq(seq) });
-    assert!(is_posted(&log.say(bob, LOBBY, "x")), "who has few goes on");
+    assert!(is_posted(&log.say(bob, LOBBY, "x")), "a session with few outcomes should not be blocked");
     let mut head = head(ann, seq);
     head.unacknowledged = ClientSeq(seq);
     let act = Act::Post { room: LOBBY, text: "x".into(), dedup: None };

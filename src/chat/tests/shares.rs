@@ -1,4 +1,4 @@
-//! One user who fills a bounded table is rejected alone.
+//! A user who fills a bounded table is rejected without affecting other users.
 
 use super::accounts::new_key;
 use super::identities::hardened;
@@ -24,14 +24,16 @@ impl Log {
     }
 
     fn post_and_amend(&mut self, session: SessionId, amendment: Amendment<'static>) -> Result<(), Code> {
-        let Outcome::Posted { room, seq, .. } = self.say(session, LOBBY, "x") else { panic!("not posted") };
+        let Outcome::Posted { room, seq, .. } = self.say(session, LOBBY, "x") else { panic!("message was not posted") };
         self.attempt(session, Act::Amend { room, seq, amendment })
     }
 
     fn open_from_office(&mut self, user: &str, holder: u8) -> Result<SessionId, Code> {
         let secret = SecretHash(unique(self.state.applied().0));
         let open = Open { name: name(user), key: key(holder), secret, origin: OFFICE, ..Open::default() };
-        let Reply::Opened { result, .. } = self.apply(&Command::Open(open)).result else { panic!("not an open") };
+        let Reply::Opened { result, .. } = self.apply(&Command::Open(open)).result else {
+            panic!("expected Reply::Opened")
+        };
         result
     }
 }
@@ -42,7 +44,7 @@ fn exhaust<T>(mut operation: impl FnMut(u64) -> Result<T, Code>) -> (u64, Code) 
 }
 
 #[test]
-fn a_flood_does_not_end_the_editing_time_of_others() {
+fn flood_does_not_shorten_the_edit_window_of_other_users() {
     let (mut log, [ann, bob, _]) = hardened();
     log.say(ann, LOBBY, "oops");
     assert!((0..2 * limits::RECENT_MAX).all(|_| is_posted(&log.say(bob, LOBBY, "x"))));
