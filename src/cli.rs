@@ -53,6 +53,24 @@ impl Opt {
 const TLS: Opt =
     Opt::value("tls", "HOW", "servers to trust: system, a CA's FILE, sha256:HEX or off (the client file, off)");
 
+/// Options shared by all `syncnet` subcommands.
+const CLIENT_OPTIONS: &[Opt] = &[
+    Opt::value("server", "HOST:PORT", "a server to try first (repeatable)").or('s'),
+    Opt::flag("only", "use no other servers than those"),
+    Opt::value("user", "NAME", "your name (SYNCNET_USER, the client file, your login name)").or('u'),
+    Opt::flag("json", "print one JSON object a line"),
+    Opt::value("timeout", "SECS", "how long to wait at most; 0 for ever (60 to send or read all, else for ever)"),
+    TLS,
+    Opt::value("config", "FILE", "the client file ($XDG_CONFIG_HOME/syncnet/client.toml)"),
+];
+
+/// Help footer shared by all `syncnet` subcommands.
+const CLIENT_NOTES: &str = "\
+Environment: SYNCNET_SERVERS (as -s, separated by commas or spaces), SYNCNET_USER, SYNCNET_KEY_FILE,
+SYNCNET_TOKEN, SYNCNET_TLS.
+Exit codes: 0 all went well, 1 a server refused, 2 misused, 3 no server answers, 4 no quorum, 5 the name or
+password is refused, 6 outcome unknown (sent, not acknowledged in time).";
+
 /// What all programs have.
 pub const GENERAL: &[Opt] =
     &[Opt::flag("help", "print this help").or('h'), Opt::flag("version", "print the version").or('V')];
@@ -319,6 +337,15 @@ impl Table {
     fn text(&self, long: &str, value: &OsString) -> Result<String, Misuse> {
         let text = value.to_str().map(str::to_string);
         text.ok_or_else(|| self.misuse(format!("--{long} {value:?} isn't UTF-8")))
+    }
+
+    /// Returns the positional arguments, which must be UTF-8.
+    fn words(&self, found: &Found) -> Result<Vec<String>, Misuse> {
+        let words = found.rest.iter().map(|word| {
+            let text = word.to_str().map(str::to_string);
+            text.ok_or_else(|| self.misuse(format!("{word:?} isn't UTF-8")))
+        });
+        words.collect()
     }
 
     fn number(&self, found: &Found, long: &str) -> Result<Option<u64>, Misuse> {

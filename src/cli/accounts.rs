@@ -2,8 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::syncnet::{COMMON, NOTES};
-use super::{Found, Misuse, Opt, Table, bench};
+use super::{CLIENT_NOTES, CLIENT_OPTIONS, Found, Misuse, Opt, Table, bench};
 use crate::talk::{Rank, Scope};
 use crate::types::Network;
 
@@ -26,10 +25,10 @@ pub static LOGIN: Table = Table {
             Opt::value("label", "TEXT", "what this machine is called among your keys (its name)"),
             PASSWORD_FILE,
         ],
-        COMMON,
+        CLIENT_OPTIONS,
     ],
     subcommands: &[],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -38,9 +37,9 @@ pub static LOGOUT: Table = Table {
     name: "syncnet logout",
     summary: "let this machine speak for your account no more",
     usage: &["[OPTIONS]"],
-    options: &[COMMON],
+    options: &[CLIENT_OPTIONS],
     subcommands: &[],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -55,10 +54,10 @@ pub static PASSWORD: Table = Table {
             "FILE",
             "read the old and the new one there, a line each; - is stdin (a prompt)",
         )],
-        COMMON,
+        CLIENT_OPTIONS,
     ],
     subcommands: &[],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -67,13 +66,13 @@ pub static TOKEN: Table = Table {
     name: "syncnet token",
     summary: "keys of your account for scripts, programs over HTTP, and other machines",
     usage: &["new [OPTIONS] LABEL", "list [OPTIONS]", "revoke [OPTIONS] ID|LABEL"],
-    options: &[COMMON],
+    options: &[CLIENT_OPTIONS],
     subcommands: &[
         ("new", "make one, and print it once"),
         ("list", "show the keys that speak for you"),
         ("revoke", "end one"),
     ],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -88,10 +87,10 @@ pub static TOKEN_NEW: Table = Table {
             Opt::value("room", "ROOM", "only for this room (repeatable)"),
             Opt::value("days", "N", "how long it is good (for ever)"),
         ],
-        COMMON,
+        CLIENT_OPTIONS,
     ],
     subcommands: &[],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -100,9 +99,9 @@ pub static TOKEN_LIST: Table = Table {
     name: "syncnet token list",
     summary: "show the keys that speak for you, with when each was last used",
     usage: &["[OPTIONS]"],
-    options: &[COMMON],
+    options: &[CLIENT_OPTIONS],
     subcommands: &[],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -111,9 +110,9 @@ pub static TOKEN_REVOKE: Table = Table {
     name: "syncnet token revoke",
     summary: "end a token or another key of your account, at once",
     usage: &["[OPTIONS] ID|LABEL"],
-    options: &[COMMON],
+    options: &[CLIENT_OPTIONS],
     subcommands: &[],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -144,7 +143,7 @@ pub(super) fn own_table(table: &Table, word: &str) -> Option<&'static Table> {
 
 /// What was asked for; `None` if the table is none of these.
 pub(super) fn own(table: &Table, found: &Found) -> Result<Option<Own>, Misuse> {
-    let mut rest = super::syncnet::words(table, found)?.into_iter();
+    let mut rest = table.words(found)?.into_iter();
     let text = |long: &str| found.last(long).map(|value| table.text(long, value)).transpose();
     let password = found.last("password-file").map(PathBuf::from);
     let own = if table == &LOGIN {
@@ -381,7 +380,7 @@ pub(super) fn admin(table: &Table, found: &mut Found) -> Result<Option<Admin>, M
     if !is_group && ![&USER_ADD, &USER_PASSWORD, &INVITE_NEW, &KEYS_LIST, &BAN_ADD, &AUDIT].contains(&table) {
         return Ok(None);
     }
-    let mut rest = super::syncnet::words(table, found)?.into_iter();
+    let mut rest = table.words(found)?.into_iter();
     found.rest.clear();
     let verb = if is_group { rest.next().unwrap_or_default() } else { String::new() };
     let mut word = |what: &str| rest.next().ok_or_else(|| table.misuse(format!("{what} is missing")));

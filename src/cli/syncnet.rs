@@ -4,25 +4,9 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use super::accounts::{self, Own};
-use super::{Found, Line, Misuse, Opt, TLS, Table};
+use super::{CLIENT_NOTES, CLIENT_OPTIONS, Found, Line, Misuse, Opt, Table};
 use crate::tls::trust::Verify;
 use crate::types::{Seq, Span};
-
-pub(super) const COMMON: &[Opt] = &[
-    Opt::value("server", "HOST:PORT", "a server to try first (repeatable)").or('s'),
-    Opt::flag("only", "use no other servers than those"),
-    Opt::value("user", "NAME", "your name (SYNCNET_USER, the client file, your login name)").or('u'),
-    Opt::flag("json", "print one JSON object a line"),
-    Opt::value("timeout", "SECS", "how long to wait at most; 0 for ever (60 to send or read all, else for ever)"),
-    TLS,
-    Opt::value("config", "FILE", "the client file ($XDG_CONFIG_HOME/syncnet/client.toml)"),
-];
-
-pub(super) const NOTES: &str = "\
-Environment: SYNCNET_SERVERS (as -s, separated by commas or spaces), SYNCNET_USER, SYNCNET_KEY_FILE,
-SYNCNET_TOKEN, SYNCNET_TLS.
-Exit codes: 0 all went well, 1 a server refused, 2 misused, 3 no server answers, 4 no quorum, 5 the name or
-password is refused, 6 outcome unknown (sent, not acknowledged in time).";
 
 /// `syncnet` without a subcommand: the chat.
 pub static CHAT: Table = Table {
@@ -36,7 +20,7 @@ pub static CHAT: Table = Table {
         "login|logout|password [OPTIONS]",
         "token new|list|revoke [OPTIONS]",
     ],
-    options: &[COMMON],
+    options: &[CLIENT_OPTIONS],
     subcommands: &[
         ("send", "send TEXT, or each line of stdin"),
         ("tail", "print the last messages of a room and follow"),
@@ -46,7 +30,7 @@ pub static CHAT: Table = Table {
         ("password", "change the password"),
         ("token", "keys for scripts and other machines"),
     ],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -62,10 +46,10 @@ pub static SEND: Table = Table {
             Opt::flag("no-create", "don't create a missing room"),
             Opt::value("to", "NAME", "say it to somebody alone instead of in a room; or to ann,bob"),
         ],
-        COMMON,
+        CLIENT_OPTIONS,
     ],
     subcommands: &[],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -87,10 +71,10 @@ pub static TAIL: Table = Table {
             Opt::flag("events", "print joins, topics and the like too"),
             Opt::flag("markdown", "print a timeline for a report"),
         ],
-        COMMON,
+        CLIENT_OPTIONS,
     ],
     subcommands: &[],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -99,9 +83,9 @@ pub static SEARCH: Table = Table {
     name: "syncnet search",
     summary: "find messages in all rooms that you may read, the newest first",
     usage: &["[OPTIONS] WORD... [from:NAME] [in:ROOM] [after:TIME] [before:TIME]"],
-    options: &[&[Opt::value("count", "N", "print at most N messages (20)")], COMMON],
+    options: &[&[Opt::value("count", "N", "print at most N messages (20)")], CLIENT_OPTIONS],
     subcommands: &[],
-    notes: NOTES,
+    notes: CLIENT_NOTES,
     misuse: 2,
 };
 
@@ -236,9 +220,9 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
         tail(table, &found)?
     } else if table == &SEARCH {
         let count = table.number(&found, "count")?.unwrap_or(FOUND_DEFAULT);
-        Command::Search { words: words(table, &found)?, count }
+        Command::Search { words: table.words(&found)?, count }
     } else {
-        let mut rest = words(table, &found)?.into_iter();
+        let mut rest = table.words(&found)?.into_iter();
         let room = rest.next();
         table.no_more(rest.map(OsString::from))?;
         Command::Chat { room }
@@ -246,16 +230,8 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
     Ok(Line::Run(Args { common, command }))
 }
 
-pub(super) fn words(table: &Table, found: &Found) -> Result<Vec<String>, Misuse> {
-    let words = found.rest.iter().map(|word| {
-        let text = word.to_str().map(str::to_string);
-        text.ok_or_else(|| table.misuse(format!("{word:?} isn't UTF-8")))
-    });
-    words.collect()
-}
-
 fn send(table: &Table, found: &Found) -> Result<Command, Misuse> {
-    let mut rest = words(table, found)?.into_iter();
+    let mut rest = table.words(found)?.into_iter();
     let people = found.last("to").map(|value| table.text("to", value)).transpose()?;
     let to: Vec<String> = people.iter().flat_map(|people| people.split(',')).map(|name| name.trim().into()).collect();
     if to.iter().any(String::is_empty) {
@@ -277,7 +253,7 @@ fn send(table: &Table, found: &Found) -> Result<Command, Misuse> {
 }
 
 fn tail(table: &Table, found: &Found) -> Result<Command, Misuse> {
-    let mut rest = words(table, found)?.into_iter();
+    let mut rest = table.words(found)?.into_iter();
     let room = rest.next().ok_or_else(|| table.misuse("ROOM is missing"))?;
     table.no_more(rest.map(OsString::from))?;
     let moment = |name: &str| found.last(name).map(|value| table.text(name, value)).transpose();
