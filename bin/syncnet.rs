@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use syncnet::agent::calls::Options;
 use syncnet::cli::Line;
-use syncnet::cli::syncnet::{Args, Begin, Command, parse};
+use syncnet::cli::accounts::Own;
+use syncnet::cli::syncnet::{Args, Begin, Command, Common, parse};
 use syncnet::client::key;
 use syncnet::client::settings::{Environment, Settings};
 use syncnet::programs::chat::terminal;
@@ -62,80 +63,15 @@ fn run(args: Args) -> u8 {
             return code;
         }
     }
+    let context = Context { options, trust, common, is_terminal: terminal, style };
     match args.command {
-        Command::Own(own) => {
-            let timeout = programs::timeout(common.timeout, Some(SEND_TIMEOUT));
-            let machine = syncnet::machine::name();
-            let user = Some(&*options.name).filter(|name| !name.is_empty());
-            let asked = accounts::own(own, KeySecret(options.key), user, &machine);
-            let told = asked.and_then(|(ask, said)| {
-                let told = match (&ask, &source) {
-                    (AccountAsk::Login { .. } | AccountAsk::Register { .. }, KeySource::File(Some(path))) => {
-                        accounts::log_in(options, trust, ask, path, timeout)?
-                    }
-                    (AccountAsk::Login { .. } | AccountAsk::Register { .. } | AccountAsk::Logout, KeySource::Token) => {
-                        complain("SYNCNET_TOKEN is set: this command acts on that token, not on the key file");
-                        accounts::ask(options, trust, ask, timeout)?
-                    }
-                    _ => accounts::ask(options, trust, ask, timeout)?,
-                };
-                Ok(accounts::show(&told, &said, common.json))
-            });
-            match told {
-                Ok(lines) => {
-                    let mut out = Out::default();
-                    let printed = lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush());
-                    printed.map_or_else(|stop| stop.code(), |()| programs::OK)
-                }
-                Err((code, text)) => {
-                    complain(&text);
-                    code
-                }
-            }
-        }
-        Command::Chat { room } => {
-            let room = room.unwrap_or_else(|| LOBBY.to_string());
-            // JSON is for programs, whoever types.
-            if terminal::is_there() && (terminal || !common.json) {
-                let history = environment.state_home.map(|home| home.join("syncnet/history"));
-                return terminal::run(options, trust, room, style, history);
-            }
-            let send = send::Send {
-                room,
-                to: Vec::new(),
-                text: None,
-                id: None,
-                replace: None,
-                create: false,
-                json: common.json,
-                timeout: programs::timeout(common.timeout, None),
-            };
-            send::run(options, trust, send)
-        }
+        Command::Own(own) => run_account(context, own, &source),
+        Command::Chat { room } => run_chat(context, room, environment),
         Command::Send { room, to, text, id, replace, create } => {
-            let send = send::Send {
-                room,
-                to,
-                text,
-                id,
-                replace,
-                create,
-                json: common.json,
-                timeout: programs::timeout(common.timeout, Some(SEND_TIMEOUT)),
-            };
-            send::run(options, trust, send)
+            let (json, timeout) = (context.common.json, context.timeout(Some(SEND_TIMEOUT)));
+            send::run(context.options, context.trust, send::Send { room, to, text, id, replace, create, json, timeout })
         }
-        Command::Search { words, count } => {
-            let search = match search::read(&words, &Clock::local(), jiff::Timestamp::now()) {
-                Ok(search) => search,
-                Err(text) => {
-                    complain(&text);
-                    return programs::MISUSED;
-                }
-            };
-            let form = search::Form { count, json: common.json, clock: terminal.then(Clock::local), style };
-            search::run(options, trust, &search, form, programs::timeout(common.timeout, Some(SEND_TIMEOUT)))
-        }
+        Command::Search { words, count } => run_search(context, &words, count),
         Command::Tail { room, from, count, follow, wait, stale, events, until, markdown } => {
             let (begin, until) = match moments(from, until.as_deref()) {
                 Ok(moments) => moments,
@@ -154,14 +90,89 @@ fn run(args: Args) -> u8 {
                 wait,
                 stale,
                 events,
-                json: common.json,
+                json: context.common.json,
                 clock: (terminal && !markdown).then(Clock::local),
                 style,
-                timeout: programs::timeout(common.timeout, (!follow).then_some(SEND_TIMEOUT)),
+                timeout: context.timeout((!follow).then_some(SEND_TIMEOUT)),
             };
-            tail::run(options, trust, tail)
+            tail::run(context.options, context.trust, tail)
         }
     }
+}
+
+/// What every subcommand needs to connect and to print.
+struct Context {
+    options: Options,
+    trust: Trust,
+    common: Common,
+    /// Whether stdout is a terminal.
+    is_terminal: bool,
+    style: Style,
+}
+
+impl Context {
+    /// Returns the `--timeout` value, or `default` if the option is absent. `None` means no limit.
+    fn timeout(&self, default: Option<Duration>) -> Option<Duration> {
+        programs::timeout(self.common.timeout, default)
+    }
+}
+
+fn run_account(context: Context, own: Own, source: &KeySource) -> u8 {
+    let timeout = context.timeout(Some(SEND_TIMEOUT));
+    let Context { options, trust, common, .. } = context;
+    let machine = syncnet::machine::name();
+    let user = Some(&*options.name).filter(|name| !name.is_empty());
+    let asked = accounts::own(own, KeySecret(options.key), user, &machine);
+    let told = asked.and_then(|(ask, said)| {
+        let told = match (&ask, source) {
+            (AccountAsk::Login { .. } | AccountAsk::Register { .. }, KeySource::File(Some(path))) => {
+                accounts::log_in(options, trust, ask, path, timeout)?
+            }
+            (AccountAsk::Login { .. } | AccountAsk::Register { .. } | AccountAsk::Logout, KeySource::Token) => {
+                complain("SYNCNET_TOKEN is set: this command acts on that token, not on the key file");
+                accounts::ask(options, trust, ask, timeout)?
+            }
+            _ => accounts::ask(options, trust, ask, timeout)?,
+        };
+        Ok(accounts::show(&told, &said, common.json))
+    });
+    match told {
+        Ok(lines) => {
+            let mut out = Out::default();
+            let printed = lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush());
+            printed.map_or_else(|stop| stop.code(), |()| programs::OK)
+        }
+        Err((code, text)) => {
+            complain(&text);
+            code
+        }
+    }
+}
+
+fn run_chat(context: Context, room: Option<String>, environment: Environment) -> u8 {
+    let room = room.unwrap_or_else(|| LOBBY.to_string());
+    let (json, timeout) = (context.common.json, context.timeout(None));
+    // JSON is for programs, whoever types.
+    if terminal::is_there() && (context.is_terminal || !json) {
+        let history = environment.state_home.map(|home| home.join("syncnet/history"));
+        return terminal::run(context.options, context.trust, room, context.style, history);
+    }
+    let send = send::Send { room, to: Vec::new(), text: None, id: None, replace: None, create: false, json, timeout };
+    send::run(context.options, context.trust, send)
+}
+
+fn run_search(context: Context, words: &[String], count: u64) -> u8 {
+    let search = match search::read(words, &Clock::local(), jiff::Timestamp::now()) {
+        Ok(search) => search,
+        Err(text) => {
+            complain(&text);
+            return programs::MISUSED;
+        }
+    };
+    let clock = context.is_terminal.then(Clock::local);
+    let form = search::Form { count, json: context.common.json, clock, style: context.style };
+    let timeout = context.timeout(Some(SEND_TIMEOUT));
+    search::run(context.options, context.trust, &search, form, timeout)
 }
 
 /// Where reading begins and ends, in the time zone of who reads.

@@ -208,98 +208,22 @@ pub struct Idle {
 /// Bytes of the shortest message that carries a time to its readers.
 const STAMPED_MIN: u64 = 16;
 
-/// Reads what was found after one of these tables.
+/// Connections that the largest cluster accepts.
+const CONNECTIONS_MAX: u64 = limits::CONNECTIONS_MAX as u64 * limits::SERVERS_MAX as u64;
+/// Unacknowledged messages allowed per session.
+const WINDOW: u64 = limits::SESSION_RESULTS_MAX as u64;
+const DURATION_DEFAULT: Span = Span::from_ms(10_000);
+
+/// Parses the options of the `bench` subcommand that `table` describes.
 pub(super) fn parse(table: &'static Table, found: &Found) -> Result<Bench, Misuse> {
-    let number = |long: &str, default: u64, least: u64, most: u64| -> Result<u64, Misuse> {
-        let n = table.number(found, long)?.unwrap_or(default);
-        if (least..=most).contains(&n) {
-            return Ok(n);
-        }
-        Err(table.misuse(format!("--{long} {n} must be {least} to {most}")))
-    };
-    let span = |long: &str| -> Result<Option<Span>, Misuse> {
-        match table.seconds(found, long)? {
-            Some(Span(0)) => Err(table.misuse(format!("--{long} 0 must be more than 0"))),
-            span => Ok(span),
-        }
-    };
-    let rate = || -> Result<Option<f64>, Misuse> {
-        let Some(value) = found.last("rate") else {
-            return Ok(None);
-        };
-        match value.to_str().and_then(|text| text.parse::<f64>().ok()) {
-            Some(rate) if (0.1..=10_000_000.0).contains(&rate) => Ok(Some(rate)),
-            _ => Err(table.misuse(format!("--rate {value:?} isn't a number of messages a second"))),
-        }
-    };
-    let connections = limits::CONNECTIONS_MAX as u64 * limits::SERVERS_MAX as u64;
-    let window = limits::SESSION_RESULTS_MAX as u64;
-    let size = |least| number("size", 128, least, limits::MESSAGE_BYTES_CEILING as u64);
-    let ten = Span::from_ms(10_000);
     let kind = if table == &PUBLISH {
-        let connections = number("connections", 4, 1, connections)?;
-        let in_flight = number("in-flight", 64, 1, u64::MAX)?;
-        if in_flight > connections.saturating_mul(window) {
-            return Err(table.misuse(format!(
-                "--in-flight {in_flight} is more than {window} for each of {connections} connections"
-            )));
-        }
-        let (seconds, count) = (span("seconds")?, table.number(found, "count")?);
-        if seconds.is_some() && count.is_some() {
-            return Err(table.misuse("--seconds and --count are two ends; give one of them"));
-        }
-        if count == Some(0) {
-            return Err(table.misuse("--count 0 must be more than 0"));
-        }
-        let rate = rate()?;
-        if let Some(loops) = ["count", "in-flight"].into_iter().find(|long| found.flag(long))
-            && rate.is_some()
-        {
-            return Err(table.misuse(format!("--{loops} goes without --rate, which doesn't wait for the servers")));
-        }
-        Kind::Publish(Publish {
-            // In a closed loop, more of them would have nothing to do.
-            connections: if rate.is_some() { connections } else { connections.min(in_flight) } as usize,
-            in_flight: in_flight as usize,
-            size: size(1)? as usize,
-            rooms: number("rooms", 1, 1, limits::ROOMS_MAX as u64)? as usize,
-            rate,
-            seconds: seconds.or(count.is_none().then_some(ten)),
-            count,
-        })
+        Kind::Publish(parse_publish(table, found)?)
     } else if table == &FANOUT {
-        if found.flag("outstanding") && found.flag("rate") {
-            return Err(table.misuse("--outstanding goes without --rate, which doesn't wait for the readers"));
-        }
-        Kind::Fanout(Fanout {
-            readers: number("readers", 100, 1, connections)? as usize,
-            outstanding: number("outstanding", 64, 1, window)?,
-            size: size(STAMPED_MIN)? as usize,
-            rate: rate()?,
-            seconds: span("seconds")?.unwrap_or(ten),
-        })
+        Kind::Fanout(parse_fanout(table, found)?)
     } else if table == &FAILOVER {
-        let disturbed = found.all("server").next().is_some();
-        let own = ["runs", "hang", "at-leader"].into_iter().find(|long| found.flag(long));
-        if let Some(own) = own.filter(|_| disturbed) {
-            return Err(table.misuse(format!("--{own} is for servers of its own; with -s you disturb them yourself")));
-        }
-        let seconds = span("seconds")?;
-        if seconds.is_some() && !disturbed {
-            return Err(table.misuse("--seconds is for servers that are named with -s; say --runs"));
-        }
-        Kind::Failover(Failover {
-            runs: number("runs", 10, 1, 100_000)? as usize,
-            hang: found.flag("hang"),
-            at_leader: found.flag("at-leader"),
-            rate: rate()?.unwrap_or(500.0),
-            seconds,
-        })
+        Kind::Failover(parse_failover(table, found)?)
     } else {
-        Kind::Idle(Idle {
-            connections: number("connections", 1000, 1, connections)? as usize,
-            seconds: span("seconds")?.unwrap_or(Span::from_ms(5_000)),
-        })
+        Kind::Idle(parse_idle(table, found)?)
     };
     let pin = match found.last("pin") {
         None => None,
@@ -310,6 +234,106 @@ pub(super) fn parse(table: &'static Table, found: &Found) -> Result<Bench, Misus
         }
     };
     Ok(Bench { kind, pin, json: found.flag("json") })
+}
+
+fn parse_publish(table: &Table, found: &Found) -> Result<Publish, Misuse> {
+    let connections = number(table, found, "connections", 4, 1, CONNECTIONS_MAX)?;
+    let in_flight = number(table, found, "in-flight", 64, 1, u64::MAX)?;
+    if in_flight > connections.saturating_mul(WINDOW) {
+        return Err(table
+            .misuse(format!("--in-flight {in_flight} is more than {WINDOW} for each of {connections} connections")));
+    }
+    let (seconds, count) = (span(table, found, "seconds")?, table.number(found, "count")?);
+    if seconds.is_some() && count.is_some() {
+        return Err(table.misuse("--seconds and --count are two ends; give one of them"));
+    }
+    if count == Some(0) {
+        return Err(table.misuse("--count 0 must be more than 0"));
+    }
+    let rate = rate(table, found)?;
+    if let Some(loops) = ["count", "in-flight"].into_iter().find(|long| found.flag(long))
+        && rate.is_some()
+    {
+        return Err(table.misuse(format!("--{loops} goes without --rate, which doesn't wait for the servers")));
+    }
+    Ok(Publish {
+        // In a closed loop, more of them would have nothing to do.
+        connections: if rate.is_some() { connections } else { connections.min(in_flight) } as usize,
+        in_flight: in_flight as usize,
+        size: size(table, found, 1)? as usize,
+        rooms: number(table, found, "rooms", 1, 1, limits::ROOMS_MAX as u64)? as usize,
+        rate,
+        seconds: seconds.or(count.is_none().then_some(DURATION_DEFAULT)),
+        count,
+    })
+}
+
+fn parse_fanout(table: &Table, found: &Found) -> Result<Fanout, Misuse> {
+    if found.flag("outstanding") && found.flag("rate") {
+        return Err(table.misuse("--outstanding goes without --rate, which doesn't wait for the readers"));
+    }
+    Ok(Fanout {
+        readers: number(table, found, "readers", 100, 1, CONNECTIONS_MAX)? as usize,
+        outstanding: number(table, found, "outstanding", 64, 1, WINDOW)?,
+        size: size(table, found, STAMPED_MIN)? as usize,
+        rate: rate(table, found)?,
+        seconds: span(table, found, "seconds")?.unwrap_or(DURATION_DEFAULT),
+    })
+}
+
+fn parse_failover(table: &Table, found: &Found) -> Result<Failover, Misuse> {
+    let disturbed = found.all("server").next().is_some();
+    let own = ["runs", "hang", "at-leader"].into_iter().find(|long| found.flag(long));
+    if let Some(own) = own.filter(|_| disturbed) {
+        return Err(table.misuse(format!("--{own} is for servers of its own; with -s you disturb them yourself")));
+    }
+    let seconds = span(table, found, "seconds")?;
+    if seconds.is_some() && !disturbed {
+        return Err(table.misuse("--seconds is for servers that are named with -s; say --runs"));
+    }
+    Ok(Failover {
+        runs: number(table, found, "runs", 10, 1, 100_000)? as usize,
+        hang: found.flag("hang"),
+        at_leader: found.flag("at-leader"),
+        rate: rate(table, found)?.unwrap_or(500.0),
+        seconds,
+    })
+}
+
+fn parse_idle(table: &Table, found: &Found) -> Result<Idle, Misuse> {
+    Ok(Idle {
+        connections: number(table, found, "connections", 1000, 1, CONNECTIONS_MAX)? as usize,
+        seconds: span(table, found, "seconds")?.unwrap_or(Span::from_ms(5_000)),
+    })
+}
+
+fn number(table: &Table, found: &Found, long: &str, default: u64, least: u64, most: u64) -> Result<u64, Misuse> {
+    let n = table.number(found, long)?.unwrap_or(default);
+    if (least..=most).contains(&n) {
+        return Ok(n);
+    }
+    Err(table.misuse(format!("--{long} {n} must be {least} to {most}")))
+}
+
+fn span(table: &Table, found: &Found, long: &str) -> Result<Option<Span>, Misuse> {
+    match table.seconds(found, long)? {
+        Some(Span(0)) => Err(table.misuse(format!("--{long} 0 must be more than 0"))),
+        span => Ok(span),
+    }
+}
+
+fn rate(table: &Table, found: &Found) -> Result<Option<f64>, Misuse> {
+    let Some(value) = found.last("rate") else {
+        return Ok(None);
+    };
+    match value.to_str().and_then(|text| text.parse::<f64>().ok()) {
+        Some(rate) if (0.1..=10_000_000.0).contains(&rate) => Ok(Some(rate)),
+        _ => Err(table.misuse(format!("--rate {value:?} isn't a number of messages a second"))),
+    }
+}
+
+fn size(table: &Table, found: &Found, least: u64) -> Result<u64, Misuse> {
+    number(table, found, "size", 128, least, limits::MESSAGE_BYTES_CEILING as u64)
 }
 
 #[cfg(test)]
