@@ -1,25 +1,24 @@
 //! The chat without its terminal: takes what is typed and what the client tells, gives lines to print and calls to make. Pure.
 
-mod deeds;
+mod connection;
+mod events;
 mod joined;
-mod told;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use super::commands::{self, Typed};
-use crate::agent::calls::{Call, Event, Question, Ticket, room_name, user_name};
+use crate::agent::calls::{Call, Question, Ticket, room_name, user_name};
 use crate::limits;
 use crate::plain::{Plain, SEQUENCES_REMOVED};
-use crate::programs;
 use crate::programs::past::Past;
 use crate::programs::render::{self, Style};
+use crate::programs::shown::ShownMessage;
 use crate::programs::time::Clock;
-use crate::talk::{Act, Begin, Code, RoomChange, Until};
-use crate::types::{RoomId, Seq, ServerId, SessionId};
+use crate::programs::{self, search};
+use crate::talk::{Act, Amendment, Begin, RoomChange, Standing, Until};
+use crate::types::{RoomId, Seq, SessionId, Span};
+use connection::Connection;
 use joined::Joined;
-
-/// Messages that are shown when a room is joined.
-const SHOWN_AT_JOIN: u32 = 10;
 
 const TOO_MUCH: &str = "too much is pending; try again later";
 
@@ -71,14 +70,6 @@ enum Purpose {
     Status,
 }
 
-/// Where the client is connected.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct At {
-    server: ServerId,
-    address: String,
-    cluster: String,
-}
-
 /// The chat.
 #[derive(Clone, Debug)]
 pub struct Model {
@@ -103,12 +94,7 @@ pub struct Model {
     last_ticket: u64,
     /// Lines that depend on the room, typed while one is being joined.
     held: VecDeque<String>,
-    at: Option<At>,
-    was_connected: bool,
-    /// Addresses whose failure was told since the connection was lost.
-    failures: BTreeSet<String>,
-    leader: Option<ServerId>,
-    quorum: bool,
+    connection: Connection,
     todo: VecDeque<Do>,
 }
 
@@ -132,11 +118,7 @@ impl Model {
             purposes: BTreeMap::new(),
             last_ticket: 0,
             held: VecDeque::new(),
-            at: None,
-            was_connected: false,
-            failures: BTreeSet::new(),
-            leader: None,
-            quorum: true,
+            connection: Connection::new(),
             todo: VecDeque::new(),
         };
         model.todo.push_back(Do::Call(Call::Open));
@@ -160,7 +142,7 @@ impl Model {
     pub fn gives_up(&self) -> u8 {
         if self.session.is_some() && self.said() > 0 {
             programs::UNKNOWN
-        } else if self.at.is_some() || !self.quorum {
+        } else if self.connection.server().is_some() || !self.connection.has_quorum() {
             programs::NO_QUORUM
         } else {
             programs::UNREACHED
@@ -286,121 +268,6 @@ impl Model {
         }
     }
 
-    /// The client tells something.
-    pub fn event(&mut self, event: Event) {
-        match event {
-            Event::Connected { server, address, cluster, leader, quorum, .. } => {
-                self.connected(At { server, address, cluster }, leader, quorum)
-            }
-            Event::Disconnected { reason, .. } => {
-                let reason = render::clean(&reason);
-                let from = self.at.take().map_or_else(String::new, |at| format!(" to {}", at.server));
-                self.note(&format!("connection{from} lost ({reason}); trying the other servers"));
-                self.slow();
-            }
-            Event::Unreachable { address, reason } => {
-                if self.failures.insert(address.clone()) {
-                    let (address, reason) = (render::clean(&address), render::clean(&reason));
-                    self.note(&format!("can't reach {address} ({reason}); trying on"));
-                }
-            }
-            Event::NoQuorum => {
-                self.quorum = false;
-                self.note("no server that answers has a quorum; what you write waits");
-            }
-            Event::Elsewhere { leader } => self.note(&crate::programs::elsewhere(&leader)),
-            Event::QuorumBack => {
-                self.quorum = true;
-                self.failures.clear();
-                self.note("the quorum is back");
-            }
-            Event::Leader(leader) => {
-                if let Some(new) = leader.filter(|_| leader != self.leader) {
-                    self.leader = leader;
-                    self.note(&format!("{new} leads now"));
-                }
-            }
-            Event::Opened { session, name, .. } => self.opened(session, name),
-            Event::OpenRefused { code, text } => self.open_refused(code, &text),
-            Event::Expired => self.note("the session has expired; a new one is opened"),
-            Event::Done { ticket, outcome, .. } => self.done(ticket, outcome),
-            Event::Unknown { ticket } => match self.purposes.remove(&ticket) {
-                Some(Purpose::Say { text, .. }) => {
-                    self.note(&format!("? nobody knows whether this was posted: {}", render::beginning(&text)));
-                }
-                // Whether it was done or not, this does no harm, and what was typed for the room waits for it.
-                Some(Purpose::Create(room) | Purpose::Join(room)) => self.join(room),
-                // The name may be that of a public room.
-                Some(Purpose::Visit | Purpose::Gather(_)) => {
-                    self.current = None;
-                    self.drop_held();
-                }
-                Some(Purpose::Leave(room)) => self.submit(Purpose::Leave(room), Act::Leave { room }),
-                _ => {}
-            },
-            Event::Item(item) => self.item(item),
-            Event::Gap { room, seqs: (from, to), .. } if from <= to => {
-                let prefix = self.prefix(room);
-                self.note(&format!("{prefix}messages {from} to {to} are kept no more"));
-            }
-            Event::SubscribeRefused { room, code: Code::NoSuchRoom | Code::NotPermitted, .. } => self.lost_room(room),
-            Event::SubscribeRefused { text, .. } => self.note(&render::clean(&text)),
-            Event::Invited(info) => self.invited(info),
-            // The chat asks nothing about accounts.
-            Event::Account { .. } => {}
-            Event::AskRefused { ticket, text, .. } => {
-                // Nobody has asked for it at the keyboard.
-                if self.purposes.remove(&ticket) != Some(Purpose::OwnRooms) {
-                    self.note(&render::clean(&text));
-                }
-            }
-            Event::Room { ticket, room, .. } => {
-                if self.purposes.remove(&ticket) == Some(Purpose::ShowTopic) {
-                    match room.map(|info| info.topic).filter(|topic| !topic.is_empty()) {
-                        Some(topic) => self.note(&format!("topic: {}", render::clean(&topic))),
-                        None => self.note("the room has no topic"),
-                    }
-                }
-            }
-            Event::Rooms { ticket, rooms, more } => self.show_rooms(ticket, &rooms, more),
-            Event::Who { ticket, users, away } => {
-                if let Some(Purpose::Who(room)) = self.purposes.remove(&ticket) {
-                    let names = |users: &[String]| {
-                        users.iter().map(|user| self.style.name(user)).collect::<Vec<_>>().join(", ")
-                    };
-                    let away = if away.is_empty() { String::new() } else { format!("; away: {}", names(&away)) };
-                    self.print(format!("in {}: {}{away}", render::clean(&room), names(&users)));
-                }
-            }
-            Event::Found { ticket, hits } => self.found(ticket, &hits),
-            Event::Pong { ticket, span } => {
-                self.purposes.remove(&ticket);
-                let from = self.at.as_ref().map_or_else(String::new, |at| format!(" from {}", at.server));
-                self.note(&format!("pong{from} in {}.{:03} ms", span.0 / 1000, span.0 % 1000));
-            }
-            Event::Status { ticket, row, cluster, .. } => {
-                self.purposes.remove(&ticket);
-                let leader = row.leader.map_or_else(|| "nobody".to_string(), |leader| leader.to_string());
-                self.note(&format!(
-                    "{}: {} is {:?}, up {} s, {} other clients, {} messages; {leader} leads in term {}",
-                    render::clean(&cluster),
-                    row.id,
-                    row.role,
-                    row.uptime_ms / 1000,
-                    row.clients,
-                    row.messages,
-                    row.term
-                ));
-            }
-            Event::Remark(text) => self.note(&render::clean(&text)),
-            // Nothing that is typed has a deadline.
-            Event::TimedOut { .. } => {}
-            Event::Gap { .. } | Event::End { .. } | Event::Closed => {}
-        }
-    }
-
-    // --- What is typed ---------------------------------------------------------------------------
-
     /// Whether the user is on the way to another room.
     fn moving(&self) -> bool {
         self.purposes.values().any(|purpose| match purpose {
@@ -457,7 +324,7 @@ impl Model {
         let Some(room) = self.current else {
             return self.no_room(None);
         };
-        let waits = self.at.is_none() || !self.quorum || self.session.is_none();
+        let waits = self.connection.server().is_none() || !self.connection.has_quorum() || self.session.is_none();
         let purpose = Purpose::Say { text: text.clone(), announced: waits || held };
         let dedup = None;
         (self.said_in, self.has_unsent_line) = (Some(room), false);
@@ -493,19 +360,142 @@ impl Model {
         self.todo.push_back(Do::Call(Call::Subscribe { room, from, until, stale: false }));
     }
 
+    /// A private room, and its people to come.
+    fn gather(&mut self, room: String) {
+        let act = Act::Gather { name: Some(room_name(&room)), people: Vec::new() };
+        self.submit(Purpose::Gather(room), act);
+    }
+
+    /// Something for these people alone. Without a text the user goes to where they talk.
+    fn tell(&mut self, people: &[String], text: String) {
+        let people = people.iter().map(|name| user_name(name)).collect();
+        self.submit(
+            if text.is_empty() { Purpose::Visit } else { Purpose::Tell(text) },
+            Act::Gather { name: None, people },
+        );
+    }
+
+    fn place(&mut self, person: &str, standing: Option<Standing>) {
+        let Some(room) = self.current else { return self.no_room(None) };
+        self.submit(Purpose::Change, Act::Place { room, person: user_name(person), standing });
+    }
+
+    fn change_room(&mut self, change: RoomChange) {
+        let Some(room) = self.current else { return self.no_room(None) };
+        self.submit(Purpose::Change, Act::Change { room, change });
+    }
+
+    /// The user has to say which room: there is no way back.
+    fn delete_room(&mut self, name: &str) {
+        match self.current_name() {
+            Some(current) if current.to_lowercase() == name.to_lowercase() => self.change_room(RoomChange::Deleted),
+            Some(current) => {
+                let current = render::clean(&current);
+                self.note(&format!("you are in {current}; /delete {current} deletes it, with all that was said there"));
+            }
+            None => self.no_room(None),
+        }
+    }
+
+    /// Amends the last message with these words, or without words the one that is most likely meant.
+    fn amend(&mut self, mut amendment: Amendment<'static>, words: &str) {
+        let is_own = match amendment {
+            _ if !words.is_empty() => None,
+            Amendment::Text(_) | Amendment::Deleted => Some(true),
+            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => Some(false),
+            Amendment::Reminder { .. } => None,
+        };
+        if is_own == Some(true) {
+            if self.purposes.values().any(|purpose| matches!(purpose, Purpose::Say { .. } | Purpose::Tell(_))) {
+                return self.note("your last message isn't stored yet; try again when it is");
+            }
+            if self.is_elsewhere(self.said_in) {
+                return;
+            }
+            if matches!(amendment, Amendment::Text(_)) && std::mem::take(&mut self.has_unsent_line) {
+                return self
+                    .note("✗ your last line was not sent; repeat the command to edit your last message in this room");
+            }
+        }
+        let Some((message, others)) = self.meant(words, is_own) else { return };
+        match &mut amendment {
+            // There is no way back.
+            Amendment::Deleted if others > 0 && !words.is_empty() => {
+                return self.note(&format!("{} messages have these words; say more of the one to delete", others + 1));
+            }
+            Amendment::Reaction(sign, is_on) => *is_on = !message.has_reaction(sign, &self.name),
+            Amendment::Reminder { text, .. } => *text = render::beginning(&message.text()).into(),
+            Amendment::Text(_) | Amendment::Deleted | Amendment::Taken | Amendment::Settled => {}
+        }
+        let is_care = matches!(amendment, Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. });
+        let seq = message.reminded.filter(|_| is_care).unwrap_or(message.item.seq);
+        self.submit(Purpose::Change, Act::Amend { room: message.item.room, seq, amendment });
+    }
+
+    /// A reply is an ordinary message that mentions the author and quotes the beginning, so every door can show it.
+    fn reply(&mut self, text: &str, held: bool) {
+        if self.is_elsewhere(self.heard_in) {
+            return;
+        }
+        if let (true, Some(name)) = (std::mem::take(&mut self.has_heard_elsewhere), self.current_name()) {
+            let name = render::clean(&name);
+            return self
+                .note(&format!("✗ not sent: another room has new messages; repeat the command to reply in {name}"));
+        }
+        let Some((message, _)) = self.meant("", Some(false)) else { return };
+        self.say(format!("@{} \"{}\": {text}", message.item.user, render::beginning(&message.text())), held);
+    }
+
+    /// Whether the last message is in another room, which the user is told: words that are meant for a direct talk must not appear here.
+    fn is_elsewhere(&mut self, last: Option<RoomId>) -> bool {
+        let Some(other) = last.filter(|_| last != self.current) else { return false };
+        let name = self.rooms.get(&other).map_or_else(|| "another room".to_string(), |room| render::clean(&room.name));
+        self.note(&format!(
+            "✗ the last message is in {name}; go to the room that you mean with /msg NAME or /join ROOM"
+        ));
+        true
+    }
+
+    /// The last message that fits, and how many others do. The user is told if there is none.
+    fn meant(&mut self, words: &str, is_own: Option<bool>) -> Option<(ShownMessage, usize)> {
+        let Some(room) = self.current.and_then(|id| self.rooms.get(&id)) else {
+            self.no_room(None);
+            return None;
+        };
+        let fits = |message: &&ShownMessage| is_own.is_none_or(|is_own| is_own == (message.item.user == self.name));
+        let all: Vec<_> = room.shown.with(words).filter(fits).collect();
+        if let Some((last, others)) = all.split_first() {
+            return Some(((*last).clone(), others.len()));
+        }
+        self.note(match is_own {
+            Some(true) => "you have said nothing here that could be changed",
+            Some(false) => "nobody else has said anything here",
+            None => "no such message was shown here; /history 200 shows more",
+        });
+        None
+    }
+
+    /// What was said in that time, or while the user was away.
+    fn since(&mut self, ago: Option<Span>) {
+        let Some(room) = self.current else { return self.no_room(None) };
+        match (ago, self.seen.as_ref().and_then(|seen| seen.get(&room))) {
+            (Some(ago), _) => self.again(room, Begin::Ago(ago.as_ms())),
+            (None, Some(seq)) => self.again(room, Begin::AfterSeq(*seq)),
+            (None, None) => self.note("nothing was said here while you were away"),
+        }
+    }
+
+    /// Looks for messages.
+    fn search(&mut self, text: &str) {
+        match search::read(&search::split(text), &self.clock, jiff::Timestamp::now()) {
+            Ok(search) => self.ask(Purpose::Search, Question::Search { search, before: None }),
+            Err(text) => self.note(&render::clean(&text)),
+        }
+    }
+
     fn where_am_i(&mut self) {
         let room = self.current_name().unwrap_or_else(|| "no room".to_string());
-        let at = match &self.at {
-            Some(at) => format!("on {} ({}) of {}", at.server, at.address, at.cluster),
-            None => "not connected".to_string(),
-        };
-        let leader = match self.leader {
-            // The one that was known last.
-            _ if !self.quorum => ", without a quorum".to_string(),
-            Some(leader) => format!(", {leader} leads"),
-            None => String::new(),
-        };
-        let text = format!("you are {} in {room}, {at}{leader}", self.name);
+        let text = format!("you are {} in {room}, {}", self.name, self.connection.describe());
         self.note(&render::clean(&text));
         if self.rooms.len() > 1 {
             let names: Vec<&str> = self.rooms.values().map(|room| room.name.as_str()).collect();
@@ -549,7 +539,7 @@ impl Model {
     fn ask(&mut self, purpose: Purpose, question: Question) {
         let ticket = self.ticket(purpose);
         self.todo.push_back(Do::Call(Call::Ask { ticket, question }));
-        if self.at.is_none() && self.purposes.get(&ticket) != Some(&Purpose::OwnRooms) {
+        if self.connection.server().is_none() && self.purposes.get(&ticket) != Some(&Purpose::OwnRooms) {
             self.note("not connected; the answer comes later");
         }
     }

@@ -1,8 +1,9 @@
 //! The chat against a script of typing and events.
 
 use super::*;
+use crate::agent::calls::Event;
 use crate::talk::{Code, Item, Outcome, What};
-use crate::types::{ClientSeq, Lamport, Position, Seq};
+use crate::types::{ClientSeq, Lamport, Position, Seq, ServerId};
 
 const ROOM: RoomId = RoomId(1);
 const SESSION: SessionId = SessionId(9);
@@ -353,7 +354,7 @@ fn a_long_loss_of_quorum_is_told_once_and_its_end_once() {
 #[test]
 fn a_leader_that_is_out_of_reach_is_not_named() {
     let mut world = World::there();
-    world.model.leader = ServerId::new("server3");
+    world.model.connection.leader_reported(ServerId::new("server3").unwrap());
     world.typed("/whereami");
     assert!(world.said("server3 leads"));
     world.event(Event::NoQuorum);

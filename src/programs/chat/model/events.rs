@@ -1,36 +1,146 @@
-//! What the chat makes of what the client tells.
+//! Handles the client's events: updates the chat's state and prints what the user should see.
 
-use super::{At, Do, Joined, Model, Purpose, SHOWN_AT_JOIN};
-use crate::agent::calls::{Call, Ticket, room_name};
-use crate::programs;
-use crate::programs::render;
-use crate::talk::{Act, Begin, Code, Item, Outcome, Privacy, RoomInfo, What};
-use crate::types::{Position, RoomId, Seq, ServerId, SessionId};
+use std::collections::btree_map::Entry;
+
+use super::connection::At;
+use super::{Do, Joined, Model, Purpose};
+use crate::agent::calls::{Call, Event, Question, Ticket, room_name};
+use crate::programs::{self, render, search};
+use crate::talk::{Act, Begin, Code, Hits, Item, Outcome, Privacy, RoomInfo, StatusRow, What};
+use crate::types::{Position, RoomId, Seq, SessionId};
+
+/// Messages that are shown when a room is joined.
+const SHOWN_AT_JOIN: u32 = 10;
+/// Messages that are shown of those that were found.
+const FOUND_SHOWN: usize = 20;
+/// Unread messages of a direct talk that are shown without being asked for.
+const UNREAD_SHOWN: u64 = 50;
 
 impl Model {
-    pub(super) fn connected(&mut self, at: At, leader: Option<ServerId>, quorum: bool) {
-        let words = match (&self.at, self.was_connected) {
-            (Some(old), _) if *old == at => None,
-            (Some(_), _) => Some("moved to"),
-            (None, true) => Some("back, on"),
-            (None, false) => Some("connected to"),
-        };
-        if let Some(words) = words {
-            let address = render::clean(&at.address);
-            // Strangers aren't told.
-            let of = if at.cluster.is_empty() { String::new() } else { format!(" of {}", render::clean(&at.cluster)) };
-            self.note(&format!("{words} {} ({address}){of}", at.server));
-        }
-        self.at = Some(at);
-        self.was_connected = true;
-        self.leader = leader.or(self.leader);
-        if quorum {
-            self.quorum = true;
-            self.failures.clear();
+    /// The client tells something.
+    pub fn event(&mut self, event: Event) {
+        match event {
+            Event::Connected { server, address, cluster, leader, quorum, .. } => {
+                let change = self.connection.connected(At { server, address, cluster }, leader, quorum);
+                self.note_change(change);
+            }
+            Event::Disconnected { reason, .. } => {
+                let change = self.connection.disconnected(&reason);
+                self.note(&change);
+                self.slow();
+            }
+            Event::Unreachable { address, reason } => {
+                let change = self.connection.unreachable(&address, &reason);
+                self.note_change(change);
+            }
+            Event::NoQuorum => {
+                self.connection.quorum_lost();
+                self.note("no server that answers has a quorum; what you write waits");
+            }
+            Event::Elsewhere { leader } => self.note(&programs::elsewhere(&leader)),
+            Event::QuorumBack => {
+                self.connection.quorum_restored();
+                self.note("the quorum is back");
+            }
+            Event::Leader(leader) => {
+                let change = leader.and_then(|leader| self.connection.leader_reported(leader));
+                self.note_change(change);
+            }
+            Event::Opened { session, name, .. } => self.opened(session, name),
+            Event::OpenRefused { code, text } => self.open_refused(code, &text),
+            Event::Expired => self.note("the session has expired; a new one is opened"),
+            Event::Done { ticket, outcome, .. } => self.done(ticket, outcome),
+            Event::Unknown { ticket } => self.outcome_unknown(ticket),
+            Event::Item(item) => self.item(item),
+            Event::Gap { room, seqs: (from, to), .. } if from <= to => {
+                let prefix = self.prefix(room);
+                self.note(&format!("{prefix}messages {from} to {to} are kept no more"));
+            }
+            Event::SubscribeRefused { room, code: Code::NoSuchRoom | Code::NotPermitted, .. } => self.lost_room(room),
+            Event::SubscribeRefused { text, .. } => self.note(&render::clean(&text)),
+            Event::Invited(info) => self.invited(info),
+            // The chat asks nothing about accounts.
+            Event::Account { .. } => {}
+            Event::AskRefused { ticket, text, .. } => {
+                // Nobody has asked for it at the keyboard.
+                if self.purposes.remove(&ticket) != Some(Purpose::OwnRooms) {
+                    self.note(&render::clean(&text));
+                }
+            }
+            Event::Room { ticket, room, .. } => self.show_topic(ticket, room),
+            Event::Rooms { ticket, rooms, more } => self.show_rooms(ticket, &rooms, more),
+            Event::Who { ticket, users, away } => self.show_members(ticket, &users, &away),
+            Event::Found { ticket, hits } => self.found(ticket, &hits),
+            Event::Pong { ticket, span } => {
+                self.purposes.remove(&ticket);
+                let from = self.connection.server().map_or_else(String::new, |server| format!(" from {server}"));
+                self.note(&format!("pong{from} in {}.{:03} ms", span.0 / 1000, span.0 % 1000));
+            }
+            Event::Status { ticket, row, cluster, .. } => self.show_status(ticket, &row, &cluster),
+            Event::Remark(text) => self.note(&render::clean(&text)),
+            // Nothing that is typed has a deadline.
+            Event::TimedOut { .. } => {}
+            Event::Gap { .. } | Event::End { .. } | Event::Closed => {}
         }
     }
 
-    pub(super) fn opened(&mut self, session: SessionId, name: String) {
+    fn note_change(&mut self, change: Option<String>) {
+        if let Some(text) = change {
+            self.note(&text);
+        }
+    }
+
+    fn outcome_unknown(&mut self, ticket: Ticket) {
+        match self.purposes.remove(&ticket) {
+            Some(Purpose::Say { text, .. }) => {
+                self.note(&format!("? nobody knows whether this was posted: {}", render::beginning(&text)));
+            }
+            // Whether it was done or not, this does no harm, and what was typed for the room waits for it.
+            Some(Purpose::Create(room) | Purpose::Join(room)) => self.join(room),
+            // The name may be that of a public room.
+            Some(Purpose::Visit | Purpose::Gather(_)) => {
+                self.current = None;
+                self.drop_held();
+            }
+            Some(Purpose::Leave(room)) => self.submit(Purpose::Leave(room), Act::Leave { room }),
+            _ => {}
+        }
+    }
+
+    fn show_topic(&mut self, ticket: Ticket, room: Option<RoomInfo>) {
+        if self.purposes.remove(&ticket) == Some(Purpose::ShowTopic) {
+            match room.map(|info| info.topic).filter(|topic| !topic.is_empty()) {
+                Some(topic) => self.note(&format!("topic: {}", render::clean(&topic))),
+                None => self.note("the room has no topic"),
+            }
+        }
+    }
+
+    fn show_members(&mut self, ticket: Ticket, users: &[String], away: &[String]) {
+        if let Some(Purpose::Who(room)) = self.purposes.remove(&ticket) {
+            let names =
+                |users: &[String]| users.iter().map(|user| self.style.name(user)).collect::<Vec<_>>().join(", ");
+            let away = if away.is_empty() { String::new() } else { format!("; away: {}", names(away)) };
+            self.print(format!("in {}: {}{away}", render::clean(&room), names(users)));
+        }
+    }
+
+    fn show_status(&mut self, ticket: Ticket, row: &StatusRow, cluster: &str) {
+        self.purposes.remove(&ticket);
+        let leader = row.leader.map_or_else(|| "nobody".to_string(), |leader| leader.to_string());
+        self.note(&format!(
+            "{}: {} is {:?}, up {} s, {} other clients, {} messages; {leader} leads in term {}",
+            render::clean(cluster),
+            row.id,
+            row.role,
+            row.uptime_ms / 1000,
+            row.clients,
+            row.messages,
+            row.term
+        ));
+    }
+
+    fn opened(&mut self, session: SessionId, name: String) {
         let first = self.session.is_none();
         self.session = Some(session);
         // Somebody may have begun a talk while there was no connection.
@@ -51,7 +161,7 @@ impl Model {
         }
     }
 
-    pub(super) fn open_refused(&mut self, code: Code, text: &str) {
+    fn open_refused(&mut self, code: Code, text: &str) {
         let text = render::clean(text);
         let name = render::clean(&self.name);
         if self.session.is_some() {
@@ -67,7 +177,7 @@ impl Model {
         }
     }
 
-    pub(super) fn done(&mut self, ticket: Ticket, outcome: Outcome) {
+    fn done(&mut self, ticket: Ticket, outcome: Outcome) {
         let Some(purpose) = self.purposes.remove(&ticket) else {
             return;
         };
@@ -135,7 +245,7 @@ impl Model {
         self.release();
     }
 
-    pub(super) fn joined(&mut self, room: RoomId, name: String, topic: &str, position: Position) {
+    fn joined(&mut self, room: RoomId, name: String, topic: &str, position: Position) {
         let shown = render::clean(&name);
         let topic = match topic {
             "" => String::new(),
@@ -152,7 +262,7 @@ impl Model {
         }
     }
 
-    pub(super) fn item(&mut self, item: Item<'static>) {
+    fn item(&mut self, item: Item<'static>) {
         let Some(room) = self.rooms.get_mut(&item.room) else {
             return;
         };
@@ -231,7 +341,7 @@ impl Model {
         }
     }
 
-    pub(super) fn show_rooms(&mut self, ticket: Ticket, rooms: &[RoomInfo], more: bool) {
+    fn show_rooms(&mut self, ticket: Ticket, rooms: &[RoomInfo], more: bool) {
         if self.purposes.get(&ticket) == Some(&Purpose::OwnRooms) {
             self.purposes.remove(&ticket);
             return self.own_rooms(rooms);
@@ -263,6 +373,70 @@ impl Model {
             );
             self.print(line.trim_end().to_string());
         }
+    }
+
+    /// The room in which they talk is there.
+    fn told(&mut self, room: RoomId, name: String, position: Position, text: String) {
+        self.overhear(room, name, position, Begin::Position(position.next()));
+        self.said_in = Some(room);
+        let purpose = Purpose::Say { text: text.clone(), announced: false };
+        self.submit(purpose, Act::Post { room, text: text.into(), dedup: None });
+    }
+
+    /// What was found is shown as history is, the newest last, so that it stands above the prompt.
+    fn found(&mut self, ticket: Ticket, hits: &Hits) {
+        self.purposes.remove(&ticket);
+        let (mut clock, style) = (self.clock.clone(), self.style);
+        let shown = hits.hits.iter().take(FOUND_SHOWN).collect::<Vec<_>>();
+        for line in shown.iter().rev().flat_map(|hit| search::lines(hit, &mut clock, style)) {
+            self.print(line);
+        }
+        if shown.is_empty() {
+            self.note("nothing is found");
+        } else if shown.len() < hits.hits.len() || hits.more.is_some() {
+            self.note("there are older ones: say more, or before:TIME");
+        }
+    }
+
+    /// Asks for the rooms that only the user and some others know of: what is said there is for them.
+    fn ask_for_own(&mut self) {
+        self.ask(Purpose::OwnRooms, Question::OwnRooms);
+    }
+
+    /// A room is there in which people write to the user.
+    fn invited(&mut self, info: RoomInfo) {
+        if self.rooms.contains_key(&info.room) {
+            return;
+        }
+        let name = render::clean(&info.name);
+        match info.privacy {
+            Privacy::Direct => self.note(&format!("{name}: what is said there is for you alone")),
+            _ => self.note(&format!("you may come into {name}; /join {name} goes there")),
+        }
+        if info.privacy == Privacy::Direct {
+            self.overhear_unread(&info);
+        }
+    }
+
+    /// Follows a direct talk from its first unread message on.
+    fn overhear_unread(&mut self, info: &RoomInfo) {
+        let from = Begin::AfterSeq(Seq(info.seq.0.saturating_sub(info.unread.0.min(UNREAD_SHOWN))));
+        self.overhear(info.room, info.name.clone(), info.position, from);
+    }
+
+    /// Follows a direct talk without going there.
+    fn overhear(&mut self, room: RoomId, name: String, position: Position, from: Begin) {
+        if let Entry::Vacant(entry) = self.rooms.entry(room) {
+            entry.insert(Joined::new(name, position, true));
+            self.follow(room, from);
+        }
+    }
+
+    /// The user is in no room afterwards: the next line may have been meant for the people of this one.
+    fn lost_room(&mut self, room: RoomId) {
+        let Some(lost) = self.rooms.remove(&room) else { return };
+        self.current = self.current.filter(|current| *current != room);
+        self.note(&format!("{} is gone, or not for you any more; /rooms lists the others", render::clean(&lost.name)));
     }
 }
 

@@ -1,0 +1,100 @@
+//! The chat's view of its connection to the cluster. Decides which changes are worth showing to the user.
+
+use std::collections::BTreeSet;
+
+use crate::programs::render::clean;
+use crate::types::ServerId;
+
+/// The server that the client is connected to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct At {
+    pub server: ServerId,
+    pub address: String,
+    /// Empty if the server withheld the cluster name from an unauthenticated client.
+    pub cluster: String,
+}
+
+/// Connection state. The methods that record a change return the line to show for it, if any.
+#[derive(Clone, Debug)]
+pub(super) struct Connection {
+    at: Option<At>,
+    was_connected: bool,
+    /// Unreachable addresses already reported during this outage.
+    failures: BTreeSet<String>,
+    /// The last known leader; stale while there is no quorum.
+    leader: Option<ServerId>,
+    quorum: bool,
+}
+
+impl Connection {
+    pub fn new() -> Connection {
+        Connection { at: None, was_connected: false, failures: BTreeSet::new(), leader: None, quorum: true }
+    }
+
+    /// Returns the current server, or `None` while disconnected.
+    pub fn server(&self) -> Option<ServerId> {
+        self.at.as_ref().map(|at| at.server)
+    }
+
+    pub fn has_quorum(&self) -> bool {
+        self.quorum
+    }
+
+    pub fn connected(&mut self, at: At, leader: Option<ServerId>, quorum: bool) -> Option<String> {
+        let verb = match (&self.at, self.was_connected) {
+            (Some(old), _) if *old == at => None,
+            (Some(_), _) => Some("moved to"),
+            (None, true) => Some("back, on"),
+            (None, false) => Some("connected to"),
+        };
+        let change = verb.map(|verb| {
+            let of = if at.cluster.is_empty() { String::new() } else { format!(" of {}", clean(&at.cluster)) };
+            format!("{verb} {} ({}){of}", at.server, clean(&at.address))
+        });
+        self.at = Some(at);
+        self.was_connected = true;
+        self.leader = leader.or(self.leader);
+        if quorum {
+            self.quorum_restored();
+        }
+        change
+    }
+
+    pub fn disconnected(&mut self, reason: &str) -> String {
+        let from = self.at.take().map_or_else(String::new, |at| format!(" to {}", at.server));
+        format!("connection{from} lost ({}); trying the other servers", clean(reason))
+    }
+
+    /// Records a failed connection attempt. Each address is reported once per outage.
+    pub fn unreachable(&mut self, address: &str, reason: &str) -> Option<String> {
+        let is_new = self.failures.insert(address.to_string());
+        is_new.then(|| format!("can't reach {} ({}); trying on", clean(address), clean(reason)))
+    }
+
+    pub fn quorum_lost(&mut self) {
+        self.quorum = false;
+    }
+
+    pub fn quorum_restored(&mut self) {
+        self.quorum = true;
+        self.failures.clear();
+    }
+
+    pub fn leader_reported(&mut self, leader: ServerId) -> Option<String> {
+        let previous = self.leader.replace(leader);
+        (previous != Some(leader)).then(|| format!("{leader} leads now"))
+    }
+
+    /// Describes the server and the leader for `/whereami`.
+    pub fn describe(&self) -> String {
+        let at = match &self.at {
+            Some(at) => format!("on {} ({}) of {}", at.server, at.address, at.cluster),
+            None => "not connected".to_string(),
+        };
+        match self.leader {
+            _ if !self.quorum => format!("{at}, without a quorum"),
+            Some(leader) => format!("{at}, {leader} leads"),
+            None => at,
+        }
+    }
+}
