@@ -1,4 +1,4 @@
-//! `syncnet`: the chat, `send`, `tail` and `search`. Arguments, wiring, exit codes.
+//! The `syncnet` binary: parses arguments, loads settings and runs the chat or a subcommand.
 
 use std::io::{IsTerminal, Write};
 use std::path::PathBuf;
@@ -21,21 +21,21 @@ use syncnet::programs::{self, Out, accounts, complain};
 use syncnet::talk::{AccountAsk, KeySecret};
 use syncnet::tls::trust::Trust;
 
-/// The room of a chat that isn't told where to begin.
+/// The room to join if none is given.
 const LOBBY: &str = "lobby";
-/// How long a message of `send` may wait for its acknowledgement.
+/// Default timeout for non-interactive commands, such as the wait for an acknowledgment in `send`.
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn main() -> ExitCode {
     let args = match parse(std::env::args_os().skip(1)) {
         Ok(Line::Run(args)) => args,
         Ok(Line::Print(text)) => {
-            // That nobody reads it is no error.
+            // A closed stdout is not an error.
             let _ = std::io::stdout().write_all(text.as_bytes());
             return ExitCode::SUCCESS;
         }
         Err(misuse) => {
-            // Not `eprintln!`, which panics where nobody reads stderr.
+            // Not `eprintln!`, which panics if stderr is closed.
             let _ = writeln!(std::io::stderr(), "{}", misuse.text);
             return ExitCode::from(misuse.code);
         }
@@ -152,7 +152,7 @@ fn run_account(context: Context, own: Own, source: &KeySource) -> u8 {
 fn run_chat(context: Context, room: Option<String>, environment: Environment) -> u8 {
     let room = room.unwrap_or_else(|| LOBBY.to_string());
     let (json, timeout) = (context.common.json, context.timeout(None));
-    // JSON is for programs, whoever types.
+    // With `--json` and redirected output, a program reads the result, even if a user is typing.
     if terminal::is_there() && (context.is_terminal || !json) {
         let history = environment.state_home.map(|home| home.join("syncnet/history"));
         return terminal::run(context.options, context.trust, room, context.style, history);
@@ -175,14 +175,12 @@ fn run_search(context: Context, words: &[String], count: u64) -> u8 {
     search::run(context.options, context.trust, &search, form, timeout)
 }
 
-/// Where reading begins and ends, in the time zone of who reads.
+/// Resolves the start and end of `tail` in the local time zone.
 fn moments(from: Begin, until: Option<&str>) -> Result<(tail::Begin, Option<u64>), String> {
     let (clock, now) = (Clock::local(), jiff::Timestamp::now());
     let moment = |text: &str, after| {
         let moment = clock.moment(text, now, after);
-        moment.ok_or_else(|| {
-            format!("{text:?} is no time; write it like 02:10, 2026-12-20T02:10, or 10m for ten minutes ago")
-        })
+        moment.ok_or_else(|| format!("invalid time {text:?}; use 02:10, 2026-12-20T02:10, or 10m for ten minutes ago"))
     };
     let begin = match from {
         Begin::After(seq) => tail::Begin::After(seq),
@@ -199,11 +197,11 @@ enum KeySource {
     File(Option<PathBuf>),
 }
 
-/// Where the cluster is, who the user is, which servers are trusted, and where the key comes from.
+/// Resolves the servers, user name, TLS trust and client key from the arguments, environment and config file.
 fn options(args: &Args, environment: &Environment) -> Result<(Options, Trust, KeySource), String> {
     let settings = Settings::gather(&args.common, environment).map_err(|error| error.to_string())?;
     let trust = settings.trust().map_err(|error| error.to_string())?;
-    // Whoever only reads holds no name, and needs no key.
+    // A read-only client claims no name and needs no key.
     let reads = matches!(args.command, Command::Tail { .. });
     let source = if settings.token.is_some() { KeySource::Token } else { KeySource::File(settings.key_file.clone()) };
     let (key, note) = match settings.token {
@@ -213,18 +211,18 @@ fn options(args: &Args, environment: &Environment) -> Result<(Options, Trust, Ke
     };
     if let Some(note) = note {
         if matches!(args.command, Command::Send { id: Some(_), .. }) {
-            // The next run would have another key, and post everything again.
-            return Err(format!("{note}; --id needs a key that is kept: SYNCNET_KEY_FILE names its file"));
+            // The next run would use a different key and post everything again.
+            return Err(format!("{note}; --id requires a persistent key: set SYNCNET_KEY_FILE to a writable path"));
         }
         if matches!(args.command, Command::Own(_)) {
-            return Err(format!("{note}; an account needs a key that is kept: SYNCNET_KEY_FILE names its file"));
+            return Err(format!("{note}; accounts require a persistent key: set SYNCNET_KEY_FILE to a writable path"));
         }
         complain(&note);
     }
     let name = match settings.user {
         Some(name) => name,
         None if reads || matches!(args.command, Command::Own(_)) => String::new(),
-        None => return Err("nobody is logged in here; give your name with -u NAME".to_string()),
+        None => return Err("cannot determine a user name; specify one with -u NAME".to_string()),
     };
     let options = Options {
         servers: settings.servers,
@@ -233,7 +231,7 @@ fn options(args: &Args, environment: &Environment) -> Result<(Options, Trust, Ke
         name,
         is_guess: settings.is_guess,
         key,
-        // Some rooms are there only for those who belong to them.
+        // Private rooms are visible only to clients that authenticate as a member.
         shows_key: matches!(
             args.command,
             Command::Own(_) | Command::Tail { .. } | Command::Search { .. } | Command::Send { create: false, .. }

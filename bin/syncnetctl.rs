@@ -1,5 +1,4 @@
-//! `syncnetctl`: says how the servers of a cluster are, once or again and again, measures them, looks at data directories, and runs
-//! a cluster to try.
+//! The `syncnetctl` binary: cluster status, administration, benchmarks, data directory inspection and a local demo.
 
 use std::io::{BufWriter, ErrorKind, IsTerminal, Write};
 use std::path::Path;
@@ -33,7 +32,7 @@ use syncnet::tls::trust::{Trust, Verify};
 use syncnet::types::{Seq, ServerId, Span};
 use syncnet::wire::auth::operator_key;
 
-/// What can't be printed is no answer either: as monitoring plug-ins have it, "can't tell".
+/// Exit code if the output cannot be written: UNKNOWN in the monitoring plugin convention.
 const UNPRINTABLE: u8 = 3;
 
 fn main() -> ExitCode {
@@ -70,7 +69,7 @@ fn main() -> ExitCode {
         Command::Lead { server } => lead(&args, &asker(&settings, trust), server),
         Command::Demo => {
             let say = |text: &str| {
-                // Whoever reads may go; the cluster stays until a signal comes.
+                // Keep the cluster running until a signal arrives, even if stdout is closed.
                 let _ = print(text);
             };
             match demo::run(&settings.servers, say) {
@@ -86,19 +85,19 @@ fn main() -> ExitCode {
             administer(options, trust, admin, json, Duration::from_micros(args.timeout.0))
         }
         Command::Bench(ref bench) => ExitCode::from(bench::run(bench, &settings, args.timeout, trust)),
-        // These ended before: they ask no server.
+        // Handled above; these commands do not contact a server.
         Command::Verify { .. } | Command::Dump { .. } | Command::Cert { .. } => ExitCode::SUCCESS,
     }
 }
 
-/// Where the servers are, who asks them, and which are trusted: as the cluster's configuration has it if that can be read with its secret,
-/// else as the client's has it. Servers of another cluster must not be shown a proof of this one's.
+/// Resolves the servers, credentials and TLS trust. Uses the cluster configuration if it and its secret are readable,
+/// otherwise the client settings. The operator key must never be sent to the servers of another cluster.
 fn operator(settings: &Settings, trust: Trust, given: Option<&Path>) -> Result<(Options, Trust), String> {
     let path = find_config(given);
     let config = match load(&path) {
         Ok(config) => Some(config),
         Err(error) if given.is_some() => return Err(error.to_string()),
-        // Nobody has said that there is one, or that this user may read it.
+        // Without `--config`, the file need not exist or be readable by this user.
         Err(_) => None,
     };
     let servers = |config: &Config| -> Vec<String> {
@@ -115,12 +114,12 @@ fn operator(settings: &Settings, trust: Trust, given: Option<&Path>) -> Result<(
         (_, Some(key)) => key,
         _ => {
             return Err(format!(
-                "who are you? Log in with `syncnet login`, or run it where {} can be read",
+                "authentication required: run `syncnet login`, or run this command as a user who can read {}",
                 path.display()
             ));
         }
     };
-    // Whoever reads the servers' own certificate needs no authority.
+    // With access to the servers' own certificate, no CA is needed.
     let certificate =
         config.as_ref().and_then(|config| config.tls.files.as_ref()).filter(|_| settings.tls == Verify::Off);
     let trust = match certificate {
@@ -143,7 +142,7 @@ fn operator(settings: &Settings, trust: Trust, given: Option<&Path>) -> Result<(
     Ok((options, trust))
 }
 
-/// Which servers are asked how they are, and by whom, for those that tell strangers nothing.
+/// Returns the servers to query for status, with credentials for clusters that reject unauthenticated queries.
 fn asker(settings: &Settings, trust: Trust) -> (Vec<String>, Asker) {
     match operator(settings, trust.clone(), None) {
         Ok((options, trust)) => (options.servers, Asker { trust, key: KeySecret(options.key) }),
@@ -151,7 +150,7 @@ fn asker(settings: &Settings, trust: Trust) -> (Vec<String>, Asker) {
     }
 }
 
-/// Does what an administrator wants.
+/// Runs an administration command.
 fn administer(options: Options, trust: Trust, admin: Admin, json: bool, timeout: Duration) -> ExitCode {
     if let Admin::Audit { last, follow } = admin {
         let begin = last.map_or(tail::Begin::After(Seq(0)), tail::Begin::Last);
@@ -181,13 +180,14 @@ fn administer(options: Options, trust: Trust, admin: Admin, json: bool, timeout:
     }
 }
 
-/// Opens a data directory, and warns if a server runs on it.
+/// Opens a data directory and warns if a server is using it.
 fn opened(directory: &Path) -> Result<Offline<ReadOnly>, ExitCode> {
     match open(directory) {
         Ok((offline, false)) => Ok(offline),
         Ok((offline, true)) => {
             eprintln_quietly(&format!(
-                "syncnetctl: {}: a syncnetd is using this data directory; what it writes meanwhile may look torn or damaged",
+                "syncnetctl: {}: a syncnetd is using this data directory; concurrent writes may appear torn \
+                     or corrupt",
                 directory.display()
             ));
             Ok(offline)
@@ -205,7 +205,7 @@ fn log_verify(directory: &Path, json: bool) -> ExitCode {
     let mut printed = Ok(());
     let summary = verify(&offline, &mut |finding| {
         let line = if json { finding.fields().json() } else { finding.line() };
-        // The verdict is wanted also when nobody reads the lines.
+        // Keep verifying if stdout is closed, because the exit code still matters.
         if printed.is_ok() {
             printed = print(&(line + "\n"));
         }
@@ -271,13 +271,14 @@ fn lead(args: &Args, (servers, asker): &(Vec<String>, Asker), server: ServerId) 
         return ExitCode::from(3);
     }
     match hand_over(&survey, server, args.timeout, asker) {
-        Ok(()) => ended(print(&format!("{server} leads\n")), 0),
+        Ok(()) => ended(print(&format!("{server} is the leader\n")), 0),
         Err(error @ AskError::Refused(_)) => failed(&format!("syncnetctl: {error}"), 1),
-        Err(error) => failed(&format!("syncnetctl: the leader doesn't answer: {error}"), 3),
+        Err(error) => failed(&format!("syncnetctl: no response from the leader: {error}"), 3),
     }
 }
 
-/// Why nobody answered, or those who don't belong to the cluster didn't: on stderr, for the table can't say it.
+/// Prints to stderr the failures that the table cannot show: all of them if no server responded, otherwise those of
+/// addresses outside the cluster.
 fn explain(survey: &Survey) {
     for (address, error) in &survey.failures {
         let has_row = survey.rows.iter().any(|row| row.address == *address);
@@ -288,16 +289,17 @@ fn explain(survey: &Survey) {
     let is_refused = survey.failures.iter().any(|(_, error)| matches!(error, AskError::Refused(_)));
     if survey.cluster.is_none() {
         eprintln_quietly(if is_refused {
-            "syncnetctl: this cluster tells strangers nothing: log in, or run it where its configuration can be read (sudo)"
+            "syncnetctl: authentication required: run `syncnet login`, or use sudo to read the cluster \
+                 configuration"
         } else {
-            "syncnetctl: no server answers; name others with -s HOST:PORT"
+            "syncnetctl: no server is reachable; specify others with -s HOST:PORT"
         });
     }
 }
 
 fn watch(args: &Args, (servers, asker): (Vec<String>, Asker), interval: Span) -> ExitCode {
     if let Err(e) = end_on_signal() {
-        return failed(&format!("syncnetctl: can't wait for signals: {e}"), 3);
+        return failed(&format!("syncnetctl: cannot install signal handler: {e}"), 3);
     }
     let terminal = std::io::stdout().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
     let mut before: Option<Report> = None;
@@ -305,11 +307,11 @@ fn watch(args: &Args, (servers, asker): (Vec<String>, Asker), interval: Span) ->
     loop {
         let begun = Instant::now();
         let mut addresses = servers.clone();
-        // Those that the cluster named are asked too, even when those that were given are gone.
+        // Also query discovered servers, in case the configured ones go down.
         addresses.extend(before.iter().flat_map(Report::addresses));
         let report = Report::next(survey(&addresses, args.timeout, &asker), before.as_ref());
         let text = if terminal {
-            // To the corner, and nothing below: what was there goes without a flicker.
+            // Move the cursor home and clear below it, which redraws without flicker.
             let lead = if before.is_none() { "\x1b[2J\x1b[H" } else { "\x1b[H\x1b[J" };
             let events = happenings(&report.survey, 0, args.timeout, &asker);
             lead.to_string() + &report.table(now_ms()) + &story(&events)
@@ -324,10 +326,10 @@ fn watch(args: &Args, (servers, asker): (Vec<String>, Asker), interval: Span) ->
             events.chain(lines.map(|line| format!("{time} {line}\n"))).collect()
         };
         if let Err(code) = print(&text) {
-            // Whoever read has gone; that is an end like any other.
+            // A closed pipe is a normal way to stop.
             return ended(Err(code), 0);
         }
-        // A cluster without news would let it wait for ever.
+        // If the cluster never changes, nothing is written and the closed pipe would go unnoticed.
         if reader_is_gone() {
             return ExitCode::SUCCESS;
         }
@@ -336,7 +338,7 @@ fn watch(args: &Args, (servers, asker): (Vec<String>, Asker), interval: Span) ->
     }
 }
 
-/// Ctrl-C is how a watch ends, so it ends with 0.
+/// Exits with 0 on SIGINT or SIGTERM, the normal way to stop `watch`.
 fn end_on_signal() -> std::io::Result<()> {
     let signals = [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM];
     let mut signals = signal_hook::iterator::Signals::new(signals)?;
@@ -348,18 +350,19 @@ fn end_on_signal() -> std::io::Result<()> {
     std::thread::Builder::new().name("signals".to_string()).spawn(wait).map(drop)
 }
 
-/// `Err(true)` if the reader has gone, which is no error; `Err(false)` if it is one, which has been told.
+/// Writes to stdout. Returns `Err(true)` for a closed pipe, which is not a failure, and `Err(false)` for any other
+/// error, after reporting it.
 fn print(text: &str) -> Result<(), bool> {
     let mut out = std::io::stdout().lock();
     told(out.write_all(text.as_bytes()).and_then(|()| out.flush()))
 }
 
-/// What came of writing, as [`print`] has it.
+/// Converts the result of a write as described for [`print`].
 fn told(result: std::io::Result<()>) -> Result<(), bool> {
     result.map_err(|e| {
         let gone = e.kind() == ErrorKind::BrokenPipe;
         if !gone {
-            eprintln_quietly(&format!("syncnetctl: can't write: {e}"));
+            eprintln_quietly(&format!("syncnetctl: cannot write to stdout: {e}"));
         }
         gone
     })
@@ -374,7 +377,7 @@ fn failed(text: &str, code: u8) -> ExitCode {
     ExitCode::from(code)
 }
 
-/// `eprintln!` panics where nobody reads stderr.
+/// Like `eprintln!`, but does not panic if stderr is closed.
 fn eprintln_quietly(text: &str) {
     let _ = writeln!(std::io::stderr(), "{text}");
 }

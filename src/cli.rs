@@ -1,5 +1,5 @@
-//! Command lines. Each program has one table of its options: the parser is driven by it and the help is rendered from it, so
-//! that neither can know an option that the other doesn't. The typed results are in a module for each program.
+//! Command-line parsing. Each command has one option table that drives both the parser and `--help`, so the two cannot
+//! disagree. The typed arguments of each program are in its own submodule.
 
 pub mod accounts;
 pub mod bench;
@@ -16,66 +16,65 @@ use crate::config::distance;
 use crate::tls::trust::Verify;
 use crate::types::Span;
 
-/// An option of a program.
+/// A command-line option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Opt {
-    /// Without its dashes.
+    /// Long name, without the leading dashes.
     pub long: &'static str,
-    /// Its short form.
+    /// Single-letter alias.
     pub short: Option<char>,
-    /// What its value is called; `None` if it has none.
+    /// Value placeholder shown in the help; `None` for a flag.
     pub value: Option<&'static str>,
-    /// What it does, in a few words.
+    /// One-line description shown in the help.
     pub help: &'static str,
 }
 
 impl Opt {
-    /// An option without a value and short form.
+    /// Defines an option that takes no value.
     #[must_use]
     pub const fn flag(long: &'static str, help: &'static str) -> Opt {
         Opt { long, short: None, value: None, help }
     }
 
-    /// An option with a value.
+    /// Defines an option that takes a value.
     #[must_use]
     pub const fn value(long: &'static str, value: &'static str, help: &'static str) -> Opt {
         Opt { long, short: None, value: Some(value), help }
     }
 
-    /// The same with a short form.
+    /// Adds a short alias.
     #[must_use]
     pub const fn or(self, short: char) -> Opt {
         Opt { short: Some(short), ..self }
     }
 }
 
-/// How all clients are told whom to trust.
+/// Server verification option, shared by all client programs.
 const TLS: Opt =
-    Opt::value("tls", "HOW", "servers to trust: system, a CA's FILE, sha256:HEX or off (the client file, off)");
+    Opt::value("tls", "MODE", "Verify servers by: system, a CA file, sha256:HEX or off [default: config, or off]");
 
 /// Options shared by all `syncnet` subcommands.
 const CLIENT_OPTIONS: &[Opt] = &[
-    Opt::value("server", "HOST:PORT", "a server to try first (repeatable)").or('s'),
-    Opt::flag("only", "use no other servers than those"),
-    Opt::value("user", "NAME", "your name (SYNCNET_USER, the client file, your login name)").or('u'),
-    Opt::flag("json", "print one JSON object a line"),
-    Opt::value("timeout", "SECS", "how long to wait at most; 0 for ever (60 to send or read all, else for ever)"),
+    Opt::value("server", "HOST:PORT", "Server to try first (repeatable)").or('s'),
+    Opt::flag("only", "Use only the given servers, not others discovered from them"),
+    Opt::value("user", "NAME", "User name [default: SYNCNET_USER, client config, or login name]").or('u'),
+    Opt::flag("json", "Print one JSON object per line"),
+    Opt::value("timeout", "SECS", "Timeout in seconds, 0 for none [default: 60; none when chatting or following]"),
     TLS,
-    Opt::value("config", "FILE", "the client file ($XDG_CONFIG_HOME/syncnet/client.toml)"),
+    Opt::value("config", "FILE", "Client config file [default: $XDG_CONFIG_HOME/syncnet/client.toml]"),
 ];
 
 /// Help footer shared by all `syncnet` subcommands.
 const CLIENT_NOTES: &str = "\
-Environment: SYNCNET_SERVERS (as -s, separated by commas or spaces), SYNCNET_USER, SYNCNET_KEY_FILE,
+Environment: SYNCNET_SERVERS (like -s; comma- or space-separated), SYNCNET_USER, SYNCNET_KEY_FILE,
 SYNCNET_TOKEN, SYNCNET_TLS.
-Exit codes: 0 all went well, 1 a server refused, 2 misused, 3 no server answers, 4 no quorum, 5 the name or
-password is refused, 6 outcome unknown (sent, not acknowledged in time).";
+Exit codes: 0 success, 1 request rejected, 2 usage error, 3 no server reachable, 4 no quorum, 5 name or
+password rejected, 6 outcome unknown (sent but not acknowledged in time).";
 
-/// What all programs have.
-pub const GENERAL: &[Opt] =
-    &[Opt::flag("help", "print this help").or('h'), Opt::flag("version", "print the version").or('V')];
+/// Options that every command accepts.
+pub const GENERAL: &[Opt] = &[Opt::flag("help", "Print help").or('h'), Opt::flag("version", "Print version").or('V')];
 
-/// The tables of each program, its own first: what holds for all can be checked for all.
+/// The option tables of each program, top-level command first, so that tests can check all of them.
 pub static PROGRAMS: [&[&Table]; 3] = [
     &[&syncnetd::TABLE],
     &[
@@ -119,40 +118,40 @@ pub static PROGRAMS: [&[&Table]; 3] = [
     ],
 ];
 
-/// A program, or one of its subcommands.
+/// Describes a program or subcommand: its options and its help text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Table {
-    /// As it is called, with its subcommand.
+    /// Full command name, such as `syncnet token new`.
     pub name: &'static str,
-    /// What it is for, in one line.
+    /// One-line description.
     pub summary: &'static str,
-    /// The command lines that it takes, without its name.
+    /// Usage lines, without the command name.
     pub usage: &'static [&'static str],
-    /// Its options, in groups.
+    /// Option groups.
     pub options: &'static [&'static [Opt]],
-    /// Its subcommands: name and what each is for.
+    /// Subcommands as (name, description).
     pub subcommands: &'static [(&'static str, &'static str)],
-    /// What else the help says.
+    /// Text printed at the end of the help.
     pub notes: &'static str,
-    /// With which code a misuse ends.
+    /// Exit code for usage errors.
     pub misuse: u8,
 }
 
-/// What a command line comes to.
+/// The result of parsing a valid command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Line<A> {
-    /// The program should run.
+    /// Run the program with these arguments.
     Run(A),
-    /// It should print this to stdout and end with 0: the help or the version.
+    /// Print this help or version text to stdout and exit with 0.
     Print(String),
 }
 
-/// A command line that can't be used. Its text goes to stderr.
+/// An invalid command line. Its text is meant for stderr.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misuse {
-    /// What is wrong with which argument, and where the help is.
+    /// Names the offending argument and points to `--help`.
     pub text: String,
-    /// With which code the program ends.
+    /// Exit code.
     pub code: u8,
 }
 
@@ -164,7 +163,7 @@ impl fmt::Display for Misuse {
 
 impl std::error::Error for Misuse {}
 
-/// What was found on a command line, in its order.
+/// The options and positional arguments of a command line, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Found {
     options: Vec<(&'static Opt, Option<OsString>)>,
@@ -176,25 +175,25 @@ impl Found {
         self.options.iter().any(|(opt, _)| opt.long == long)
     }
 
-    /// The values of an option that can be given more than once.
+    /// Returns all values of a repeatable option.
     fn all(&self, long: &str) -> impl Iterator<Item = &OsString> {
         let long = long.to_string();
         self.options.iter().filter(move |(opt, _)| opt.long == long).filter_map(|(_, value)| value.as_ref())
     }
 
-    /// The value of an option; the last one counts.
+    /// Returns an option's value; the last occurrence wins.
     fn last(&self, long: &str) -> Option<&OsString> {
         self.all(long).last()
     }
 }
 
 impl Table {
-    /// All its options.
+    /// Returns all options, including `--help` and `--version`.
     pub fn all_options(&self) -> impl Iterator<Item = &'static Opt> {
         self.options.iter().copied().chain([GENERAL]).flatten()
     }
 
-    /// The help.
+    /// Renders the `--help` text.
     #[must_use]
     pub fn help(&self) -> String {
         let mut text = format!("{}: {}\n", self.name, self.summary);
@@ -243,17 +242,17 @@ impl Table {
                 .min()
                 .filter(|(distance, long)| shown.len() > 2 && *distance <= long.len() / 3 + 1);
             let hint = near.map_or(String::new(), |(_, long)| format!("; did you mean --{long}?"));
-            self.misuse(format!("there is no option {shown}{hint}"))
+            self.misuse(format!("unknown option {shown}{hint}"))
         })
     }
 
-    /// Whether free text ends its command line.
+    /// Returns true if the command's trailing arguments are free text.
     fn takes_text(&self) -> bool {
         self.usage.iter().all(|usage| usage.ends_with("[TEXT...]"))
     }
 
-    /// Whether an argument among free text begins with a dash and is no option. An option is written whole there (`-u`, `--user`,
-    /// `--user=ann`): a cluster such as `-uann` can't be told from a text such as `-uplink is down`.
+    /// Returns true if `arg` starts with a dash but belongs to the free text. Within free text, only standalone options
+    /// (`-u`, `--user`, `--user=ann`) are recognized, because `-uann` cannot be distinguished from `-uplink is down`.
     fn is_text(&self, arg: &OsStr) -> bool {
         let arg = arg.to_string_lossy();
         let Some(name) = arg.strip_prefix('-').filter(|name| !matches!(*name, "" | "-")) else {
@@ -264,7 +263,7 @@ impl Table {
             (Some(long), None) => long == opt.long,
             (Some(long), Some(value)) => match long.split_once('=') {
                 None => long == opt.long,
-                // Only keys and names of files may have blanks.
+                // Only keys and file names may contain spaces.
                 Some((long, given)) => {
                     long == opt.long && (matches!(value, "KEY" | "FILE") || !given.contains(char::is_whitespace))
                 }
@@ -273,9 +272,8 @@ impl Table {
         !self.all_options().any(is_option)
     }
 
-    /// Walks the arguments. At the first word that isn't an option, `subcommand` may hand over from the table that it is given to another,
-    /// and again at the next word.
-    /// `Err(Ok(text))` is help or version to print.
+    /// Scans the arguments and returns the selected table with its matches, or with help or version text to print.
+    /// Leading positional arguments are offered to `subcommand`, which may switch to a nested table.
     fn walk(
         &'static self,
         args: impl IntoIterator<Item = OsString>,
@@ -303,7 +301,7 @@ impl Table {
                 match word.to_str().filter(|_| first).and_then(|word| subcommand(table, word)) {
                     Some(other) => {
                         table = other;
-                        // Options before the subcommand must be its own, too.
+                        // Options given before the subcommand must be valid for it too.
                         for (opt, _) in &found.options {
                             table.option(&Arg::Long(opt.long))?;
                         }
@@ -325,7 +323,7 @@ impl Table {
             let value = match opt.value {
                 None => None,
                 Some(name) => {
-                    let missing = |_| table.misuse(format!("--{} needs a value: --{} {name}", opt.long, opt.long));
+                    let missing = |_| table.misuse(format!("--{} requires a value: --{} {name}", opt.long, opt.long));
                     Some(parser.value().map_err(missing)?)
                 }
             };
@@ -336,14 +334,14 @@ impl Table {
 
     fn text(&self, long: &str, value: &OsString) -> Result<String, Misuse> {
         let text = value.to_str().map(str::to_string);
-        text.ok_or_else(|| self.misuse(format!("--{long} {value:?} isn't UTF-8")))
+        text.ok_or_else(|| self.misuse(format!("--{long} {value:?} is not valid UTF-8")))
     }
 
     /// Returns the positional arguments, which must be UTF-8.
     fn words(&self, found: &Found) -> Result<Vec<String>, Misuse> {
         let words = found.rest.iter().map(|word| {
             let text = word.to_str().map(str::to_string);
-            text.ok_or_else(|| self.misuse(format!("{word:?} isn't UTF-8")))
+            text.ok_or_else(|| self.misuse(format!("{word:?} is not valid UTF-8")))
         });
         words.collect()
     }
@@ -354,31 +352,31 @@ impl Table {
         };
         match value.to_str().and_then(|text| text.parse().ok()) {
             Some(number) => Ok(Some(number)),
-            None => Err(self.misuse(format!("--{long} {value:?} isn't a whole number"))),
+            None => Err(self.misuse(format!("--{long} {value:?} is not a non-negative integer"))),
         }
     }
 
-    /// Seconds, with a fraction if you like.
+    /// Parses a duration in seconds, which may be fractional.
     fn seconds(&self, found: &Found, long: &str) -> Result<Option<Span>, Misuse> {
         let Some(value) = found.last(long) else {
             return Ok(None);
         };
         match value.to_str().and_then(|text| text.parse::<f64>().ok()) {
             Some(seconds) if (0.0..=SECONDS_MAX).contains(&seconds) => {
-                // Rounded up, so that a very short time isn't taken for 0, which means something else.
+                // Round up so that a tiny duration does not become 0, which has a special meaning.
                 Ok(Some(Span::from_ms((seconds * 1000.0).ceil() as u64)))
             }
-            _ => Err(self.misuse(format!("--{long} {value:?} isn't a number of seconds, such as 5 or 0.5"))),
+            _ => Err(self.misuse(format!("--{long} {value:?} is not a number of seconds, such as 5 or 0.5"))),
         }
     }
 
-    /// The value of `--tls`.
+    /// Parses `--tls`.
     fn tls(&self, found: &Found) -> Result<Option<Verify>, Misuse> {
         let read = |value| Verify::read(&self.text("tls", value)?).map_err(|e| self.misuse(format!("--tls: {e}")));
         found.last("tls").map(read).transpose()
     }
 
-    /// The values of `--server`.
+    /// Returns the validated `--server` values.
     fn servers(&self, found: &Found) -> Result<Vec<String>, Misuse> {
         let servers = found.all("server").map(|value| {
             let text = self.text("server", value)?;
@@ -391,27 +389,27 @@ impl Table {
     fn no_more(&self, mut rest: impl Iterator<Item = OsString>) -> Result<(), Misuse> {
         match rest.next() {
             None => Ok(()),
-            Some(word) => Err(self.misuse(format!("{word:?} is one argument too many"))),
+            Some(word) => Err(self.misuse(format!("unexpected argument {word:?}"))),
         }
     }
 }
 
-/// Ten years: what is longer is a slip of the fingers, and would overflow sums.
+/// Ten years. A longer duration is a typo and could overflow time arithmetic.
 const SECONDS_MAX: f64 = 315_360_000.0;
 
-/// Checks that a text is `host:port`, and splits it. An IPv6 address stands in brackets.
+/// Validates and splits `host:port`. An IPv6 address must be in brackets.
 ///
 /// # Errors
-/// What is wrong, naming the text.
+/// Returns a message that quotes the input and shows the expected form.
 pub fn host_port(text: &str) -> Result<(&str, u16), String> {
     let form = || {
         let advice = match text.rsplit_once(':') {
-            _ if text.contains("://") => "; leave out what stands before and after it",
-            _ if text.contains([',', ' ']) => "; give each address by itself",
-            Some((host, _)) if host.parse::<Ipv6Addr>().is_ok() => "; put the address in brackets",
+            _ if text.contains("://") => "; omit the scheme and path",
+            _ if text.contains([',', ' ']) => "; specify each address separately",
+            Some((host, _)) if host.parse::<Ipv6Addr>().is_ok() => "; put the IPv6 address in brackets",
             _ => "",
         };
-        format!("{text:?} isn't HOST:PORT, such as 127.0.0.1:8000{advice}")
+        format!("{text:?} is not HOST:PORT, such as 127.0.0.1:8000{advice}")
     };
     let (host, port) = text.rsplit_once(':').ok_or_else(form)?;
     let bracketed = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
@@ -432,7 +430,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_help_shows_every_option_and_the_parser_takes_it() {
+    fn help_lists_every_option_and_parser_accepts_it() {
         for table in PROGRAMS.into_iter().flatten() {
             let help = table.help();
             for opt in table.all_options() {
@@ -449,7 +447,7 @@ mod tests {
     }
 
     #[test]
-    fn no_two_options_of_a_table_are_alike() {
+    fn option_names_are_unique_per_table() {
         for table in PROGRAMS.into_iter().flatten() {
             let mut seen: Vec<String> = Vec::new();
             for opt in table.all_options() {
@@ -462,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_are_host_and_port() {
+    fn parses_host_and_port() {
         assert_eq!(host_port("127.0.0.1:8000"), Ok(("127.0.0.1", 8000)));
         assert_eq!(host_port("chat.example:1"), Ok(("chat.example", 1)));
         assert_eq!(host_port("[::1]:8000"), Ok(("::1", 8000)));
@@ -471,7 +469,7 @@ mod tests {
             assert!(error.contains(&format!("{bad:?}")) && error.contains("127.0.0.1:8000"), "{error}");
         }
         for (bad, advice) in
-            [("::1:8000", "brackets"), ("http://a:8000/", "before and after"), ("a:1,b:1", "by itself")]
+            [("::1:8000", "brackets"), ("http://a:8000/", "scheme and path"), ("a:1,b:1", "separately")]
         {
             assert!(host_port(bad).unwrap_err().contains(advice), "{bad}");
         }

@@ -1,4 +1,4 @@
-//! The commands about accounts: those of `syncnet` for oneself, those of `syncnetctl` for others.
+//! Command-line parsing for account commands: the user's own account in `syncnet`, administration in `syncnetctl`.
 
 use std::path::PathBuf;
 
@@ -6,23 +6,26 @@ use super::{CLIENT_NOTES, CLIENT_OPTIONS, Found, Misuse, Opt, Table, bench};
 use crate::talk::{Rank, Scope};
 use crate::types::Network;
 
-const PASSWORD_FILE: Opt =
-    Opt::value("password-file", "FILE", "read the password there; - is stdin (SYNCNET_PASSWORD, a prompt)");
-/// A hundred years.
+const PASSWORD_FILE: Opt = Opt::value(
+    "password-file",
+    "FILE",
+    "Read the password from FILE, - for stdin [default: SYNCNET_PASSWORD, or prompt]",
+);
+/// 100 years.
 const DAYS_MAX: u64 = 36_500;
-const AS_JSON: Opt = Opt::flag("json", "print one JSON object a line");
-const CONFIG: Opt = Opt::value("config", "FILE", "the cluster's configuration, whose secret proves who you are");
+const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
+const CONFIG: Opt = Opt::value("config", "FILE", "Cluster configuration; its secret authenticates you as the operator");
 
 /// `syncnet login`.
 pub static LOGIN: Table = Table {
     name: "syncnet login",
-    summary: "let this machine speak for your account, once and for all",
+    summary: "Log in to your account and stay logged in on this machine",
     usage: &["[OPTIONS] [NAME]"],
     options: &[
         &[
-            Opt::flag("new", "make the account; a name that you hold stays yours"),
-            Opt::value("invitation", "CODE", "with which you may make one"),
-            Opt::value("label", "TEXT", "what this machine is called among your keys (its name)"),
+            Opt::flag("new", "Create the account, keeping a name that you already hold as a guest"),
+            Opt::value("invitation", "CODE", "Invitation code for a new account (implies --new)"),
+            Opt::value("label", "TEXT", "Label for this machine's login key [default: hostname]"),
             PASSWORD_FILE,
         ],
         CLIENT_OPTIONS,
@@ -35,7 +38,7 @@ pub static LOGIN: Table = Table {
 /// `syncnet logout`.
 pub static LOGOUT: Table = Table {
     name: "syncnet logout",
-    summary: "let this machine speak for your account no more",
+    summary: "Log out on this machine",
     usage: &["[OPTIONS]"],
     options: &[CLIENT_OPTIONS],
     subcommands: &[],
@@ -46,13 +49,13 @@ pub static LOGOUT: Table = Table {
 /// `syncnet password`.
 pub static PASSWORD: Table = Table {
     name: "syncnet password",
-    summary: "change the password of your account",
+    summary: "Change your account's password",
     usage: &["[OPTIONS]"],
     options: &[
         &[Opt::value(
             "password-file",
             "FILE",
-            "read the old and the new one there, a line each; - is stdin (a prompt)",
+            "Read old and new password from FILE, one per line; - for stdin [default: prompt]",
         )],
         CLIENT_OPTIONS,
     ],
@@ -61,16 +64,16 @@ pub static PASSWORD: Table = Table {
     misuse: 2,
 };
 
-/// `syncnet token` without a subcommand, which is a misuse.
+/// `syncnet token`, which requires a subcommand.
 pub static TOKEN: Table = Table {
     name: "syncnet token",
-    summary: "keys of your account for scripts, programs over HTTP, and other machines",
+    summary: "Manage your tokens for scripts, HTTP clients and other machines",
     usage: &["new [OPTIONS] LABEL", "list [OPTIONS]", "revoke [OPTIONS] ID|LABEL"],
     options: &[CLIENT_OPTIONS],
     subcommands: &[
-        ("new", "make one, and print it once"),
-        ("list", "show the keys that speak for you"),
-        ("revoke", "end one"),
+        ("new", "Create a token and print it once"),
+        ("list", "List your login keys and tokens"),
+        ("revoke", "Revoke a token or login key"),
     ],
     notes: CLIENT_NOTES,
     misuse: 2,
@@ -79,13 +82,13 @@ pub static TOKEN: Table = Table {
 /// `syncnet token new`.
 pub static TOKEN_NEW: Table = Table {
     name: "syncnet token new",
-    summary: "make a token and print it, once: SYNCNET_TOKEN and HTTP take it",
+    summary: "Create a token for SYNCNET_TOKEN or the HTTP API and print it once",
     usage: &["[OPTIONS] LABEL"],
     options: &[
         &[
-            Opt::value("scope", "SCOPE", "read, write, or all that you may (write)"),
-            Opt::value("room", "ROOM", "only for this room (repeatable)"),
-            Opt::value("days", "N", "how long it is good (for ever)"),
+            Opt::value("scope", "SCOPE", "Token scope: read, write or all [default: write]"),
+            Opt::value("room", "ROOM", "Restrict the token to ROOM (repeatable)"),
+            Opt::value("days", "N", "Expire after N days [default: never]"),
         ],
         CLIENT_OPTIONS,
     ],
@@ -97,7 +100,7 @@ pub static TOKEN_NEW: Table = Table {
 /// `syncnet token list`.
 pub static TOKEN_LIST: Table = Table {
     name: "syncnet token list",
-    summary: "show the keys that speak for you, with when each was last used",
+    summary: "List your login keys and tokens, and when each was last used",
     usage: &["[OPTIONS]"],
     options: &[CLIENT_OPTIONS],
     subcommands: &[],
@@ -108,7 +111,7 @@ pub static TOKEN_LIST: Table = Table {
 /// `syncnet token revoke`.
 pub static TOKEN_REVOKE: Table = Table {
     name: "syncnet token revoke",
-    summary: "end a token or another key of your account, at once",
+    summary: "Revoke one of your tokens or login keys immediately",
     usage: &["[OPTIONS] ID|LABEL"],
     options: &[CLIENT_OPTIONS],
     subcommands: &[],
@@ -116,7 +119,7 @@ pub static TOKEN_REVOKE: Table = Table {
     misuse: 2,
 };
 
-/// What somebody wants of the own account.
+/// A `syncnet` command for the user's own account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Own {
     Login { name: Option<String>, is_new: bool, invitation: String, label: Option<String>, password: Option<PathBuf> },
@@ -127,7 +130,7 @@ pub enum Own {
     Revoke { which: String },
 }
 
-/// The table of a word behind `syncnet` or one of these.
+/// Looks up the account subcommand `word` of `table`, for `syncnet`.
 pub(super) fn own_table(table: &Table, word: &str) -> Option<&'static Table> {
     match (table.name, word) {
         ("syncnet", "login") => Some(&LOGIN),
@@ -141,7 +144,7 @@ pub(super) fn own_table(table: &Table, word: &str) -> Option<&'static Table> {
     }
 }
 
-/// What was asked for; `None` if the table is none of these.
+/// Parses a `syncnet` account command. Returns `None` if `table` is for another command.
 pub(super) fn own(table: &Table, found: &Found) -> Result<Option<Own>, Misuse> {
     let mut rest = table.words(found)?.into_iter();
     let text = |long: &str| found.last(long).map(|value| table.text(long, value)).transpose();
@@ -159,20 +162,20 @@ pub(super) fn own(table: &Table, found: &Found) -> Result<Option<Own>, Misuse> {
             None => Scope::Write,
             Some(name) => {
                 let found = Scope::ALL.into_iter().find(|scope| scope.name() == name);
-                found.ok_or_else(|| table.misuse(format!("--scope {name:?} is none of read, write, all")))?
+                found.ok_or_else(|| table.misuse(format!("--scope {name:?} must be read, write or all")))?
             }
         };
         let rooms = found.all("room").map(|value| table.text("room", value)).collect::<Result<_, _>>()?;
-        let label = rest.next().ok_or_else(|| table.misuse("LABEL is missing: what the token is for"))?;
+        let label = rest.next().ok_or_else(|| table.misuse("LABEL is missing; it describes what the token is for"))?;
         Own::NewToken { label, scope, rooms, days: days(table, found)? }
     } else if table == &TOKEN_LIST {
         Own::Tokens
     } else if table == &TOKEN_REVOKE {
         let which =
-            rest.next().ok_or_else(|| table.misuse("ID or LABEL is missing; `syncnet token list` shows them"))?;
+            rest.next().ok_or_else(|| table.misuse("ID or LABEL is missing; run `syncnet token list` to find it"))?;
         Own::Revoke { which }
     } else if table == &TOKEN {
-        return Err(table.misuse("say what to do: new, list or revoke"));
+        return Err(table.misuse("missing command: expected new, list or revoke"));
     } else {
         return Ok(None);
     };
@@ -180,32 +183,35 @@ pub(super) fn own(table: &Table, found: &Found) -> Result<Option<Own>, Misuse> {
     Ok(Some(own))
 }
 
-/// `syncnetctl user` without a subcommand, which is a misuse.
+/// `syncnetctl user`, which requires a subcommand.
 pub static USER: Table = Table {
     name: "syncnetctl user",
-    summary: "see to the accounts of the cluster",
+    summary: "Manage user accounts",
     usage: &["list|add|suspend|restore|promote|demote|password|delete [OPTIONS] [NAME]"],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[
-        ("list", "show all accounts"),
-        ("add", "make one"),
-        ("suspend", "let it do nothing, until it is restored"),
-        ("restore", "let it in again"),
-        ("promote", "make it an administrator"),
-        ("demote", "make it a member"),
-        ("password", "give it another password"),
-        ("delete", "end it; its name is free then"),
+        ("list", "List all accounts"),
+        ("add", "Create an account"),
+        ("suspend", "Block an account until it is restored"),
+        ("restore", "Lift a suspension"),
+        ("promote", "Make an account an administrator"),
+        ("demote", "Make an administrator a regular member"),
+        ("password", "Set an account's password"),
+        ("delete", "Delete an account and release its name"),
     ],
-    notes: "Administrators may do this, and whoever can read the cluster's secret.",
+    notes: "Requires an administrator account or read access to the cluster secret.",
     misuse: 2,
 };
 
 /// `syncnetctl user add`.
 pub static USER_ADD: Table = Table {
     name: "syncnetctl user add",
-    summary: "create an account; repeating this with the same password is no error",
+    summary: "Create an account; repeating this with the same password succeeds",
     usage: &["[OPTIONS] NAME"],
-    options: &[&[Opt::flag("admin", "an administrator"), PASSWORD_FILE, AS_JSON, CONFIG], bench::COMMON],
+    options: &[
+        &[Opt::flag("admin", "Make the account an administrator"), PASSWORD_FILE, AS_JSON, CONFIG],
+        bench::COMMON,
+    ],
     subcommands: &[],
     notes: "",
     misuse: 2,
@@ -214,10 +220,10 @@ pub static USER_ADD: Table = Table {
 /// `syncnetctl user password`.
 pub static USER_PASSWORD: Table = Table {
     name: "syncnetctl user password",
-    summary: "set an account's password; its keys stay valid unless you revoke them",
+    summary: "Set an account's password; its keys stay valid unless you revoke them",
     usage: &["[OPTIONS] NAME"],
     options: &[
-        &[Opt::flag("revoke-keys", "also revoke the account's logins and tokens"), PASSWORD_FILE, AS_JSON, CONFIG],
+        &[Opt::flag("revoke-keys", "Also revoke the account's login keys and tokens"), PASSWORD_FILE, AS_JSON, CONFIG],
         bench::COMMON,
     ],
     subcommands: &[],
@@ -225,16 +231,16 @@ pub static USER_PASSWORD: Table = Table {
     misuse: 2,
 };
 
-/// `syncnetctl invite` without a subcommand, which is a misuse.
+/// `syncnetctl invite`, which requires a subcommand.
 pub static INVITE: Table = Table {
     name: "syncnetctl invite",
-    summary: "let people make accounts",
+    summary: "Manage invitations to create an account",
     usage: &["new|list|revoke [OPTIONS] [ID]"],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[
-        ("new", "make an invitation, and print its code once"),
-        ("list", "show those that are open"),
-        ("revoke", "end one"),
+        ("new", "Create an invitation and print its code once"),
+        ("list", "List open invitations"),
+        ("revoke", "Revoke an invitation"),
     ],
     notes: "",
     misuse: 2,
@@ -243,12 +249,12 @@ pub static INVITE: Table = Table {
 /// `syncnetctl invite new`.
 pub static INVITE_NEW: Table = Table {
     name: "syncnetctl invite new",
-    summary: "make an invitation, and print its code once",
+    summary: "Create an invitation and print its code once",
     usage: &["[OPTIONS]"],
     options: &[
         &[
-            Opt::value("uses", "N", "how many may use it (1)"),
-            Opt::value("days", "N", "how long it is good (7)"),
+            Opt::value("uses", "N", "Maximum number of uses [default: 1]"),
+            Opt::value("days", "N", "Expire after N days [default: 7]"),
             AS_JSON,
             CONFIG,
         ],
@@ -259,13 +265,13 @@ pub static INVITE_NEW: Table = Table {
     misuse: 2,
 };
 
-/// `syncnetctl token` without a subcommand, which is a misuse.
+/// `syncnetctl token`, which requires a subcommand.
 pub static KEYS: Table = Table {
     name: "syncnetctl token",
-    summary: "see to the keys that speak for an account",
+    summary: "Manage an account's login keys and tokens",
     usage: &["list [OPTIONS] NAME|--all", "revoke [OPTIONS] NAME ID|LABEL"],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
-    subcommands: &[("list", "show them"), ("revoke", "end one, at once")],
+    subcommands: &[("list", "List login keys and tokens"), ("revoke", "Revoke a token or login key immediately")],
     notes: "",
     misuse: 2,
 };
@@ -273,10 +279,10 @@ pub static KEYS: Table = Table {
 /// `syncnetctl token list`.
 pub static KEYS_LIST: Table = Table {
     name: "syncnetctl token list",
-    summary: "list the logins and tokens of one account, or of all",
+    summary: "List the login keys and tokens of one account or of all accounts",
     usage: &["[OPTIONS] NAME", "[OPTIONS] --all"],
     options: &[
-        &[Opt::flag("all", "list the keys of all accounts, with their creation time"), AS_JSON, CONFIG],
+        &[Opt::flag("all", "List the keys of all accounts, with their creation time"), AS_JSON, CONFIG],
         bench::COMMON,
     ],
     subcommands: &[],
@@ -284,35 +290,40 @@ pub static KEYS_LIST: Table = Table {
     misuse: 2,
 };
 
-/// `syncnetctl ban` without a subcommand, which is a misuse.
+/// `syncnetctl ban`, which requires a subcommand.
 pub static BAN: Table = Table {
     name: "syncnetctl ban",
-    summary: "keep networks out: nobody may connect from there",
+    summary: "Block connections from IP addresses or networks",
     usage: &["add|list|remove [OPTIONS] [NETWORK]"],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
-    subcommands: &[("add", "keep one out"), ("list", "show them"), ("remove", "let one in again")],
-    notes: "NETWORK is an address, 192.0.2.0/24 or 2001:db8::/48.",
+    subcommands: &[("add", "Ban a network"), ("list", "List banned networks"), ("remove", "Lift a ban")],
+    notes: "NETWORK is an IP address or a CIDR range, such as 192.0.2.0/24 or 2001:db8::/48.",
     misuse: 2,
 };
 
 /// `syncnetctl ban add`.
 pub static BAN_ADD: Table = Table {
     name: "syncnetctl ban add",
-    summary: "keep a network out, and end its connections",
+    summary: "Ban a network and close its connections",
     usage: &["[OPTIONS] NETWORK"],
-    options: &[&[Opt::value("days", "N", "for how long (for ever)"), AS_JSON, CONFIG], bench::COMMON],
+    options: &[&[Opt::value("days", "N", "Expire after N days [default: never]"), AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[],
-    notes: "NETWORK is an address, 192.0.2.0/24 or 2001:db8::/48.",
+    notes: "NETWORK is an IP address or a CIDR range, such as 192.0.2.0/24 or 2001:db8::/48.",
     misuse: 2,
 };
 
 /// `syncnetctl audit`.
 pub static AUDIT: Table = Table {
     name: "syncnetctl audit",
-    summary: "show what administrators did",
+    summary: "Show the audit log of administrative actions",
     usage: &["[OPTIONS]"],
     options: &[
-        &[Opt::value("last", "N", "only the last N"), Opt::flag("follow", "go on as more comes"), AS_JSON, CONFIG],
+        &[
+            Opt::value("last", "N", "Show only the last N entries"),
+            Opt::flag("follow", "Keep printing new entries"),
+            AS_JSON,
+            CONFIG,
+        ],
         bench::COMMON,
     ],
     subcommands: &[],
@@ -320,7 +331,7 @@ pub static AUDIT: Table = Table {
     misuse: 2,
 };
 
-/// What an administrator wants.
+/// A `syncnetctl` administration command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Admin {
     Users,
@@ -342,22 +353,23 @@ pub enum Admin {
     PasswordAndRevoke { name: String, password: Password },
 }
 
-/// Where a password comes from.
+/// Where to read a password from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Password {
-    /// The environment, or whoever sits there.
+    /// `SYNCNET_PASSWORD`, or an interactive prompt.
     Asked,
     File(PathBuf),
 }
 
-/// For how many days something is good.
+/// Parses `--days`, a validity period.
 fn days(table: &Table, found: &Found) -> Result<Option<u64>, Misuse> {
     let days = table.number(found, "days")?;
     let is_odd = |days: &u64| !(1..=DAYS_MAX).contains(days);
-    days.filter(is_odd).map_or(Ok(days), |days| Err(table.misuse(format!("--days {days} is none of 1 to {DAYS_MAX}"))))
+    days.filter(is_odd)
+        .map_or(Ok(days), |days| Err(table.misuse(format!("--days {days} must be between 1 and {DAYS_MAX}"))))
 }
 
-/// The table of a word behind `syncnetctl` or one of these.
+/// Looks up the administration subcommand `word` of `table`, for `syncnetctl`.
 pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
     match (table.name, word) {
         ("syncnetctl", "user") => Some(&USER),
@@ -374,7 +386,7 @@ pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
     }
 }
 
-/// What was asked for; `None` if the table is none of these.
+/// Parses an administration command. Returns `None` if `table` is for another command.
 pub(super) fn admin(table: &Table, found: &mut Found) -> Result<Option<Admin>, Misuse> {
     let is_group = [&USER, &INVITE, &KEYS, &BAN].contains(&table);
     if !is_group && ![&USER_ADD, &USER_PASSWORD, &INVITE_NEW, &KEYS_LIST, &BAN_ADD, &AUDIT].contains(&table) {
@@ -391,7 +403,7 @@ pub(super) fn admin(table: &Table, found: &mut Found) -> Result<Option<Admin>, M
     let uses = || {
         let uses = table.number(found, "uses")?.unwrap_or(1);
         let is_some = |uses: &u32| *uses > 0;
-        u32::try_from(uses).ok().filter(is_some).ok_or_else(|| table.misuse(format!("--uses {uses} can't be")))
+        u32::try_from(uses).ok().filter(is_some).ok_or_else(|| table.misuse(format!("--uses {uses} is out of range")))
     };
     let network = |text: String| text.parse::<Network>().map_err(|why| table.misuse(why));
     let admin = match (table.name, verb.as_str()) {
@@ -424,7 +436,7 @@ pub(super) fn admin(table: &Table, found: &mut Found) -> Result<Option<Admin>, M
         ("syncnetctl token", "revoke") => Admin::Revoke { name: word("NAME")?, which: word("ID or LABEL")? },
         _ => {
             let verbs: Vec<&str> = table.subcommands.iter().map(|(name, _)| *name).collect();
-            return Err(table.misuse(format!("say what to do: {}", verbs.join(", "))));
+            return Err(table.misuse(format!("missing or unknown command: expected one of {}", verbs.join(", "))));
         }
     };
     table.no_more(rest.map(Into::into))?;
@@ -443,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_asked_of_the_own_account_arrives() {
+    fn parses_account_commands() {
         let own = |line: &str| match syncnet::parse(split(line)) {
             Ok(Line::Run(args)) => match args.command {
                 syncnet::Command::Own(own) => Ok(own),
@@ -482,7 +494,7 @@ mod tests {
     }
 
     #[test]
-    fn what_administrators_want_arrives() {
+    fn parses_admin_commands() {
         let admin = |line: &str| match syncnetctl::parse(split(line)) {
             Ok(Line::Run(args)) => match args.command {
                 syncnetctl::Command::Admin { admin, .. } => Ok(admin),

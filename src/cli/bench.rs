@@ -1,54 +1,54 @@
-//! The command line of `syncnetctl bench`.
+//! Command-line parsing for `syncnetctl bench`.
 
 use super::{Found, Misuse, Opt, TLS, Table};
 use crate::limits;
 use crate::types::Span;
 
-/// What every question to the servers takes.
+/// Options shared by all `syncnetctl` commands that contact servers.
 pub(super) const COMMON: &[Opt] = &[
-    Opt::value("server", "HOST:PORT", "a server to ask; the first to answer names the others (repeatable)").or('s'),
-    Opt::value("timeout", "SECS", "how long to wait for a server's answer (3)"),
+    Opt::value("server", "HOST:PORT", "Server to contact; the others are discovered from it (repeatable)").or('s'),
+    Opt::value("timeout", "SECS", "Response timeout in seconds [default: 3]"),
     TLS,
 ];
 
-const JSON: Opt = Opt::flag("json", "print one JSON object");
-const PIN: Opt = Opt::value("pin", "LIST", "run the load generator on these processors only, such as 0,2");
-const SIZE: Opt = Opt::value("size", "BYTES", "bytes of a message (128)");
-const SECONDS: Opt = Opt::value("seconds", "SECS", "how long (10)");
-const RATE: Opt = Opt::value("rate", "N", "so many messages a second, whatever the servers do");
+const JSON: Opt = Opt::flag("json", "Print one JSON object");
+const PIN: Opt = Opt::value("pin", "LIST", "Pin the load generator to these CPUs, such as 0,2");
+const SIZE: Opt = Opt::value("size", "BYTES", "Message size in bytes [default: 128]");
+const SECONDS: Opt = Opt::value("seconds", "SECS", "Duration in seconds [default: 10]");
+const RATE: Opt = Opt::value("rate", "N", "Send N messages per second without waiting for the servers (open loop)");
 const CODES: &str =
-    "Exit codes: 0 measured, 1 something was lost, repeated or refused, 2 misused, 3 no server answers.";
+    "Exit codes: 0 success, 1 messages lost, duplicated or rejected, 2 usage error, 3 no server reachable.";
 
-/// `syncnetctl bench` without a subcommand, which is a misuse.
+/// `syncnetctl bench`, which requires a subcommand.
 pub static BENCH: Table = Table {
     name: "syncnetctl bench",
-    summary: "measure a cluster: put load on it, and say what it did and what it cost",
+    summary: "Put load on a cluster and report throughput, latency and resource use",
     usage: &["publish [OPTIONS]", "fanout [OPTIONS]", "failover [OPTIONS]", "idle [OPTIONS]"],
     options: &[],
     subcommands: &[
-        ("publish", "post messages: rate, latency, processor time"),
-        ("fanout", "post to many readers of a room"),
-        ("failover", "how long acknowledgements are missing when the leader is lost"),
-        ("idle", "what connections cost that do nothing"),
+        ("publish", "Measure message throughput, latency and CPU time"),
+        ("fanout", "Measure delivery to many readers of one room"),
+        ("failover", "Measure the pause in acknowledgments when the leader fails"),
+        ("idle", "Measure the cost of idle connections"),
     ],
-    notes: "Messages go to rooms named bench-…, and stay in the log like any others.",
+    notes: "Messages are posted to rooms named bench-… and remain in the log like any other messages.",
     misuse: 2,
 };
 
 /// `syncnetctl bench publish`.
 pub static PUBLISH: Table = Table {
     name: "syncnetctl bench publish",
-    summary: "post messages, each for one that was acknowledged or at a rate",
+    summary: "Post messages in a closed loop or at a fixed rate",
     usage: &["[OPTIONS]"],
     options: &[
         &[
-            Opt::value("connections", "N", "how many, each with a session (4)"),
-            Opt::value("in-flight", "N", "messages unacknowledged at once, on all of them together (64)"),
+            Opt::value("connections", "N", "Number of connections, each with its own session [default: 4]"),
+            Opt::value("in-flight", "N", "Maximum unacknowledged messages across all connections [default: 64]"),
             SIZE,
-            Opt::value("rooms", "N", "rooms that are posted to in turn (1)"),
+            Opt::value("rooms", "N", "Number of rooms, used round-robin [default: 1]"),
             RATE,
             SECONDS,
-            Opt::value("count", "N", "stop after so many messages instead"),
+            Opt::value("count", "N", "Stop after N messages instead of after a duration"),
             PIN,
             JSON,
         ],
@@ -62,12 +62,12 @@ pub static PUBLISH: Table = Table {
 /// `syncnetctl bench fanout`.
 pub static FANOUT: Table = Table {
     name: "syncnetctl bench fanout",
-    summary: "post to a room with many readers, as fast as all have read or at a rate",
+    summary: "Post to a room with many readers, in a closed loop or at a fixed rate",
     usage: &["[OPTIONS]"],
     options: &[
         &[
-            Opt::value("readers", "N", "connections that follow the room, spread over the servers (100)"),
-            Opt::value("outstanding", "N", "messages at once that haven't reached every reader (64)"),
+            Opt::value("readers", "N", "Number of subscribed connections, spread across the servers [default: 100]"),
+            Opt::value("outstanding", "N", "Maximum messages not yet delivered to every reader [default: 64]"),
             SIZE,
             RATE,
             SECONDS,
@@ -84,15 +84,15 @@ pub static FANOUT: Table = Table {
 /// `syncnetctl bench failover`.
 pub static FAILOVER: Table = Table {
     name: "syncnetctl bench failover",
-    summary: "how long acknowledgements stay away when a leader fails",
+    summary: "Measure the pause in acknowledgments when the leader fails",
     usage: &["[--runs N] [--hang] [--at-leader] [OPTIONS]", "-s HOST:PORT [--seconds SECS] [OPTIONS]"],
     options: &[
         &[
-            Opt::value("runs", "N", "how often the leader is lost (10)"),
-            Opt::flag("hang", "stop the leader (SIGSTOP) instead of killing it"),
-            Opt::flag("at-leader", "connect to the server that is lost, so that the client loses its own"),
+            Opt::value("runs", "N", "Number of leader failures to cause [default: 10]"),
+            Opt::flag("hang", "Pause the leader with SIGSTOP instead of killing it"),
+            Opt::flag("at-leader", "Connect to the leader, so that the client also loses its connection"),
             RATE_FAILOVER,
-            Opt::value("seconds", "SECS", "with -s: how long to watch; without it until Ctrl-C"),
+            Opt::value("seconds", "SECS", "With -s: observation time in seconds [default: until Ctrl-C]"),
             PIN,
             JSON,
         ],
@@ -102,17 +102,17 @@ pub static FAILOVER: Table = Table {
     notes: CODES,
     misuse: 2,
 };
-const RATE_FAILOVER: Opt = Opt::value("rate", "N", "messages a second (500)");
+const RATE_FAILOVER: Opt = Opt::value("rate", "N", "Messages per second [default: 500]");
 
 /// `syncnetctl bench idle`.
 pub static IDLE: Table = Table {
     name: "syncnetctl bench idle",
-    summary: "what connections cost that are in a room and do nothing",
+    summary: "Measure the cost of idle connections that have joined a room",
     usage: &["[OPTIONS]"],
     options: &[
         &[
-            Opt::value("connections", "N", "how many, spread over the servers (1000)"),
-            Opt::value("seconds", "SECS", "how long to look at them (5)"),
+            Opt::value("connections", "N", "Number of connections, spread across the servers [default: 1000]"),
+            Opt::value("seconds", "SECS", "Measurement time in seconds [default: 5]"),
             PIN,
             JSON,
         ],
@@ -123,89 +123,89 @@ pub static IDLE: Table = Table {
     misuse: 2,
 };
 
-/// What to measure.
+/// Parsed `syncnetctl bench` arguments.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bench {
-    /// Which load.
+    /// The workload to run.
     pub kind: Kind,
-    /// The processors to run on; all if `None`.
+    /// CPUs to pin the load generator to; all if `None`.
     pub pin: Option<Vec<u16>>,
-    /// As JSON.
+    /// Print the result as JSON.
     pub json: bool,
 }
 
-/// Which load.
+/// A benchmark workload.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Kind {
-    /// Messages.
+    /// Message throughput and latency.
     Publish(Publish),
     /// One writer, many readers.
     Fanout(Fanout),
-    /// A leader that is lost.
+    /// Leader failure.
     Failover(Failover),
-    /// Connections that do nothing.
+    /// Idle connections.
     Idle(Idle),
 }
 
-/// Messages.
+/// Parameters of `bench publish`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Publish {
-    /// On so many connections.
+    /// Number of connections.
     pub connections: usize,
-    /// So many unacknowledged, on all together.
+    /// Maximum unacknowledged messages across all connections.
     pub in_flight: usize,
-    /// Bytes of each.
+    /// Message size in bytes.
     pub size: usize,
-    /// To so many rooms.
+    /// Number of rooms.
     pub rooms: usize,
-    /// A second; as many as are acknowledged if `None`.
+    /// Messages per second; closed loop if `None`.
     pub rate: Option<f64>,
-    /// For so long.
+    /// Stop after this duration.
     pub seconds: Option<Span>,
-    /// So many.
+    /// Stop after this many messages.
     pub count: Option<u64>,
 }
 
-/// One writer, many readers.
+/// Parameters of `bench fanout`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Fanout {
-    /// So many readers.
+    /// Number of subscribed connections.
     pub readers: usize,
-    /// So many messages that haven't reached all of them.
+    /// Maximum messages not yet delivered to every reader.
     pub outstanding: u64,
-    /// Bytes of each.
+    /// Message size in bytes.
     pub size: usize,
-    /// A second; as many as reach all if `None`.
+    /// Messages per second; closed loop if `None`.
     pub rate: Option<f64>,
-    /// For so long.
+    /// Duration of the run.
     pub seconds: Span,
 }
 
-/// A leader that is lost.
+/// Parameters of `bench failover`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Failover {
-    /// How often.
+    /// Number of leader failures to cause.
     pub runs: usize,
-    /// Stopped, not killed.
+    /// Pause the leader instead of killing it.
     pub hang: bool,
-    /// The writer is connected to it.
+    /// Connect the writer to the leader that will fail.
     pub at_leader: bool,
-    /// Messages a second.
+    /// Messages per second.
     pub rate: f64,
-    /// How long a cluster that others disturb is watched.
+    /// How long to observe an external cluster, in which the user causes the failures.
     pub seconds: Option<Span>,
 }
 
-/// Connections that do nothing.
+/// Parameters of `bench idle`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Idle {
-    /// So many.
+    /// Number of connections.
     pub connections: usize,
-    /// For so long.
+    /// Duration of the measurement.
     pub seconds: Span,
 }
 
-/// Bytes of the shortest message that carries a time to its readers.
+/// Size of the smallest message that can carry a timestamp to its readers.
 const STAMPED_MIN: u64 = 16;
 
 /// Connections that the largest cluster accepts.
@@ -230,7 +230,7 @@ pub(super) fn parse(table: &'static Table, found: &Found) -> Result<Bench, Misus
         Some(value) => {
             let list = value.to_str().unwrap_or_default().split(',').map(str::parse);
             let list: Option<Vec<u16>> = list.map(Result::ok).collect();
-            Some(list.ok_or_else(|| table.misuse(format!("--pin {value:?} isn't a list of processors, such as 0,2")))?)
+            Some(list.ok_or_else(|| table.misuse(format!("--pin {value:?} is not a list of CPUs, such as 0,2")))?)
         }
     };
     Ok(Bench { kind, pin, json: found.flag("json") })
@@ -240,24 +240,25 @@ fn parse_publish(table: &Table, found: &Found) -> Result<Publish, Misuse> {
     let connections = number(table, found, "connections", 4, 1, CONNECTIONS_MAX)?;
     let in_flight = number(table, found, "in-flight", 64, 1, u64::MAX)?;
     if in_flight > connections.saturating_mul(WINDOW) {
-        return Err(table
-            .misuse(format!("--in-flight {in_flight} is more than {WINDOW} for each of {connections} connections")));
+        return Err(table.misuse(format!(
+            "--in-flight {in_flight} exceeds {WINDOW} per connection with {connections} connections"
+        )));
     }
     let (seconds, count) = (span(table, found, "seconds")?, table.number(found, "count")?);
     if seconds.is_some() && count.is_some() {
-        return Err(table.misuse("--seconds and --count are two ends; give one of them"));
+        return Err(table.misuse("--seconds and --count are mutually exclusive"));
     }
     if count == Some(0) {
-        return Err(table.misuse("--count 0 must be more than 0"));
+        return Err(table.misuse("--count must be greater than 0"));
     }
     let rate = rate(table, found)?;
     if let Some(loops) = ["count", "in-flight"].into_iter().find(|long| found.flag(long))
         && rate.is_some()
     {
-        return Err(table.misuse(format!("--{loops} goes without --rate, which doesn't wait for the servers")));
+        return Err(table.misuse(format!("--{loops} cannot be used with --rate, which does not wait for the servers")));
     }
     Ok(Publish {
-        // In a closed loop, more of them would have nothing to do.
+        // In a closed loop, any further connections would be idle.
         connections: if rate.is_some() { connections } else { connections.min(in_flight) } as usize,
         in_flight: in_flight as usize,
         size: size(table, found, 1)? as usize,
@@ -270,7 +271,7 @@ fn parse_publish(table: &Table, found: &Found) -> Result<Publish, Misuse> {
 
 fn parse_fanout(table: &Table, found: &Found) -> Result<Fanout, Misuse> {
     if found.flag("outstanding") && found.flag("rate") {
-        return Err(table.misuse("--outstanding goes without --rate, which doesn't wait for the readers"));
+        return Err(table.misuse("--outstanding cannot be used with --rate, which does not wait for the readers"));
     }
     Ok(Fanout {
         readers: number(table, found, "readers", 100, 1, CONNECTIONS_MAX)? as usize,
@@ -285,11 +286,13 @@ fn parse_failover(table: &Table, found: &Found) -> Result<Failover, Misuse> {
     let disturbed = found.all("server").next().is_some();
     let own = ["runs", "hang", "at-leader"].into_iter().find(|long| found.flag(long));
     if let Some(own) = own.filter(|_| disturbed) {
-        return Err(table.misuse(format!("--{own} is for servers of its own; with -s you disturb them yourself")));
+        return Err(
+            table.misuse(format!("--{own} cannot be used with -s; cause the failures in that cluster yourself"))
+        );
     }
     let seconds = span(table, found, "seconds")?;
     if seconds.is_some() && !disturbed {
-        return Err(table.misuse("--seconds is for servers that are named with -s; say --runs"));
+        return Err(table.misuse("--seconds requires -s; use --runs instead"));
     }
     Ok(Failover {
         runs: number(table, found, "runs", 10, 1, 100_000)? as usize,
@@ -312,12 +315,12 @@ fn number(table: &Table, found: &Found, long: &str, default: u64, least: u64, mo
     if (least..=most).contains(&n) {
         return Ok(n);
     }
-    Err(table.misuse(format!("--{long} {n} must be {least} to {most}")))
+    Err(table.misuse(format!("--{long} {n} must be between {least} and {most}")))
 }
 
 fn span(table: &Table, found: &Found, long: &str) -> Result<Option<Span>, Misuse> {
     match table.seconds(found, long)? {
-        Some(Span(0)) => Err(table.misuse(format!("--{long} 0 must be more than 0"))),
+        Some(Span(0)) => Err(table.misuse(format!("--{long} must be greater than 0"))),
         span => Ok(span),
     }
 }
@@ -328,7 +331,7 @@ fn rate(table: &Table, found: &Found) -> Result<Option<f64>, Misuse> {
     };
     match value.to_str().and_then(|text| text.parse::<f64>().ok()) {
         Some(rate) if (0.1..=10_000_000.0).contains(&rate) => Ok(Some(rate)),
-        _ => Err(table.misuse(format!("--rate {value:?} isn't a number of messages a second"))),
+        _ => Err(table.misuse(format!("--rate {value:?} is not a valid number of messages per second"))),
     }
 }
 
@@ -356,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn all_options_arrive() {
+    fn parses_all_options() {
         let publish = Publish {
             connections: 4,
             in_flight: 64,
@@ -397,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
+    fn rejects_invalid_options() {
         for line in [
             "bench",
             "bench walk",

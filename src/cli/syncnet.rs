@@ -1,4 +1,4 @@
-//! The command line of `syncnet`: the chat itself, and its subcommands `send`, `tail` and `search`.
+//! Command-line parsing for `syncnet`: the interactive chat and its subcommands.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -11,7 +11,7 @@ use crate::types::{Seq, Span};
 /// `syncnet` without a subcommand: the chat.
 pub static CHAT: Table = Table {
     name: "syncnet",
-    summary: "chat; at a terminal a prompt, else each line of stdin is a message",
+    summary: "Chat interactively, or send each line of stdin if it is not a terminal",
     usage: &[
         "[OPTIONS] [ROOM]",
         "send [OPTIONS] ROOM [TEXT...]",
@@ -22,13 +22,13 @@ pub static CHAT: Table = Table {
     ],
     options: &[CLIENT_OPTIONS],
     subcommands: &[
-        ("send", "send TEXT, or each line of stdin"),
-        ("tail", "print the last messages of a room and follow"),
-        ("search", "find messages in all rooms that you may read"),
-        ("login", "let this machine speak for your account, or make one"),
-        ("logout", "let it speak for the account no more"),
-        ("password", "change the password"),
-        ("token", "keys for scripts and other machines"),
+        ("send", "Send TEXT, or each line of stdin"),
+        ("tail", "Print a room's recent messages and follow new ones"),
+        ("search", "Search all rooms that you can read"),
+        ("login", "Log in on this machine, or create an account"),
+        ("logout", "Log out on this machine"),
+        ("password", "Change your password"),
+        ("token", "Manage tokens for scripts and other machines"),
     ],
     notes: CLIENT_NOTES,
     misuse: 2,
@@ -37,14 +37,14 @@ pub static CHAT: Table = Table {
 /// `syncnet send`.
 pub static SEND: Table = Table {
     name: "syncnet send",
-    summary: "send TEXT, or each line of stdin; ends with 0 only when all are acknowledged",
+    summary: "Send TEXT, or each line of stdin; exit with 0 only if every message is acknowledged",
     usage: &["[OPTIONS] ROOM [TEXT...]", "[OPTIONS] --to NAME [TEXT...]"],
     options: &[
         &[
-            Opt::value("id", "KEY", "makes the whole repeatable: the same KEY and line are never posted twice"),
-            Opt::value("replace", "KEY", "takes the place of your last message with this KEY: for progress and states"),
-            Opt::flag("no-create", "don't create a missing room"),
-            Opt::value("to", "NAME", "say it to somebody alone instead of in a room; or to ann,bob"),
+            Opt::value("id", "KEY", "Idempotency key: a rerun with the same KEY never posts a line twice"),
+            Opt::value("replace", "KEY", "Replace your last message with the same KEY, for progress or status updates"),
+            Opt::flag("no-create", "Fail if the room does not exist instead of creating it"),
+            Opt::value("to", "NAME", "Send a direct message to NAME, or to several users: ann,bob"),
         ],
         CLIENT_OPTIONS,
     ],
@@ -56,20 +56,20 @@ pub static SEND: Table = Table {
 /// `syncnet tail`.
 pub static TAIL: Table = Table {
     name: "syncnet tail",
-    summary: "print the last 10 messages of a room and follow",
+    summary: "Print a room's last 10 messages and follow new ones",
     usage: &["[OPTIONS] ROOM"],
     options: &[
         &[
-            Opt::value("after", "SEQ", "begin after the message of this number; 0 is the beginning"),
-            Opt::value("last", "N", "begin with the last N messages (10)"),
-            Opt::value("since", "TIME", "begin with what was said at 02:10, on 2026-12-20, or 10m ago"),
-            Opt::value("until", "TIME", "end with what was said then"),
-            Opt::value("count", "N", "end after N messages"),
-            Opt::flag("no-follow", "end after what was committed when it began"),
-            Opt::flag("wait", "wait for a missing room"),
-            Opt::flag("stale", "show what the server has, without asking whether there is newer"),
-            Opt::flag("events", "print joins, topics and the like too"),
-            Opt::flag("markdown", "print a timeline for a report"),
+            Opt::value("after", "SEQ", "Start after message number SEQ; 0 starts at the beginning"),
+            Opt::value("last", "N", "Start with the last N messages [default: 10]"),
+            Opt::value("since", "TIME", "Start at TIME, such as 02:10, 2026-12-20, or 10m for ten minutes ago"),
+            Opt::value("until", "TIME", "Stop at TIME (implies --no-follow)"),
+            Opt::value("count", "N", "Exit after N messages"),
+            Opt::flag("no-follow", "Exit after printing the messages committed so far"),
+            Opt::flag("wait", "Wait for the room to be created if it does not exist"),
+            Opt::flag("stale", "Read the server's local copy without checking that it is up to date"),
+            Opt::flag("events", "Also print joins, topic changes and other room events"),
+            Opt::flag("markdown", "Print a Markdown timeline for an incident report"),
         ],
         CLIENT_OPTIONS,
     ],
@@ -81,117 +81,117 @@ pub static TAIL: Table = Table {
 /// `syncnet search`.
 pub static SEARCH: Table = Table {
     name: "syncnet search",
-    summary: "find messages in all rooms that you may read, the newest first",
+    summary: "Search all rooms that you can read, newest message first",
     usage: &["[OPTIONS] WORD... [from:NAME] [in:ROOM] [after:TIME] [before:TIME]"],
-    options: &[&[Opt::value("count", "N", "print at most N messages (20)")], CLIENT_OPTIONS],
+    options: &[&[Opt::value("count", "N", "Print at most N messages [default: 20]")], CLIENT_OPTIONS],
     subcommands: &[],
     notes: CLIENT_NOTES,
     misuse: 2,
 };
 
-/// What `syncnet` was asked to do.
+/// Parsed `syncnet` arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Args {
-    /// What all its subcommands have.
+    /// Options shared by all subcommands.
     pub common: Common,
-    /// Which subcommand.
+    /// The subcommand and its arguments.
     pub command: Command,
 }
 
-/// What all subcommands have.
+/// Options shared by all subcommands.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Common {
     /// `host:port` of servers to try first.
     pub servers: Vec<String>,
-    /// Whether to use no others.
+    /// Do not use discovered servers.
     pub only: bool,
-    /// The name, if it was given.
+    /// User name from `--user`.
     pub user: Option<String>,
     /// Whether to print JSON.
     pub json: bool,
-    /// How long to wait, if it was given; a span of 0 is for ever.
+    /// Value of `--timeout`; 0 means no timeout.
     pub timeout: Option<Span>,
-    /// Whom to trust, if it was given.
+    /// Server verification mode from `--tls`.
     pub tls: Option<Verify>,
-    /// The client file, if it was named.
+    /// Client config file from `--config`.
     pub config: Option<PathBuf>,
 }
 
-/// A subcommand.
+/// A `syncnet` subcommand.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// The chat.
+    /// The interactive chat.
     Chat {
-        /// The room to begin in.
+        /// The room to join first.
         room: Option<String>,
     },
-    /// Something about the own account.
+    /// A command for the user's own account.
     Own(Own),
-    /// Send.
+    /// `syncnet send`.
     Send {
-        /// The room, or what the people are called together.
+        /// The room name; for a direct message, the recipients as typed.
         room: String,
-        /// To whom alone it is said, instead of in a room.
+        /// Recipients of a direct message; empty when posting to a room.
         to: Vec<String>,
-        /// The one message; each line of stdin if `None`.
+        /// The message; if `None`, each line of stdin is a message.
         text: Option<String>,
-        /// The key that makes it repeatable.
+        /// Idempotency key.
         id: Option<String>,
-        /// The key of the message that it replaces.
+        /// Key of the message to replace.
         replace: Option<String>,
         /// Whether to create a missing room.
         create: bool,
     },
-    /// Find.
+    /// `syncnet search`.
     Search {
-        /// As they were typed.
+        /// Search terms as typed.
         words: Vec<String>,
-        /// How many messages at most.
+        /// Maximum number of results.
         count: u64,
     },
-    /// Read.
+    /// `syncnet tail`.
     Tail {
-        /// The room.
+        /// The room name.
         room: String,
-        /// Where to begin.
+        /// Where to start reading.
         from: Begin,
-        /// How many messages at most.
+        /// Exit after this many messages.
         count: Option<u64>,
-        /// Whether to follow.
+        /// Keep printing new messages.
         follow: bool,
-        /// Whether to wait for a missing room.
+        /// Wait for the room to be created.
         wait: bool,
-        /// Whether not to ask for freshness.
+        /// Allow a stale read.
         stale: bool,
-        /// Whether to print events too.
+        /// Also print room events other than messages.
         events: bool,
-        /// A moment to end at, as it was written.
+        /// The time to stop at, as typed.
         until: Option<String>,
         markdown: bool,
     },
 }
 
-/// Where reading begins.
+/// Where `tail` starts reading.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Begin {
-    /// After the message of this number.
+    /// After the message with this sequence number.
     After(Seq),
-    /// With the last so many.
+    /// At the last N messages.
     Last(u32),
-    /// At a moment, as it was written.
+    /// At a time, as typed.
     Since(String),
 }
 
-/// Messages that `tail` begins with if it isn't told.
+/// Default for `tail --last`.
 pub const LAST_DEFAULT: u32 = 10;
 
-/// Messages that `search` prints if it isn't told.
+/// Default for `search --count`.
 pub const FOUND_DEFAULT: u64 = 20;
 
-/// Reads the arguments, without the program's name.
+/// Parses the arguments that follow the program name.
 ///
 /// # Errors
-/// If they can't be used.
+/// Returns a usage error if they are invalid.
 pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Misuse> {
     let (table, line) = CHAT.walk(args, |table, word| match word {
         "send" if table == &CHAT => Some(&SEND),
@@ -235,17 +235,17 @@ fn send(table: &Table, found: &Found) -> Result<Command, Misuse> {
     let people = found.last("to").map(|value| table.text("to", value)).transpose()?;
     let to: Vec<String> = people.iter().flat_map(|people| people.split(',')).map(|name| name.trim().into()).collect();
     if to.iter().any(String::is_empty) {
-        return Err(table.misuse("--to needs names with commas between them"));
+        return Err(table.misuse("--to requires a comma-separated list of names"));
     }
     let room = people.or_else(|| rest.next()).ok_or_else(|| table.misuse("ROOM is missing"))?;
     let text: Vec<String> = rest.collect();
     let id = found.last("id").map(|value| table.text("id", value)).transpose()?;
     if id.as_deref() == Some("") {
-        return Err(table.misuse("--id \"\" is empty, and would be the same key for everything"));
+        return Err(table.misuse("--id must not be empty: unrelated messages would share the key"));
     }
     let replace = found.last("replace").map(|value| table.text("replace", value)).transpose()?;
     if replace.as_deref() == Some("") {
-        return Err(table.misuse("--replace \"\" is empty: give what the message is about a name"));
+        return Err(table.misuse("--replace must not be empty: use a key that names the message's subject"));
     }
     let text = (!text.is_empty()).then(|| text.join(" "));
     let create = !found.flag("no-create") || !to.is_empty();
@@ -260,18 +260,18 @@ fn tail(table: &Table, found: &Found) -> Result<Command, Misuse> {
     let until = moment("until")?;
     let from = match (table.number(found, "after")?, table.number(found, "last")?, moment("since")?) {
         (Some(_), Some(_), None) => {
-            return Err(table.misuse("--after and --last both say where to begin; give one of them"));
+            return Err(table.misuse("--after and --last are mutually exclusive"));
         }
         (Some(_), _, Some(_)) | (_, Some(_), Some(_)) => {
-            return Err(table.misuse("--since, --after and --last all say where to begin; give one of them"));
+            return Err(table.misuse("--since, --after and --last are mutually exclusive"));
         }
         (None, None, Some(since)) => Begin::Since(since),
         (Some(seq), None, None) => Begin::After(Seq(seq)),
-        // All of it, up to then.
+        // `--until` alone prints everything up to that time.
         (None, None, None) if until.is_some() => Begin::After(Seq(0)),
         (None, last, None) => {
             let last = last.unwrap_or(u64::from(LAST_DEFAULT));
-            // More than there can be of is all of them.
+            // An oversized count means all messages.
             Begin::Last(u32::try_from(last).unwrap_or(u32::MAX))
         }
     };
@@ -307,14 +307,14 @@ mod tests {
     }
 
     #[test]
-    fn the_chat_takes_a_room() {
+    fn chat_accepts_one_room() {
         assert_eq!(run("").command, Command::Chat { room: None });
         assert_eq!(run("ops").command, Command::Chat { room: Some("ops".to_string()) });
         assert!(misuse("ops dev").contains("\"dev\""));
     }
 
     #[test]
-    fn all_common_options_arrive_before_and_behind_the_subcommand() {
+    fn common_options_parse_before_and_after_the_subcommand() {
         let options = "-s a:1 --server b:2 --only -u ann --json --timeout 1.5 --tls system --config f";
         let common = Common {
             servers: vec!["a:1".to_string(), "b:2".to_string()],
@@ -362,7 +362,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_may_begin_with_a_dash() {
+    fn text_may_start_with_a_dash() {
         let send = |args: &[&str]| match parse(["send", "ops"].iter().chain(args).map(OsString::from)) {
             Ok(Line::Run(Args { common, command: Command::Send { text, id, .. } })) => (text, common.user, id),
             other => panic!("{args:?}: {other:?}"),
@@ -372,14 +372,14 @@ mod tests {
         }
         assert_eq!(send(&["load", "-5", "--jsonl"]).0.as_deref(), Some("load -5 --jsonl"));
         assert_eq!(send(&["--", "-u", "ann"]).0.as_deref(), Some("-u ann"));
-        // Whole options are options wherever they stand.
+        // Standalone options are recognized in any position.
         let with_options = (Some("disk full".to_string()), Some("ann".to_string()), Some("a b".to_string()));
         assert_eq!(send(&["disk", "-u", "ann", "full", "--id=a b"]), with_options);
         assert_eq!(send(&["--user=ann", "--id", "a b", "disk full"]), with_options);
     }
 
     #[test]
-    fn tail_knows_where_to_begin() {
+    fn tail_parses_its_start_position() {
         let tail = |from, count, follow, wait, stale, events| Command::Tail {
             room: "ops".to_string(),
             from,
@@ -414,13 +414,13 @@ mod tests {
     }
 
     #[test]
-    fn search_takes_its_words_as_they_are() {
+    fn search_keeps_its_terms_verbatim() {
         let words = vec!["disk".to_string(), "from:ann".to_string()];
         assert_eq!(run("search disk from:ann --count 3").command, Command::Search { words, count: 3 });
     }
 
     #[test]
-    fn what_is_misspelt_is_named() {
+    fn usage_errors_name_the_invalid_argument() {
         assert!(misuse("--tiemout 3").contains("did you mean --timeout?"));
         assert!(misuse("-s localhost").contains("\"localhost\""));
         assert!(misuse("--timeout soon").contains("\"soon\""));

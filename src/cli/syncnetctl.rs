@@ -1,4 +1,4 @@
-//! The command line of `syncnetctl`.
+//! Command-line parsing for `syncnetctl`.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -9,10 +9,10 @@ use super::{Line, Misuse, Opt, Table};
 use crate::tls::trust::Verify;
 use crate::types::{LogIndex, ServerId, Span};
 
-/// `syncnetctl` without a subcommand, which is a misuse.
+/// `syncnetctl`, which requires a subcommand.
 pub static MAIN: Table = Table {
     name: "syncnetctl",
-    summary: "watch over a SyncNet cluster",
+    summary: "Monitor and administer a SyncNet cluster",
     usage: &[
         "status [OPTIONS]",
         "check [OPTIONS]",
@@ -26,96 +26,96 @@ pub static MAIN: Table = Table {
     ],
     options: &[COMMON],
     subcommands: &[
-        ("status", "say how the servers are, once"),
-        ("check", "the same for monitoring: a line with verdict, cause and figures"),
-        ("watch", "say it again and again"),
-        ("lead", "let another server lead"),
-        ("demo", "run a cluster on this machine, to try it"),
-        ("user", "see to accounts"),
-        ("invite", "let people make accounts"),
-        ("token", "see to the keys of an account"),
-        ("ban", "keep networks out"),
-        ("audit", "show what administrators did"),
-        ("log", "look at a server's data directory"),
-        ("cert", "make the certificates for TLS, or renew them"),
-        ("bench", "measure the cluster"),
+        ("status", "Show cluster status"),
+        ("check", "Run a health check for monitoring systems: one line with status, cause and metrics"),
+        ("watch", "Show cluster status and refresh it periodically"),
+        ("lead", "Transfer leadership to another server"),
+        ("demo", "Run a temporary local cluster"),
+        ("user", "Manage user accounts"),
+        ("invite", "Manage invitations to create an account"),
+        ("token", "Manage an account's login keys and tokens"),
+        ("ban", "Block connections from IP addresses or networks"),
+        ("audit", "Show the audit log"),
+        ("log", "Inspect a server's data directory"),
+        ("cert", "Create or renew TLS certificates"),
+        ("bench", "Benchmark the cluster"),
     ],
-    notes: "Environment: SYNCNET_SERVERS (as -s, separated by commas or spaces), SYNCNET_TOKEN, SYNCNET_TLS.",
+    notes: "Environment: SYNCNET_SERVERS (like -s; comma- or space-separated), SYNCNET_TOKEN, SYNCNET_TLS.",
     misuse: 2,
 };
 
 /// `syncnetctl status`.
 pub static STATUS: Table = Table {
     name: "syncnetctl status",
-    summary: "say how the servers are",
+    summary: "Show cluster status",
     usage: &["[--json | --simple] [OPTIONS]"],
     options: &[
         &[
-            Opt::flag("json", "print one JSON object"),
-            Opt::flag("simple", "print a line a server; the exit code is the verdict"),
+            Opt::flag("json", "Print one JSON object"),
+            Opt::flag("simple", "Print one line per server; the exit code reports cluster health"),
         ],
         COMMON,
     ],
     subcommands: &[],
-    notes: "Exit codes: 0 healthy, 1 degraded, 2 no quorum, 3 can't tell (no server answers) or misused.",
-    // As monitoring plug-ins have it: 2 would be an alarm.
+    notes: "Exit codes: 0 healthy, 1 degraded, 2 no quorum, 3 unknown (no server reachable) or usage error.",
+    // Follows the monitoring plugin convention, in which 2 would raise an alarm.
     misuse: 3,
 };
 
 /// `syncnetctl check`.
 pub static CHECK: Table = Table {
     name: "syncnetctl check",
-    summary: "say how the cluster is, as a plug-in of monitoring programs",
+    summary: "Check cluster health as a Nagios-compatible monitoring plugin",
     usage: &["[OPTIONS]"],
     options: &[COMMON],
     subcommands: &[],
-    notes: "Exit codes: 0 OK, 1 WARNING (degraded), 2 CRITICAL (no quorum), 3 UNKNOWN (no server answers) or misused.",
+    notes: "Exit codes: 0 OK, 1 WARNING (degraded), 2 CRITICAL (no quorum), 3 UNKNOWN (unreachable) or usage error.",
     misuse: 3,
 };
 
 /// `syncnetctl demo`.
 pub static DEMO: Table = Table {
     name: "syncnetctl demo",
-    summary: "run three servers on this machine until Ctrl-C, to try SyncNet",
+    summary: "Run a temporary three-server cluster on this machine until Ctrl-C",
     usage: &["[OPTIONS]"],
     options: &[],
     subcommands: &[],
-    notes: "The programs find the servers by themselves. Their data is removed at the end.",
+    notes: "The clients find these servers without configuration. All data is deleted on exit.",
     misuse: 2,
 };
 
 /// `syncnetctl watch`.
 pub static WATCH: Table = Table {
     name: "syncnetctl watch",
-    summary: "say how the servers are, again and again; ends with Ctrl-C",
+    summary: "Show cluster status and refresh it periodically until Ctrl-C",
     usage: &["[OPTIONS]"],
-    options: &[&[Opt::value("interval", "SECS", "how often (5)").or('i')], COMMON],
+    options: &[&[Opt::value("interval", "SECS", "Refresh interval in seconds [default: 5]").or('i')], COMMON],
     subcommands: &[],
-    notes: "At a terminal the table is drawn anew in its place; else each change is a line.",
+    notes: "On a terminal, the table is redrawn in place. Otherwise, each change is printed as a line.",
     misuse: 2,
 };
 
 /// `syncnetctl lead`.
 pub static LEAD: Table = Table {
     name: "syncnetctl lead",
-    summary: "let another server lead",
+    summary: "Transfer leadership to another server",
     usage: &["[OPTIONS] SERVER"],
     options: &[COMMON],
     subcommands: &[],
-    notes: "Nobody notices but for a pause of some milliseconds. With leader = \"preferred\" the lead goes back after a minute.\nExit codes: 0 it leads, \
-            1 refused, 2 misused, 3 no server answers.",
+    notes: "Writes pause for a few milliseconds. With leader = \"preferred\", leadership moves back after a minute.\n\
+            Exit codes: 0 SERVER is the leader, 1 request rejected, 2 usage error, 3 no server reachable.",
     misuse: 2,
 };
 
-const AS_JSON: Opt = Opt::flag("json", "print a JSON object a line");
+const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
 
-/// `syncnetctl log` without a subcommand, which is a misuse.
+/// `syncnetctl log`, which requires a subcommand.
 pub static LOG: Table = Table {
     name: "syncnetctl log",
-    summary: "look at a server's data directory, and change nothing in it",
+    summary: "Inspect a server's data directory without modifying it",
     usage: &["verify [--json] DIR", "dump [--json] [--from INDEX] [--to INDEX] DIR"],
     options: &[],
-    subcommands: &[("verify", "say whether all that is in it is whole"), ("dump", "show every record of the log")],
+    subcommands: &[("verify", "Check the directory for corruption"), ("dump", "Print every log record")],
     notes: "",
     misuse: 2,
 };
@@ -123,137 +123,142 @@ pub static LOG: Table = Table {
 /// `syncnetctl log verify`.
 pub static VERIFY: Table = Table {
     name: "syncnetctl log verify",
-    summary: "say whether all that is in a server's data directory is whole",
+    summary: "Check a server's data directory for corruption",
     usage: &["[--json] DIR"],
     options: &[&[AS_JSON]],
     subcommands: &[],
-    notes: "Exit codes: 0 whole, 1 something is damaged, 2 misused, 3 something can't be read.",
+    notes: "Exit codes: 0 intact, 1 corruption found, 2 usage error, 3 read error.",
     misuse: 2,
 };
 
 /// `syncnetctl log dump`.
 pub static DUMP: Table = Table {
     name: "syncnetctl log dump",
-    summary: "show every record of the log in a server's data directory",
+    summary: "Print every log record in a server's data directory",
     usage: &["[--json] [--from INDEX] [--to INDEX] DIR"],
     options: &[&[
         AS_JSON,
-        Opt::value("from", "INDEX", "the first entry; other records aren't shown then"),
-        Opt::value("to", "INDEX", "the last entry; other records aren't shown then"),
+        Opt::value("from", "INDEX", "Start at this log index and print only log entries"),
+        Opt::value("to", "INDEX", "Stop at this log index and print only log entries"),
     ]],
     subcommands: &[],
-    notes: "Exit codes: 0 shown, damaged places too, 1 the identity is damaged, 2 misused, 3 can't be read.",
+    notes: "Exit codes: 0 printed (even if records are corrupt), 1 corrupt identity file, 2 usage error, 3 read \
+         error.",
     misuse: 2,
 };
 
 /// `syncnetctl cert`.
 pub static CERT: Table = Table {
     name: "syncnetctl cert",
-    summary: "make the certificate with which a cluster speaks TLS, or renew it",
+    summary: "Create or renew the cluster's TLS certificate",
     usage: &["[--config FILE] [--out DIR] [--json]"],
     options: &[&[
-        Opt::value("config", "FILE", "the cluster's configuration (conf/cluster.toml, else /etc/syncnet/cluster.toml)"),
-        Opt::value("out", "DIR", "where certificates and keys are (tls, beside the configuration)"),
-        Opt::flag("json", "print one JSON object"),
+        Opt::value(
+            "config",
+            "FILE",
+            "Cluster configuration [default: conf/cluster.toml, or /etc/syncnet/cluster.toml]",
+        ),
+        Opt::value("out", "DIR", "Directory for certificates and keys [default: tls, next to the configuration]"),
+        Opt::flag("json", "Print one JSON object"),
     ]],
     subcommands: &[],
-    notes: "Keys that are there are used again, never replaced.\nExit codes: 0 made, 1 it can't be made, 2 misused.",
+    notes: "Existing keys are reused, never replaced.\nExit codes: 0 success, 1 failure, 2 usage error.",
     misuse: 2,
 };
 
-/// What `syncnetctl` was asked to do.
+/// Parsed `syncnetctl` arguments.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Args {
-    /// `host:port` of servers to ask.
+    /// `host:port` of the servers to contact.
     pub servers: Vec<String>,
-    /// How long to wait for a server's answer.
+    /// Response timeout.
     pub timeout: Span,
-    /// Whom to trust, if it was given.
+    /// Server verification mode from `--tls`.
     pub tls: Option<Verify>,
-    /// Which subcommand.
+    /// The subcommand and its arguments.
     pub command: Command,
 }
 
-/// A subcommand.
+/// A `syncnetctl` subcommand.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command {
-    /// Once.
+    /// Print the cluster status once.
     Status {
-        /// In which form.
+        /// Output format.
         form: Form,
     },
-    /// Again and again.
+    /// Print the cluster status periodically.
     Watch {
-        /// How often.
+        /// Refresh interval.
         interval: Span,
     },
-    /// Another leader.
+    /// Transfer leadership.
     Lead {
-        /// Which.
+        /// The new leader.
         server: ServerId,
     },
-    /// Three servers to try it on.
+    /// Run a temporary local cluster.
     Demo,
-    /// Is a data directory whole?
+    /// Check a data directory for corruption.
     Verify {
-        /// Which.
+        /// The data directory.
         directory: PathBuf,
-        /// As JSON.
+        /// Print JSON.
         json: bool,
     },
-    /// What is in its log?
+    /// Print the log records in a data directory.
     Dump {
-        /// Of which.
+        /// The data directory.
         directory: PathBuf,
-        /// As JSON.
+        /// Print JSON.
         json: bool,
-        /// The first entry that is wanted.
+        /// First entry to print.
         from: Option<LogIndex>,
-        /// The last.
+        /// Last entry to print.
         to: Option<LogIndex>,
     },
-    /// Something about accounts.
+    /// Administer accounts, invitations and bans.
     Admin {
-        /// What.
+        /// The administration command.
         admin: Admin,
-        /// As JSON.
+        /// Print JSON.
         json: bool,
-        /// The cluster's configuration, if it was named.
+        /// Cluster configuration from `--config`.
         config: Option<PathBuf>,
     },
-    /// Certificates for TLS.
+    /// Create or renew TLS certificates.
     Cert {
-        /// The configuration, if it was named.
+        /// Cluster configuration from `--config`.
         config: Option<PathBuf>,
-        /// The folder of the certificates, if it was named.
+        /// Output directory from `--out`.
         out: Option<PathBuf>,
-        /// As JSON.
+        /// Print JSON.
         json: bool,
     },
-    /// How much does it do, and what does that cost?
+    /// Run a benchmark.
     Bench(Bench),
 }
 
-/// In which form a status is printed.
+/// Output format of the cluster status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
-    /// For people.
+    /// A human-readable table.
     Table,
-    /// For programs.
+    /// One JSON object.
     Json,
-    /// A line a server.
+    /// One line per server.
     Simple,
-    /// For monitoring programs.
+    /// Monitoring plugin output.
     Check,
 }
 
 const TIMEOUT_DEFAULT: Span = Span::from_ms(3_000);
 const INTERVAL_DEFAULT: Span = Span::from_ms(5_000);
 
-/// Reads the arguments, without the program's name.
+/// Parses the arguments that follow the program name.
 ///
 /// # Errors
-/// If they can't be used.
+/// Returns a usage error if they are invalid.
 pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Misuse> {
     let (table, line) = MAIN.walk(args, |table, word| match word {
         "status" if table == &MAIN => Some(&STATUS),
@@ -279,7 +284,7 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
     let admin = accounts::admin(table, &mut found)?;
     let mut rest = std::mem::take(&mut found.rest).into_iter();
     let positive = |long, default| match table.seconds(&found, long)? {
-        Some(Span(0)) => Err(table.misuse(format!("--{long} 0 must be more than 0"))),
+        Some(Span(0)) => Err(table.misuse(format!("--{long} must be greater than 0"))),
         span => Ok(span.unwrap_or(default)),
     };
     let number = |long| Ok(table.number(&found, long)?.map(LogIndex));
@@ -288,7 +293,7 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
         Command::Admin { admin, json, config }
     } else if table == &STATUS {
         let form = match (found.flag("json"), found.flag("simple")) {
-            (true, true) => return Err(table.misuse("--json and --simple are two forms; give one of them")),
+            (true, true) => return Err(table.misuse("--json and --simple are mutually exclusive")),
             (true, false) => Form::Json,
             (false, true) => Form::Simple,
             (false, false) => Form::Table,
@@ -297,11 +302,11 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
     } else if table == &CHECK {
         Command::Status { form: Form::Check }
     } else if table == &LEAD {
-        let name = rest.next().ok_or_else(|| table.misuse("name the server that is to lead"))?;
+        let name = rest.next().ok_or_else(|| table.misuse("SERVER is missing; specify the new leader"))?;
         let server = name
             .to_str()
             .and_then(ServerId::new)
-            .ok_or_else(|| table.misuse(format!("{name:?} can't be the name of a server")))?;
+            .ok_or_else(|| table.misuse(format!("{name:?} is not a valid server ID")))?;
         Command::Lead { server }
     } else if table == &DEMO {
         Command::Demo
@@ -313,10 +318,10 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
     } else if table == &VERIFY || table == &DUMP {
         let (from, to) = (number("from")?, number("to")?);
         if from.zip(to).is_some_and(|(from, to)| from > to) {
-            return Err(table.misuse("--from is behind --to"));
+            return Err(table.misuse("--from must not be greater than --to"));
         }
         let directory = rest.next().map(PathBuf::from);
-        let directory = directory.ok_or_else(|| table.misuse("name the data directory of a server"))?;
+        let directory = directory.ok_or_else(|| table.misuse("DIR is missing; specify a server's data directory"))?;
         let json = found.flag("json");
         if table == &VERIFY { Command::Verify { directory, json } } else { Command::Dump { directory, json, from, to } }
     } else if table != &MAIN && table != &LOG && table != &bench::BENCH {
@@ -326,8 +331,8 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
         let (last, before) = words.split_last().unwrap_or((&"", &[]));
         let choice = |and: &str| format!("{} {and} {last}", before.join(", "));
         return Err(match rest.next() {
-            Some(word) => table.misuse(format!("there is no command {word:?}; there are {}", choice("and"))),
-            None => table.misuse(format!("say what to do: {}", choice("or"))),
+            Some(word) => table.misuse(format!("unknown command {word:?}; available commands are {}", choice("and"))),
+            None => table.misuse(format!("missing command: expected {}", choice("or"))),
         });
     };
     let args = Args {
@@ -358,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn all_options_arrive() {
+    fn parses_all_options() {
         let form = Form::Table;
         assert_eq!(run("status"), args(&[], 3000, Command::Status { form }));
         let form = Form::Json;
@@ -381,7 +386,7 @@ mod tests {
     }
 
     #[test]
-    fn a_misused_status_is_no_alarm() {
+    fn status_usage_errors_do_not_use_the_alarm_exit_code() {
         for (line, code) in [
             ("status --jsn", 3),
             ("status --json --simple", 3),

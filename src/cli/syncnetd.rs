@@ -1,4 +1,4 @@
-//! The command line of `syncnetd`.
+//! Command-line parsing for `syncnetd`.
 
 use log::LevelFilter;
 use std::ffi::OsString;
@@ -9,47 +9,47 @@ use super::{Line, Misuse, Opt, Table};
 /// The options of `syncnetd`.
 pub static TABLE: Table = Table {
     name: "syncnetd",
-    summary: "a server of a SyncNet cluster",
+    summary: "Run one server of a SyncNet cluster",
     usage: &["[OPTIONS]"],
     options: &[&[
-        Opt::value("config", "FILE", "the cluster's configuration (conf/cluster.toml, else /etc/syncnet/cluster.toml)"),
-        Opt::value("server-id", "ID", "which of its servers this is (the one with this machine's name)"),
         Opt::value(
-            "data-dir",
-            "DIR",
-            "where its data is (data/ID, with the system's configuration /var/lib/syncnet/ID)",
+            "config",
+            "FILE",
+            "Cluster configuration [default: conf/cluster.toml, or /etc/syncnet/cluster.toml]",
         ),
-        Opt::flag("check-config", "check the configuration and end"),
-        Opt::value("log-level", "LEVEL", "error, warn, info, debug or trace (info)"),
-        Opt::value("log-file", "FILE", "where log lines go (stderr)"),
+        Opt::value("server-id", "ID", "This server's ID in the configuration [default: matched by hostname]"),
+        Opt::value("data-dir", "DIR", "Data directory [default: data/ID; /var/lib/syncnet/ID with the system config]"),
+        Opt::flag("check-config", "Validate the configuration and exit"),
+        Opt::value("log-level", "LEVEL", "Log level: error, warn, info, debug or trace [default: info]"),
+        Opt::value("log-file", "FILE", "Write the log to FILE [default: stderr]"),
     ]],
     subcommands: &[],
-    notes: "Exit codes: 0 stopped as asked, 2 misused or misconfigured, 3 an address or directory is taken or not\n\
-            permitted, 5 its data can't be trusted, 6 the disk failed.",
+    notes: "Exit codes: 0 clean shutdown, 2 usage or configuration error, 3 address or directory in use or not\n\
+            accessible, 5 data failed verification, 6 disk failure.",
     misuse: 2,
 };
 
-/// What `syncnetd` was asked to do.
+/// Parsed `syncnetd` arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Args {
-    /// The configuration, if it was named.
+    /// Configuration file from `--config`.
     pub config: Option<PathBuf>,
-    /// Which server this is, if it was named.
+    /// Server ID from `--server-id`.
     pub server_id: Option<String>,
-    /// Where its data is, if it was named.
+    /// Data directory from `--data-dir`.
     pub data_dir: Option<PathBuf>,
-    /// Whether only to check the configuration.
+    /// Validate the configuration and exit.
     pub check_config: bool,
-    /// How much is logged.
+    /// Log verbosity.
     pub log_level: LevelFilter,
-    /// Where to; stderr if `None`.
+    /// Log destination; stderr if `None`.
     pub log_file: Option<PathBuf>,
 }
 
-/// Reads the arguments, without the program's name.
+/// Parses the arguments that follow the program name.
 ///
 /// # Errors
-/// If they can't be used.
+/// Returns a usage error if they are invalid.
 pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Misuse> {
     let (table, line) = TABLE.walk(args, |_, _| None)?;
     let found = match line {
@@ -59,7 +59,7 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
     let log_level = match found.last("log-level") {
         None => LevelFilter::Info,
         Some(value) => {
-            // In any case; "warning" is what many call it.
+            // Case-insensitive, with "warning" as a common alias.
             let level = value.to_str().map(|text| {
                 let text = if text.eq_ignore_ascii_case("warning") { "warn" } else { text };
                 text.parse()
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn all_options_arrive() {
+    fn parses_all_options() {
         let line = "--config c.toml --server-id server1 --data-dir d --check-config --log-level DEBUG --log-file=l";
         let args = Args {
             config: Some("c.toml".into()),
@@ -106,12 +106,12 @@ mod tests {
             log_file: Some("l".into()),
         };
         assert_eq!(run(line), Ok(Line::Run(args)));
-        let Ok(Line::Run(args)) = run("") else { panic!("no options are fine") };
+        let Ok(Line::Run(args)) = run("") else { panic!("an empty command line should be valid") };
         assert_eq!((args.log_level, args.check_config, args.config), (LevelFilter::Info, false, None));
     }
 
     #[test]
-    fn misuse_names_the_argument_and_the_help() {
+    fn usage_error_names_the_argument_and_points_to_help() {
         for (line, what) in [
             ("--confg x", "did you mean --config?"),
             ("-x", "-x"),
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn help_and_version_are_printed() {
+    fn prints_help_and_version() {
         let Ok(Line::Print(help)) = run("--config x --help") else { panic!("help") };
         assert!(help.contains("Usage: syncnetd [OPTIONS]"));
         let version = format!("syncnetd {}\n", env!("CARGO_PKG_VERSION"));

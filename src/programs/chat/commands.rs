@@ -1,14 +1,14 @@
-//! What is typed in the chat: a text, or a command that begins with a slash.
+//! Parses a line of chat input: a message or a slash command.
 
 use crate::limits;
 use crate::plain::is_blank;
 use crate::talk::{Amendment, Standing};
 use crate::types::Span;
 
-/// What was typed.
+/// A parsed line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Typed {
-    /// Nothing.
+    /// A blank line.
     Nothing,
     /// A message.
     Text(String),
@@ -34,7 +34,7 @@ pub enum Typed {
     Private(String),
     /// `/msg NAMES [TEXT]`
     Tell(Vec<String>, String),
-    /// `/set NAME STANDING`; `None`: take out of the room.
+    /// `/set NAME ROLE`, `/invite NAME`, or `/remove NAME` if the role is `None`.
     Place(String, Option<Standing>),
     /// `/rename ROOM`
     Title(String),
@@ -42,7 +42,7 @@ pub enum Typed {
     Archive(bool),
     /// `/delete ROOM`
     Delete(String),
-    /// `/edit TEXT`, `/undo`, `/react SIGN`, `/take`, `/settle` or `/remind TIME`; with words of the message that is meant, or none.
+    /// `/edit`, `/undo`, `/react`, `/take`, `/settle` or `/remind`, with optional words that select the target message.
     Amend(Amendment<'static>, String),
     /// `/reply TEXT`
     Reply(String),
@@ -58,12 +58,12 @@ pub enum Typed {
     Help,
     /// `/quit`
     Quit,
-    /// None of these, and why.
+    /// An invalid command, with the error message.
     Wrong(String),
 }
 
 impl Typed {
-    /// Whether it means another thing in another room.
+    /// Returns true if the input's meaning depends on the current room.
     #[must_use]
     pub fn needs_room(&self) -> bool {
         match self {
@@ -83,7 +83,7 @@ impl Typed {
             | Typed::Archive(_)
             | Typed::Delete(_)
             | Typed::Amend(..) => true,
-            // It keeps its place among the lines, because `/edit` refers to the last of them.
+            // Must stay in order with the other lines, because `/edit` refers to the last one.
             Typed::Tell(..) => true,
             Typed::Nothing
             | Typed::Rooms
@@ -98,45 +98,45 @@ impl Typed {
     }
 }
 
-/// Messages that `/history` shows if it isn't told.
+/// Default number of messages for `/history`.
 const HISTORY_DEFAULT: u32 = 20;
 
-/// What `/help` prints.
+/// The output of `/help`.
 pub const HELP: &str = "\
-/create ROOM          make a room and join it
-/join ROOM            join a room, or go to one that you are in
-/private ROOM         make a room that only its people know of
-/leave [ROOM]         leave a room
-/rooms                all rooms
-/who [ROOM]           who is in the room
-/whereami             your name, room and server
-/history [N]          the last messages again (20)
-/since [TIME]         what was said while you were away, or in the last 10m
-/search WORDS         find them; also from:ann in:ops after:10m before:02:10
-/msg NAME [TEXT]      talk to ann or ann,bob alone; without a text, go there
-/edit TEXT            say your last message otherwise
-/undo [WORDS]         delete it, or the message with these words
-/reply TEXT           answer the last message of somebody else
-/take [WORDS]         see to it, or to the last message with these words
-/ack [WORDS]          the same
-/settle [WORDS]       say that it is done
-/react SIGN [WORDS]   mark it, or take your mark back
-/remind TIME [WORDS]  repeat the last message every 10m until it is taken
-/topic [TEXT]         the room's topic, or a new one
-/invite NAME          let somebody into the room
-/set NAME WHAT        make somebody owner, moderator, member, muted or banned
-/remove NAME          take somebody out of the room
-/rename ROOM          give the room another name
-/archive              let nobody write there any more; /reopen ends that
-/delete ROOM          delete the room, with all that was said there
-/name NAME            take another name
-/ping                 how far the server is away
-/status               how the server is
-/help                 this
-/quit                 leave (so do Ctrl-D and Ctrl-C twice)
-//TEXT                a message that begins with a slash";
+/create ROOM          Create a room and join it
+/join ROOM            Join a room, or switch to one you have joined
+/private ROOM         Create a private room, visible only to its members
+/leave [ROOM]         Leave a room
+/rooms                List rooms
+/who [ROOM]           List the users in a room
+/whereami             Show your name, room and server
+/history [N]          Show the last N messages [default: 20]
+/since [TIME]         Show unread messages, or the last TIME, such as 10m
+/search WORDS         Search; filter by from:ann in:ops after:10m before:02:10
+/msg NAME [TEXT]      Send a direct message to ann or ann,bob, or open it
+/edit TEXT            Edit your last message
+/undo [WORDS]         Delete your last message, or the one with WORDS
+/reply TEXT           Reply to the last message from another user
+/take [WORDS]         Take on the last message, or the last one with WORDS
+/ack [WORDS]          Same as /take
+/settle [WORDS]       Mark a message as resolved
+/react EMOJI [WORDS]  Add or remove a reaction
+/remind TIME [WORDS]  Repeat a message every TIME until it is taken
+/topic [TEXT]         Show or set the room's topic
+/invite NAME          Add a user to the room
+/set NAME ROLE        Set a role: owner, moderator, member, muted or banned
+/remove NAME          Remove a user from the room
+/rename ROOM          Rename the room
+/archive              Make the room read-only; /reopen undoes this
+/delete ROOM          Delete the room and all its messages
+/name NAME            Change your name
+/ping                 Measure the round-trip time to the server
+/status               Show server status
+/help                 Show this help
+/quit                 Exit (or press Ctrl-D, or Ctrl-C twice)
+//TEXT                Send a message that starts with a slash";
 
-/// Reads a line.
+/// Parses one line of input.
 #[must_use]
 pub fn parse(line: &str) -> Typed {
     let line = line.trim_end_matches(['\r', '\n']);
@@ -154,7 +154,7 @@ pub fn parse(line: &str) -> Typed {
     let (first, more) =
         rest.split_once(char::is_whitespace).map_or((rest, ""), |(first, more)| (first, more.trim_start()));
     let given = || (!rest.is_empty()).then(|| rest.to_string());
-    let needs = |what: &str| Typed::Wrong(format!("/{word} needs {what}: /{word} {what}"));
+    let needs = |what: &str| Typed::Wrong(format!("usage: /{word} {what}"));
     match word.to_ascii_lowercase().as_str() {
         "create" => given().map_or_else(|| needs("ROOM"), Typed::Create),
         "join" => given().map_or_else(|| needs("ROOM"), Typed::Join),
@@ -163,9 +163,10 @@ pub fn parse(line: &str) -> Typed {
         "who" => Typed::Who(given()),
         "whereami" => Typed::WhereAmI,
         "history" if rest.is_empty() => Typed::History(HISTORY_DEFAULT),
-        "history" => {
-            rest.parse().map_or_else(|_| Typed::Wrong(format!("{rest} is no number of messages")), Typed::History)
-        }
+        "history" => rest.parse().map_or_else(
+            |_| Typed::Wrong(format!("/history: {rest} is not a valid number of messages")),
+            Typed::History,
+        ),
         "topic" => Typed::Topic(given()),
         "private" => given().map_or_else(|| needs("ROOM"), Typed::Private),
         "msg" | "tell" if rest.is_empty() => needs("NAME"),
@@ -188,14 +189,14 @@ pub fn parse(line: &str) -> Typed {
         }
         "undo" => Typed::Amend(Amendment::Deleted, rest.to_string()),
         "reply" => given().map_or_else(|| needs("TEXT"), Typed::Reply),
-        "react" if rest.is_empty() => needs("SIGN"),
+        "react" if rest.is_empty() => needs("EMOJI"),
         "react" => Typed::Amend(Amendment::Reaction(first.to_string().into(), true), more.to_string()),
         "take" | "ack" => Typed::Amend(Amendment::Taken, rest.to_string()),
         "settle" => Typed::Amend(Amendment::Settled, rest.to_string()),
         "since" => match Span::read(rest) {
             Some(ago) => Typed::Since(Some(ago)),
             None if rest.is_empty() => Typed::Since(None),
-            None => needs("TIME, such as 10m or 2h"),
+            None => needs("TIME (such as 10m or 2h)"),
         },
         "remind" => {
             let (least, most) = limits::REMINDER_EVERY;
@@ -203,7 +204,7 @@ pub fn parse(line: &str) -> Typed {
                 Some(every) => {
                     Typed::Amend(Amendment::Reminder { text: "".into(), every_ms: every.as_ms() }, more.to_string())
                 }
-                None => needs("TIME from 1m to 24h"),
+                None => needs("TIME (1m to 24h)"),
             }
         }
         "search" if rest.is_empty() => needs("WORDS"),
@@ -213,7 +214,7 @@ pub fn parse(line: &str) -> Typed {
         "status" => Typed::Status,
         "help" | "" => Typed::Help,
         "quit" | "exit" => Typed::Quit,
-        _ => Typed::Wrong(format!("there is no command /{word}; /help lists them, //{word} says it")),
+        _ => Typed::Wrong(format!("unknown command /{word}; /help lists the commands, //{word} sends it as a message")),
     }
 }
 
@@ -222,7 +223,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_slash_begins_a_command_and_two_a_text() {
+    fn one_slash_starts_a_command_and_two_escape_it() {
         assert_eq!(parse("hello /join"), Typed::Text("hello /join".into()));
         assert_eq!(parse("//etc is full"), Typed::Text("/etc is full".into()));
         assert_eq!(parse("/join  ops "), Typed::Join("ops".into()));
@@ -238,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn help_names_every_command() {
+    fn help_lists_every_command() {
         for command in [
             "create x",
             "private x",
