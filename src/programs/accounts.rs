@@ -1,4 +1,4 @@
-//! What `syncnet` and `syncnetctl` do about accounts: one question to the cluster, and its answer in words or JSON.
+//! The account commands of `syncnet` and `syncnetctl`: builds the request and formats the response as text or JSON.
 
 mod administration;
 mod login;
@@ -27,24 +27,25 @@ use crate::talk::{
 use crate::tls::trust::Trust;
 
 const DAY_MS: u64 = 24 * 3_600_000;
-/// How long a server may take to hear of a token that was made at another.
+/// Time allowed for a new token to replicate to the server that is being queried.
 const LAG: Duration = Duration::from_millis(300);
 
-/// Asks the cluster, and other servers of it if one is gone.
+/// Sends one account request, failing over to other servers if necessary.
 ///
 /// # Errors
-/// [`Failed`].
+/// Returns the exit code and message if the request is rejected or times out.
 pub fn ask(options: Options, trust: Trust, ask: AccountAsk, timeout: Option<Duration>) -> Result<AccountTold, Failed> {
     match Asker::start(options, trust, timeout)?.ask(Question::Account(ask))? {
         Event::Account { told, .. } => Ok(told),
-        _ => Err((REFUSED, "the server answers another question".to_string())),
+        _ => Err((REFUSED, "unexpected response from the server".to_string())),
     }
 }
 
-/// Whether the client's token speaks for somebody: where guests may talk, too, they would else be heard in that account's place.
+/// Verifies that the client's token is valid. If the cluster admits guests, an invalid token would otherwise post as a
+/// guest instead of as its account.
 ///
 /// # Errors
-/// [`Failed`].
+/// Returns the exit code and message if the token is invalid or cannot be checked.
 pub fn check_token(options: &Options, trust: &Trust, timeout: Option<Duration>) -> Result<(), Failed> {
     let options = Options { name: String::new(), is_guess: true, shows_key: true, ..options.clone() };
     for rest in [Some(LAG), Some(LAG), None] {
@@ -54,14 +55,14 @@ pub fn check_token(options: &Options, trust: &Trust, timeout: Option<Duration>) 
             (other, _) => return other.map(|_| ()),
         }
     }
-    let text = "SYNCNET_TOKEN speaks for nobody: it was revoked or has run out, or its account is suspended";
+    let text = "SYNCNET_TOKEN is not valid: it was revoked or has expired, or its account is suspended";
     Err((super::NAME, text.to_string()))
 }
 
-/// All accounts, page by page.
+/// Fetches all accounts, page by page.
 ///
 /// # Errors
-/// [`Failed`].
+/// Returns the exit code and message of the first request that fails.
 pub fn all(options: &Options, trust: &Trust, timeout: Option<Duration>) -> Result<AccountTold, Failed> {
     let mut found = Vec::new();
     loop {
@@ -80,24 +81,24 @@ pub fn all(options: &Options, trust: &Trust, timeout: Option<Duration>) -> Resul
     }
 }
 
-/// What a person's request comes to: the question, and what is printed with the answer.
+/// Builds the request for a command on the user's own account, and the text to print on success.
 ///
 /// # Errors
-/// [`Failed`].
+/// Fails if the name is missing or the password cannot be read.
 pub fn own(own: Own, key: KeySecret, user: Option<&str>, machine: &str) -> Result<(AccountAsk, String), Failed> {
     Ok(match own {
         Own::Login { name, is_new, invitation, label, password } => {
             let name = name.or_else(|| user.map(str::to_string));
-            let name = name.ok_or((super::MISUSED, "say as whom: syncnet login NAME".to_string()))?;
+            let name = name.ok_or((super::MISUSED, "no account name given: run `syncnet login NAME`".to_string()))?;
             let label =
                 label.unwrap_or_else(|| if machine.is_empty() { "login".to_string() } else { machine.to_string() });
             let key = KeyOffer { secret: key, label, ..KeyOffer::default() };
-            let password = secret(password.as_deref(), &format!("Password of {}: ", clean(&name)), is_new)?;
+            let password = secret(password.as_deref(), &format!("Password for {}: ", clean(&name)), is_new)?;
             if is_new {
-                let said = format!("made the account {}; this machine speaks for it from now on", clean(&name));
+                let said = format!("created account {} and logged in on this machine", clean(&name));
                 (AccountAsk::Register { name, password, key, invitation: Hidden(invitation) }, said)
             } else {
-                let said = format!("logged in; this machine speaks for {} from now on", clean(&name));
+                let said = format!("logged in as {} on this machine", clean(&name));
                 (AccountAsk::Login { name, password, key }, said)
             }
         }
@@ -109,10 +110,10 @@ pub fn own(own: Own, key: KeySecret, user: Option<&str>, machine: &str) -> Resul
                     let mut lines = text.lines().map(|line| Hidden(line.to_string()));
                     [lines.next().unwrap_or_default(), lines.next().unwrap_or_default()]
                 }
-                // The variable holds the one that is.
+                // `SYNCNET_PASSWORD` can only supply the current password.
                 None => [secret(None, "Old password: ", false)?, typed("New password: ", true)?],
             };
-            let said = "the password was changed; existing logins and tokens stay valid: \
+            let said = "password changed; existing logins and tokens stay valid: \
                         see `syncnet token list` and `syncnet token revoke`";
             (AccountAsk::Password { old, new }, said.to_string())
         }
@@ -127,11 +128,11 @@ pub fn own(own: Own, key: KeySecret, user: Option<&str>, machine: &str) -> Resul
     })
 }
 
-/// The same of an administrator's. Of `Audit` there is none: it is read as a room. Commands that take several
-/// requests have none either: see [`administer`].
+/// Builds the request for an administration command, and the text to print on success. Returns `None` for `Audit`,
+/// which is read like a room, and for commands that need several requests (see [`administer`]).
 ///
 /// # Errors
-/// [`Failed`].
+/// Fails if the password cannot be read.
 pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
     let given = |password: Password, name: &str| match password {
         Password::Asked => secret(None, &format!("Password for {}: ", clean(name)), true),
@@ -141,20 +142,22 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
         let said = format!("{} {said}", clean(&name));
         (AdminAsk::Change { name, change }, said)
     };
-    let reset = |password: &Hidden| if password.0.is_empty() { "has no password" } else { "has another password" };
+    let reset = |password: &Hidden| if password.0.is_empty() { "has no password" } else { "has a new password" };
     let until = |days: Option<u64>| days.map_or(0, |days| now_ms() + days * DAY_MS);
     let (ask, said) = match admin {
         Admin::Users => (AdminAsk::Accounts { after: String::new() }, String::new()),
         Admin::Add { name, rank, password } => {
-            let said = format!("there is the account {} ({})", clean(&name), rank.name());
+            let said = format!("account {} is ready ({})", clean(&name), rank.name());
             let password = given(password, &name)?;
             (AdminAsk::Add { name, password, rank }, said)
         }
         Admin::Suspend { name, is_suspended } => {
-            let said = if is_suspended { "is suspended" } else { "may come in again" };
+            let said = if is_suspended { "is suspended" } else { "is no longer suspended" };
             change(name, AccountChange::Suspended(is_suspended), said)
         }
-        Admin::Rank { name, rank } => change(name, AccountChange::Rank(rank), &format!("is {} now", rank.name())),
+        Admin::Rank { name, rank } => {
+            change(name, AccountChange::Rank(rank), &format!("now has the role {}", rank.name()))
+        }
         Admin::Password { name, password } => {
             let password = given(password, &name)?;
             let said =
@@ -170,7 +173,7 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
             );
             change(name, AccountChange::PasswordAndRevoke(password), &said)
         }
-        Admin::Delete { name } => change(name, AccountChange::Deleted, "has no account any more"),
+        Admin::Delete { name } => change(name, AccountChange::Deleted, "was deleted"),
         Admin::Invite { uses, days } => {
             let code = code();
             (AdminAsk::Invite { code: Hidden(code.clone()), uses, expires_ms: until(Some(days)) }, code)
@@ -178,10 +181,10 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
         Admin::Invitations => (AdminAsk::Invitations, String::new()),
         Admin::Uninvite { which } => (AdminAsk::Uninvite { which }, "revoked".to_string()),
         Admin::Ban { network, days } => {
-            (AdminAsk::Ban { network, expires_ms: until(days) }, format!("nobody may connect from {network}"))
+            (AdminAsk::Ban { network, expires_ms: until(days) }, format!("banned {network}"))
         }
         Admin::Bans => (AdminAsk::Bans, String::new()),
-        Admin::Unban { network } => (AdminAsk::Unban { network }, format!("{network} may connect again")),
+        Admin::Unban { network } => (AdminAsk::Unban { network }, format!("lifted the ban on {network}")),
         Admin::Keys { name } => return Ok(Some((AccountAsk::Keys { name }, String::new()))),
         Admin::Revoke { name, which } => {
             return Ok(Some((AccountAsk::RemoveKey { name, which }, "revoked".to_string())));
@@ -191,7 +194,7 @@ pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
     Ok(Some((AccountAsk::Administer(ask), said)))
 }
 
-/// A password: from a file, the environment, or whoever sits at the terminal, who types a new one twice.
+/// Reads a password from a file, the environment or a prompt, in that order of preference.
 fn secret(file: Option<&Path>, prompt: &str, is_new: bool) -> Result<Hidden, Failed> {
     if let Some(file) = file {
         let text = read(file)?;
@@ -205,26 +208,24 @@ fn secret(file: Option<&Path>, prompt: &str, is_new: bool) -> Result<Hidden, Fai
     typed(prompt, is_new)
 }
 
-/// A password from whoever sits at the terminal.
+/// Prompts for a password, twice if it is a new one.
 fn typed(prompt: &str, is_new: bool) -> Result<Hidden, Failed> {
     let type_it = |prompt: &str| {
         rpassword::prompt_password(prompt).map_err(|error| {
-            let text = format!(
-                "no password can be asked for ({error}): name a file with --password-file, or set SYNCNET_PASSWORD"
-            );
+            let text = format!("cannot prompt for a password ({error}): use --password-file or set SYNCNET_PASSWORD");
             (super::MISUSED, text)
         })
     };
     let password = type_it(prompt)?;
-    if is_new && type_it("Once more: ")? != password {
-        return Err((super::MISUSED, "the two are not the same; try again".to_string()));
+    if is_new && type_it("Confirm password: ")? != password {
+        return Err((super::MISUSED, "the passwords do not match; try again".to_string()));
     }
     Ok(Hidden(password))
 }
 
-/// The text of a file with a password, as editors and other systems save it.
+/// Reads a password file, accepting the encodings that common editors produce.
 fn read(file: &Path) -> Result<String, Failed> {
-    let failed = |error: io::Error| (super::MISUSED, format!("{}: can't read the password: {error}", file.display()));
+    let failed = |error: io::Error| (super::MISUSED, format!("{}: cannot read the password: {error}", file.display()));
     let mut bytes = Vec::new();
     if file == Path::new("-") {
         io::stdin().lock().take(4096).read_to_end(&mut bytes).map_err(failed)?;
@@ -232,11 +233,11 @@ fn read(file: &Path) -> Result<String, Failed> {
         std::fs::File::open(file).and_then(|file| file.take(4096).read_to_end(&mut bytes)).map_err(failed)?;
     }
     let text = crate::config::text_of(bytes, file).map_err(|error| (super::MISUSED, error.to_string()))?;
-    // Some editors begin every file with a byte-order mark.
+    // Some editors start every file with a byte-order mark.
     Ok(text.strip_prefix('\u{FEFF}').unwrap_or(&text).to_string())
 }
 
-/// Sixteen letters and digits, without those that look alike: 80 bits.
+/// Generates an invitation code: 16 letters and digits without look-alikes, 80 bits in total.
 fn code() -> String {
     const LETTERS: &[u8; 32] = b"ABCDEFGHJKLMNPQRSTUVWXYZ23456789";
     let letters: Vec<char> =
@@ -244,7 +245,7 @@ fn code() -> String {
     letters.chunks(4).map(String::from_iter).collect::<Vec<_>>().join("-")
 }
 
-/// An answer as it is printed: a line a thing. `said` is what there is to say of something that was done.
+/// Formats a response, one line per entry. `said` is the text for a response that only confirms success.
 #[must_use]
 pub fn show(told: &AccountTold, said: &str, json: bool) -> Vec<String> {
     match told {

@@ -1,4 +1,4 @@
-//! Questions of programs that want only the answer.
+//! A blocking request/response client for commands that need no session.
 
 use std::time::{Duration, Instant};
 
@@ -11,10 +11,10 @@ use crate::client::link::Client;
 use crate::talk::Code;
 use crate::tls::trust::Trust;
 
-/// The exit code, and why, in words.
+/// An exit code and an error message.
 pub type Failed = (u8, String);
 
-/// A client that asks one question after the other.
+/// Sends queries one at a time and waits for each response.
 pub struct Asker {
     client: Client,
     events: Receiver<Event>,
@@ -23,30 +23,30 @@ pub struct Asker {
 }
 
 impl Asker {
-    /// `timeout` is for all questions together; `None` waits for ever.
+    /// Starts the client. `timeout` covers all queries together; `None` waits forever.
     ///
     /// # Errors
-    /// [`Failed`].
+    /// Fails if the client thread cannot be started.
     pub fn start(options: Options, trust: Trust, timeout: Option<Duration>) -> Result<Asker, Failed> {
         let (client, events) = Client::start(options, trust).map_err(|error| cannot_start(&error))?;
         let until = timeout.map(|timeout| Instant::now() + timeout);
         Ok(Asker { client, events, condition: Condition::default(), until })
     }
 
-    /// Gives the event that answers the question.
+    /// Sends a query and returns the response event.
     ///
     /// # Errors
-    /// [`Failed`].
+    /// Returns the exit code and message if the query is rejected or times out.
     pub fn ask(&mut self, question: Question) -> Result<Event, Failed> {
         self.try_ask(question)?.map_err(|(code, text)| (refusal_code(code), text))
     }
 
-    /// Starts the timeout again.
+    /// Restarts the timeout.
     pub(crate) fn renew(&mut self, timeout: Duration) {
         self.until = Some(Instant::now() + timeout);
     }
 
-    /// Asks like [`Asker::ask`], but returns a rejection with its code.
+    /// Like [`Asker::ask`], but returns a rejection with its code.
     pub(crate) fn try_ask(&mut self, question: Question) -> Result<Result<Event, (Code, String)>, Failed> {
         let asked = self.client.ask(question).map_err(|error| cannot_start(&error))?;
         loop {
@@ -68,5 +68,5 @@ impl Asker {
 }
 
 fn cannot_start(error: &dyn std::fmt::Display) -> Failed {
-    (REFUSED, format!("can't start: {error}"))
+    (REFUSED, format!("cannot start the client: {error}"))
 }

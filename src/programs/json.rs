@@ -1,4 +1,4 @@
-//! The JSON that `send` and `tail` print: one object a line, keys in a fixed order.
+//! The JSON output of `send` and `tail`: one object per line, with keys in a fixed order.
 
 use serde::Serialize;
 
@@ -6,7 +6,7 @@ use super::time::rfc3339;
 use crate::talk::{Amendment, Item, Notice, Standing, What};
 use crate::types::{Lamport, Seq};
 
-/// A message of `send` was acknowledged.
+/// Formats an acknowledged line of `send`.
 #[must_use]
 pub fn sent(line: u64, room: &str, seq: Seq, lamport: Lamport) -> String {
     #[derive(Serialize)]
@@ -19,7 +19,7 @@ pub fn sent(line: u64, room: &str, seq: Seq, lamport: Lamport) -> String {
     text(&Sent { line, room, seq, lamport })
 }
 
-/// A line of `send` was refused.
+/// Formats a rejected line of `send`.
 #[must_use]
 pub fn refused(line: u64, room: &str, error: &str, message: &str) -> String {
     #[derive(Serialize)]
@@ -32,7 +32,7 @@ pub fn refused(line: u64, room: &str, error: &str, message: &str) -> String {
     text(&Refused { line, room, error, message })
 }
 
-/// An item that `tail` shows.
+/// Formats a room event for `tail`.
 #[must_use]
 pub fn item(room: &str, item: &Item) -> String {
     #[derive(Serialize)]
@@ -46,7 +46,7 @@ pub fn item(room: &str, item: &Item) -> String {
         #[serde(flatten)]
         more: Option<More<'a>>,
     }
-    /// Of a notice.
+    /// Additional fields of a notice.
     #[derive(Serialize)]
     struct More<'a> {
         priority: u8,
@@ -59,7 +59,7 @@ pub fn item(room: &str, item: &Item) -> String {
         #[serde(skip_serializing_if = "str::is_empty")]
         key: &'a str,
     }
-    /// `None` isn't printed.
+    /// Fields that are `None` are omitted.
     #[derive(Default, Serialize)]
     struct Event<'a> {
         room: &'a str,
@@ -117,7 +117,7 @@ pub fn item(room: &str, item: &Item) -> String {
     })
 }
 
-/// Messages that are gone, from the first to the last.
+/// Formats an inclusive range of messages that are no longer retained.
 #[must_use]
 pub fn gap(room: &str, from: Seq, to: Seq) -> String {
     #[derive(Serialize)]
@@ -133,9 +133,9 @@ pub fn gap(room: &str, from: Seq, to: Seq) -> String {
     text(&Gap { room, gap: Range { from, to } })
 }
 
-/// A value of ours.
+/// Serializes `value` as JSON.
 pub(super) fn text<T: Serialize>(value: &T) -> String {
-    // Numbers, strings and lists of ours always have a JSON form.
+    // Serializing numbers, strings and lists cannot fail.
     serde_json::to_string(value).unwrap_or_default()
 }
 
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn the_shapes_are_those_that_scripts_rely_on() {
+    fn json_output_is_stable() {
         assert_eq!(sent(1, "ops", Seq(12), Lamport(40)), r#"{"line":1,"room":"ops","seq":12,"lamport":40}"#);
         assert_eq!(
             refused(2, "ops", "text_too_long", "too long"),

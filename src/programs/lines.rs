@@ -1,4 +1,4 @@
-//! The lines of standard input, with a bound on how long one may be and on how many are read ahead.
+//! Reads stdin as lines, with limits on line length and read-ahead.
 
 use std::io::{self, Read};
 
@@ -7,16 +7,16 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use crate::limits;
 use crate::plain::{Plain, Unfit};
 
-/// A line of the input.
+/// A line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// Its number, from 1; blank ones count.
+    /// Line number, starting at 1 and counting blank lines.
     pub number: u64,
-    /// What it says, or why it can't be sent.
+    /// The text, or the reason it cannot be sent.
     pub text: Result<Plain, Unfit>,
 }
 
-/// Cuts bytes into lines. A line that is too long costs no more memory than the longest that isn't.
+/// Splits bytes into lines. An oversized line uses no more memory than the longest valid one.
 #[derive(Clone, Debug, Default)]
 pub struct Splitter {
     line: Vec<u8>,
@@ -25,7 +25,8 @@ pub struct Splitter {
 }
 
 impl Splitter {
-    /// Takes more bytes; `give` gets each line that is complete and not blank. It says whether to go on.
+    /// Consumes `bytes` and calls `give` for each complete, non-blank line. Stops and returns false if `give` returns
+    /// false.
     pub fn feed(&mut self, mut bytes: &[u8], give: &mut impl FnMut(u64, Result<Plain, Unfit>) -> bool) -> bool {
         while let Some(end) = bytes.iter().position(|&byte| byte == b'\n') {
             let (line, rest) = bytes.split_at(end);
@@ -39,7 +40,7 @@ impl Splitter {
         true
     }
 
-    /// The input is over: its last line may have no end.
+    /// Flushes the last line, which may lack a newline.
     pub fn finish(&mut self, give: &mut impl FnMut(u64, Result<Plain, Unfit>) -> bool) {
         if self.too_long || !self.line.is_empty() {
             self.cut(give);
@@ -47,7 +48,7 @@ impl Splitter {
     }
 
     fn keep(&mut self, bytes: &[u8]) {
-        // One more for the carriage return that isn't part of the text.
+        // Allow one extra byte for the carriage return of a CRLF.
         if self.too_long || self.line.len() + bytes.len() > limits::MESSAGE_BYTES_CEILING + 1 {
             self.too_long = true;
             self.line.clear();
@@ -67,10 +68,10 @@ impl Splitter {
     }
 }
 
-/// Reads standard input on a thread of its own; the channel closes at its end. An error is the last that comes.
+/// Reads stdin on a separate thread. The channel closes at end of input or after delivering an error.
 ///
 /// # Errors
-/// What the system says when it has no thread left.
+/// Fails if the thread cannot be spawned.
 pub fn stdin() -> io::Result<Receiver<io::Result<Line>>> {
     let (lines, received) = bounded(limits::CLIENT_LINES_AHEAD_MAX);
     std::thread::Builder::new().name("syncnet-stdin".to_string()).spawn(move || read(io::stdin().lock(), &lines))?;
@@ -91,7 +92,7 @@ fn read(mut from: impl Read, lines: &Sender<io::Result<Line>>) {
             }
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) => {
-                // What there is of the last line may be half of it, and isn't given.
+                // Drop the buffered line, which may be incomplete.
                 let _ = lines.send(Err(error));
                 return;
             }
@@ -126,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_cut_wherever_the_reads_end() {
+    fn lines_do_not_depend_on_read_boundaries() {
         let expected = [ok(1, "one"), ok(3, "two"), ok(4, "three")];
         assert_eq!(split(&[b"one\r\n\ntwo\nthree"]), expected);
         let bytes: Vec<&[u8]> = b"one\r\n\ntwo\nthree".chunks(1).collect();
@@ -136,26 +137,26 @@ mod tests {
     }
 
     #[test]
-    fn lines_that_show_nothing_are_skipped() {
+    fn blank_lines_are_skipped() {
         let lines = split(&["\u{FEFF}Traceback:\n    \n\u{200B}\n  line 3\n".as_bytes()]);
         assert_eq!(lines, [ok(1, "Traceback:"), ok(4, "  line 3")]);
     }
 
     #[test]
-    fn what_is_not_utf8_or_too_long_is_refused_and_the_next_line_goes_on() {
+    fn invalid_or_oversized_line_does_not_affect_the_next() {
         let long = vec![b'x'; limits::MESSAGE_BYTES_CEILING * 3];
         let lines = split(&[b"\xff\n", &long, b"\nnext\n"]);
         assert_eq!(lines, [(1, Err(Unfit::NotUtf8)), (2, Err(Unfit::TooLong)), ok(3, "next")]);
     }
 
     #[test]
-    fn input_that_breaks_off_is_not_taken_for_its_end() {
+    fn read_error_is_not_treated_as_end_of_input() {
         let (lines, received) = bounded(9);
-        // A directory can be opened and not read.
+        // A directory can be opened, but reading it fails.
         let broken = std::fs::File::open("/").unwrap();
         read(b"whole\nhal".chain(broken), &lines);
         assert_eq!(received.recv().unwrap().unwrap().text, Ok(plain("whole")));
         assert!(received.recv().unwrap().is_err());
-        assert!(received.try_recv().is_err(), "half a line is none");
+        assert!(received.try_recv().is_err(), "a partial line must not be delivered");
     }
 }

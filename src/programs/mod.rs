@@ -1,4 +1,4 @@
-//! What the programs of the client have in common: exit codes, interrupts, and what they say on standard error.
+//! The client commands and their shared parts: exit codes, signal handling, connection status and output.
 
 pub mod accounts;
 pub mod asking;
@@ -26,22 +26,22 @@ use crate::agent::calls::{Event, Fate};
 use crate::talk::{Code, ServerAddress};
 use crate::tls::trust::WHY_TLS;
 
-/// All went well.
+/// Exit code: success.
 pub const OK: u8 = 0;
-/// A server refused.
+/// Exit code: a server rejected the request, or a local operation failed.
 pub const REFUSED: u8 = 1;
-/// Misused.
+/// Exit code: usage error.
 pub const MISUSED: u8 = 2;
-/// No server answers.
+/// Exit code: no server is reachable.
 pub const UNREACHED: u8 = 3;
-/// No quorum.
+/// Exit code: no quorum.
 pub const NO_QUORUM: u8 = 4;
-/// The name or password is refused.
+/// Exit code: the name or credentials were rejected.
 pub const NAME: u8 = 5;
-/// Sent, not acknowledged in time.
+/// Exit code: a message was sent but not acknowledged in time.
 pub const UNKNOWN: u8 = 6;
 
-/// The exit code of something that wasn't done in time.
+/// Returns the exit code for an operation that timed out.
 #[must_use]
 pub fn fate_code(fate: Fate) -> u8 {
     match fate {
@@ -51,16 +51,17 @@ pub fn fate_code(fate: Fate) -> u8 {
     }
 }
 
-/// What to say when the servers that may be used take no commands.
+/// Returns the warning for when `--only` excludes the leader and the allowed servers accept no writes.
 pub fn elsewhere(leader: &ServerAddress) -> String {
     format!(
-        "messages go to the leader, {} at {}, which --only leaves out: name it with -s, or leave out --only; waiting",
+        "waiting: messages must go to the leader, {} at {}, which --only excludes; add it with -s or omit \
+             --only",
         leader.id,
         render::clean(&leader.address)
     )
 }
 
-/// The exit code of a session that was refused.
+/// Returns the exit code for a rejection.
 #[must_use]
 pub fn refusal_code(code: Code) -> u8 {
     match code {
@@ -78,21 +79,21 @@ pub fn refusal_code(code: Code) -> u8 {
     }
 }
 
-/// A line on standard error; that nobody reads it is no error.
+/// Prints a line to stderr, ignoring write errors.
 pub fn complain(text: &str) {
     let _ = writeln!(io::stderr(), "syncnet: {text}");
 }
 
-/// SIGINT and SIGTERM as messages instead of a sudden end. `last` is done before one all the same.
+/// Delivers SIGINT and SIGTERM through a channel. If a repeated signal forces an exit, `last` runs first.
 ///
 /// # Errors
-/// What the system says when it has no thread left.
+/// Fails if the signal handler or its thread cannot be set up.
 pub fn interrupts(last: impl Fn() + Send + 'static) -> io::Result<Receiver<()>> {
     let mut signals = Signals::new([SIGINT, SIGTERM])?;
     let (sender, receiver) = bounded(1);
     std::thread::Builder::new().name("syncnet-signals".to_string()).spawn(move || {
         for _ in signals.forever() {
-            // A second one while the first is being handled ends the program at once.
+            // A second signal that arrives while the first is still queued exits immediately.
             if sender.try_send(()).is_err() {
                 last();
                 std::process::exit(i32::from(UNKNOWN));
@@ -102,27 +103,27 @@ pub fn interrupts(last: impl Fn() + Send + 'static) -> io::Result<Receiver<()>> 
     Ok(receiver)
 }
 
-/// What is known of the connection, to say why nothing comes.
+/// Tracks the connection, to explain outages and timeouts.
 #[derive(Clone, Debug, Default)]
 pub struct Condition {
-    /// A server is connected.
+    /// Whether a server is connected.
     pub connected: bool,
-    /// It has no quorum, as far as it said; without a connection, the last one.
+    /// Whether the current server, or the last one while disconnected, reported that it has no quorum.
     pub no_quorum: bool,
     last_failure: Option<String>,
-    /// Addresses that were tried since the last connection, and that of it.
+    /// The address of the last connection and those tried since.
     tried: BTreeSet<String>,
-    /// All were tried since then, in vain.
+    /// Whether every address has failed since the last connection, and that was reported.
     told: bool,
-    /// One may do yet: it was connected, or only doesn't answer.
+    /// Whether retrying may help: some server was connected or failed for a reason other than TLS.
     may_do: bool,
 }
 
 impl Condition {
-    /// Takes what an event says of it, and tells of an outage.
+    /// Updates the status from an event and reports an outage on stderr.
     ///
     /// # Errors
-    /// The exit code, and why no server will ever do: none is trusted.
+    /// Returns the exit code and reason if retrying is pointless because every server failed TLS verification.
     pub fn watch(&mut self, event: &Event) -> Result<(), (u8, String)> {
         let told = self.note(event);
         if self.told && !self.may_do {
@@ -134,8 +135,8 @@ impl Condition {
         Ok(())
     }
 
-    /// Takes what an event says of it. What it gives is to be told: once an outage, when all servers were tried in vain, for
-    /// whoever waits without a word looks hung.
+    /// Updates the status from an event. Returns a warning once per outage, after all servers have failed, so that the
+    /// program does not appear to hang.
     fn note(&mut self, event: &Event) -> Option<String> {
         match event {
             Event::Connected { address, quorum, .. } => {
@@ -152,10 +153,10 @@ impl Condition {
             Event::Unreachable { address, reason } => {
                 self.connected = false;
                 self.failed(address, reason);
-                // It is this one's turn again: so all others had theirs.
+                // Seeing an address again means that all others have been tried.
                 if !self.tried.insert(address.clone()) && !self.told {
                     self.told = true;
-                    return Some(format!("{}; trying on", self.give_up().1));
+                    return Some(format!("{}; retrying", self.give_up().1));
                 }
             }
             Event::NoQuorum => self.no_quorum = true,
@@ -165,7 +166,7 @@ impl Condition {
         None
     }
 
-    /// A server that isn't trusted is the one to hear of: others may only be away.
+    /// Records a failure. TLS failures take precedence in the report, because other failures may be temporary.
     fn failed(&mut self, address: &str, reason: &str) {
         let is_tls = |text: &str| text.contains(WHY_TLS);
         self.may_do |= !is_tls(reason);
@@ -174,19 +175,19 @@ impl Condition {
         }
     }
 
-    /// The exit code for giving up now, and the reason in words.
+    /// Returns the exit code and message for giving up now.
     #[must_use]
     pub fn give_up(&self) -> (u8, String) {
         if !self.connected && (!self.no_quorum || self.told) {
-            let failure = self.last_failure.as_deref().unwrap_or("none is known");
-            (UNREACHED, format!("no server answers (last try: {})", render::clean(failure)))
+            let failure = self.last_failure.as_deref().unwrap_or("no server known");
+            (UNREACHED, format!("no server is reachable (last attempt: {})", render::clean(failure)))
         } else {
-            (NO_QUORUM, "the servers that answer have no quorum".to_string())
+            (NO_QUORUM, "no reachable server has a quorum".to_string())
         }
     }
 }
 
-/// How long to wait; `None` for ever.
+/// Resolves a `--timeout` value against its default. `None` means no timeout.
 #[must_use]
 pub fn timeout(given: Option<crate::types::Span>, default: Option<Duration>) -> Option<Duration> {
     match given {
@@ -196,38 +197,38 @@ pub fn timeout(given: Option<crate::types::Span>, default: Option<Duration>) -> 
     }
 }
 
-/// Whether nobody reads standard output any more. Whoever writes is told; whoever has nothing to write must ask, or it would
-/// wait for ever in a pipe whose end has gone.
+/// Returns true if the reader of stdout has closed it. A write would detect that, but a program with nothing to print
+/// must poll, or it would wait forever on a broken pipe.
 #[must_use]
 pub fn reader_is_gone() -> bool {
     let out = io::stdout();
-    // Errors are told without being asked for, and there is nothing else to be told.
+    // With no events requested, `poll` reports only errors and hangups.
     let mut asked = [PollFd::new(&out, PollFlags::empty())];
     poll(&mut asked, Some(&Timespec::default())).is_ok_and(|told| told > 0)
 }
 
-/// Standard output whose closing by the reader is no error.
+/// Buffered stdout that distinguishes a closed pipe from a write error.
 pub struct Out {
     out: io::BufWriter<io::Stdout>,
 }
 
-/// Why nothing more can be printed.
+/// Why output had to stop.
 #[derive(Debug)]
 pub enum Stop {
-    /// Nobody reads any more.
+    /// The reader closed the pipe.
     Closed,
-    /// It can't be written.
+    /// A write failed.
     Failed(io::Error),
 }
 
 impl Stop {
-    /// The exit code of a program that only prints.
+    /// Reports a write error and returns the exit code. A closed pipe counts as success.
     #[must_use]
     pub fn code(&self) -> u8 {
         match self {
             Stop::Closed => OK,
             Stop::Failed(error) => {
-                complain(&format!("standard output can't be written: {error}"));
+                complain(&format!("cannot write to stdout: {error}"));
                 REFUSED
             }
         }
@@ -250,20 +251,20 @@ impl Default for Out {
 }
 
 impl Out {
-    /// A line.
+    /// Writes a line.
     ///
     /// # Errors
-    /// [`Stop`].
+    /// Fails if stdout is closed or cannot be written.
     pub fn line(&mut self, line: &str) -> Result<(), Stop> {
         self.out.write_all(line.as_bytes())?;
         self.out.write_all(b"\n")?;
         Ok(())
     }
 
-    /// Everything printed so far goes out.
+    /// Flushes buffered output.
     ///
     /// # Errors
-    /// [`Stop`].
+    /// Fails if stdout is closed or cannot be written.
     pub fn flush(&mut self) -> Result<(), Stop> {
         Ok(self.out.flush()?)
     }
@@ -274,20 +275,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_outage_is_told_once_when_all_servers_were_tried() {
+    fn outage_is_reported_once_after_all_servers_failed() {
         let mut condition = Condition::default();
         let mut fails = |address: &str| {
             let (address, reason) = (address.to_string(), "connection refused".to_string());
             condition.note(&Event::Unreachable { address, reason })
         };
         assert_eq!([fails("a:1"), fails("b:1")], [None, None]);
-        let told = "no server answers (last try: a:1: connection refused); trying on";
+        let told = "no server is reachable (last attempt: a:1: connection refused); retrying";
         assert_eq!(fails("a:1").as_deref(), Some(told));
         assert_eq!([fails("b:1"), fails("a:1")], [None, None]);
     }
 
     #[test]
-    fn a_server_that_is_not_trusted_is_named_before_one_that_is_away() {
+    fn tls_failure_is_reported_in_preference_to_an_unreachable_server() {
         let mut condition = Condition::default();
         for (address, reason) in
             [("a:1", "connection refused"), ("b:1", "TLS: not trusted"), ("a:1", "connection refused")]
@@ -298,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn it_gives_up_when_no_server_is_trusted_and_not_while_one_is_only_away() {
+    fn gives_up_only_if_every_server_fails_tls() {
         let vain = |reasons: [&str; 3]| {
             let mut condition = Condition::default();
             let addresses = ["a:1", "b:1", "a:1"].into_iter().zip(reasons);
@@ -312,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_without_a_quorum_answer_until_a_whole_round_has_failed() {
+    fn no_quorum_is_reported_until_every_server_is_unreachable() {
         let mut condition =
             Condition { no_quorum: true, tried: BTreeSet::from(["a:1".to_string()]), ..Condition::default() };
         for (address, code) in [("b:1", NO_QUORUM), ("c:1", NO_QUORUM), ("a:1", UNREACHED)] {

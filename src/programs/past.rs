@@ -1,20 +1,21 @@
-//! The past of a room on its way to the screen: of messages that took each other's place, only the last is shown. Pure.
+//! Buffers a room's history before it is printed, so that edits and deletions are applied and replaced messages are
+//! dropped. Does no I/O.
 
 use std::collections::VecDeque;
 
 use crate::talk::{Amendment, Item, What};
 use crate::types::Position;
 
-/// So many items are looked through for what a message replaces. The rest of the past is shown as it happened.
+/// Maximum number of buffered events. Older ones are released without waiting for later changes.
 const HELD_MAX: usize = 1000;
 
-/// Items that may still be replaced by one that comes.
+/// History events that a later event may still change or replace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Past {
-    /// The room's last item when reading began: all after it is shown as it happens.
+    /// The room's last position when reading began. Later events pass through unbuffered.
     until: Position,
     held: VecDeque<Item<'static>>,
-    /// For a timeline, which tells when an alert fired as well as when it was over.
+    /// Keep replaced messages, for a timeline that shows both when an alert fired and when it was resolved.
     pub keeps_replaced: bool,
 }
 
@@ -24,7 +25,7 @@ impl Past {
         Past { until, held: VecDeque::new(), keeps_replaced: false }
     }
 
-    /// Takes the next item. Gives those that are to be shown now.
+    /// Adds the next event and returns those that are ready to be shown.
     pub fn push(&mut self, item: Item<'static>) -> Vec<Item<'static>> {
         let is_past = item.position <= self.until;
         let is_last = item.position >= self.until;
@@ -40,7 +41,7 @@ impl Past {
         self.held.drain(..surplus).collect()
     }
 
-    /// Shows a message as its author, or whoever deleted it, has left it. False if this item does nothing to those that are held.
+    /// Applies an edit or deletion to a buffered message. Returns false if `later` changes no buffered message.
     fn amend(&mut self, later: &Item<'static>) -> bool {
         let What::Amended(seq, amendment) = &later.what else { return false };
         let Some(at) = self.held.iter().position(|earlier| earlier.seq == *seq) else { return false };
@@ -56,13 +57,13 @@ impl Past {
         }
     }
 
-    /// The past has come to its end: what is left of it.
+    /// Returns all remaining events at the end of the history.
     pub fn end(&mut self) -> Vec<Item<'static>> {
         std::mem::take(&mut self.held).into()
     }
 }
 
-/// Gives a message another text. A moderator's words must not pass for the author's.
+/// Replaces a message's text. An edit by another user is attributed, so that it cannot pass for the author's words.
 pub fn edit(message: &mut Item, editor: &str, text: &str) {
     let text = if editor == message.user { text.to_string() } else { format!("{text} (edited by {editor})") };
     match &mut message.what {
@@ -71,8 +72,8 @@ pub fn edit(message: &mut Item, editor: &str, text: &str) {
     }
 }
 
-/// Whether a message takes the place of an earlier one in its room: its author has given both the same key, or the later one the earlier
-/// one's id.
+/// Returns true if `later` replaces `earlier` in the same room: they have the same author, and the key of `later`
+/// equals the key or the ID of `earlier`.
 pub fn replaces(later: &Item, earlier: &Item) -> bool {
     let What::Notice(notice) = &later.what else { return false };
     let has_key = match &earlier.what {
@@ -110,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn of_an_alert_the_past_has_its_last_state_and_a_follower_every_change() {
+    fn history_shows_the_last_alert_state_and_live_events_show_all() {
         let items = [
             item(1, "web", "disk full", "disk"),
             item(2, "ann", "looking", ""),
@@ -119,20 +120,20 @@ mod tests {
             item(5, "web", "disk free", "disk"),
         ];
         assert_eq!(shown(5, &items), [2, 3, 5]);
-        assert_eq!(shown(3, &items), [1, 2, 3, 4, 5], "since then it was read as it happened");
+        assert_eq!(shown(3, &items), [1, 2, 3, 4, 5], "events after position 3 are live");
         assert_eq!(shown(4, &items), [2, 3, 4, 5]);
     }
 
     #[test]
-    fn an_id_is_a_key_too() {
+    fn message_id_works_as_a_replacement_key() {
         let first = item(1, "web", "0 %", "");
         let second = item(2, "web", "100 %", &first.id());
         assert_eq!(shown(2, &[first.clone(), second]), [2]);
-        assert_eq!(shown(2, &[first.clone(), item(2, "ann", "100 %", &first.id())]), [1, 2], "it isn't ann's");
+        assert_eq!(shown(2, &[first.clone(), item(2, "ann", "100 %", &first.id())]), [1, 2], "ann is not the author");
     }
 
     #[test]
-    fn the_past_is_as_its_authors_left_it() {
+    fn edits_and_deletions_are_applied_to_history() {
         let amended = |n, of, amendment: Amendment<'static>| Item {
             seq: Seq(0),
             what: What::Amended(Seq(of), amendment.into()),
@@ -144,12 +145,12 @@ mod tests {
         let shown: Vec<_> = [one, two].into_iter().chain(changes.clone()).flat_map(|item| past.push(item)).collect();
         assert_eq!(shown.len(), 1);
         assert_eq!(shown[0].what, What::Message("hello".into()));
-        // Of messages that stand on the screen the changes are told.
+        // Changes to messages that were already shown are passed through.
         assert_eq!(changes.into_iter().flat_map(|item| past.push(item)).count(), 2);
     }
 
     #[test]
-    fn a_long_past_is_not_held_up() {
+    fn buffer_is_bounded() {
         let mut past = Past::new(Position(u64::MAX));
         let shown: usize = (1..=5000).map(|n| past.push(item(n, "ann", "x", "")).len()).sum();
         assert_eq!(shown, 5000 - HELD_MAX);

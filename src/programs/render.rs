@@ -1,4 +1,4 @@
-//! What people see: lines of text from items, with what others wrote made harmless. Pure.
+//! Formats room events as text and sanitizes untrusted input for the terminal. Does no I/O.
 
 use std::fmt::Write;
 
@@ -6,14 +6,15 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::talk::{Amendment, Item, Notice, What};
 
-/// `13:00:00` in UTC, of milliseconds since 1970.
+/// Formats a Unix time in milliseconds as `13:00:00` in UTC.
 #[must_use]
 pub fn time_of_day(ms: u64) -> String {
     let seconds = ms / 1000 % 86_400;
     format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
-/// Text of others on one line: what could move the cursor, change colours or the direction of writing is replaced.
+/// Sanitizes untrusted text to one line, replacing characters that could move the cursor, change colors or change the
+/// text direction.
 #[must_use]
 pub fn clean(text: &str) -> String {
     let clean = |c: char| match c {
@@ -24,7 +25,7 @@ pub fn clean(text: &str) -> String {
     text.chars().map(clean).collect()
 }
 
-/// Enough of a text to recognise it by.
+/// Returns a sanitized excerpt from the start of `text`.
 #[must_use]
 pub fn beginning(text: &str) -> String {
     match text.char_indices().nth(BEGINNING_CHARS) {
@@ -35,13 +36,13 @@ pub fn beginning(text: &str) -> String {
 
 const BEGINNING_CHARS: usize = 40;
 
-/// A text that takes at least so many columns: some characters take two.
+/// Pads `text` to at least `columns` terminal columns, accounting for wide characters.
 #[must_use]
 pub fn padded(text: &str, columns: usize) -> String {
     text.to_string() + &" ".repeat(columns.saturating_sub(text.width()))
 }
 
-/// Text of others, which may have several lines; all but the first are indented, so that none can pass for a line of ours.
+/// Sanitizes untrusted multi-line text. Continuation lines are indented so that they cannot imitate other output.
 #[must_use]
 pub fn clean_lines(text: &str) -> String {
     let lines: Vec<String> = text.trim_end_matches('\n').split('\n').map(clean).collect();
@@ -55,21 +56,21 @@ fn harmful(c: char) -> bool {
         || matches!(c, '\u{061C}' | '\u{200E}' | '\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}' | '\u{FEFF}')
 }
 
-/// How lines look: with or without colour.
+/// Output styling.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Style {
-    /// Escape sequences for colour are wanted.
+    /// Whether to emit color escape sequences.
     pub colour: bool,
 }
 
 impl Style {
-    /// Colour only at a terminal, and not if the user forbids it (`NO_COLOR`).
+    /// Enables color only on a terminal, and only if `NO_COLOR` is unset or empty.
     #[must_use]
     pub fn new(terminal: bool, no_colour: Option<&std::ffi::OsStr>) -> Style {
         Style { colour: terminal && no_colour.is_none_or(std::ffi::OsStr::is_empty) }
     }
 
-    /// A user's name; the same name has the same colour everywhere.
+    /// Formats a user name in a color derived from the name.
     #[must_use]
     pub fn name(self, user: &str) -> String {
         let user = clean(user);
@@ -82,13 +83,13 @@ impl Style {
         format!("\x1b[1;{colour}m{user}\x1b[0m")
     }
 
-    /// Something that isn't said by anybody.
+    /// Dims text that is not a user's message.
     #[must_use]
     pub fn faint(self, text: &str) -> String {
         if self.colour { format!("\x1b[2m{text}\x1b[0m") } else { text.to_string() }
     }
 
-    /// `!! title: text <link> #tag`: one exclamation mark for priority 4, two for 5.
+    /// Formats a notice as `!! title: text <link> #tag`, with one `!` for priority 4 and two for priority 5.
     fn notice(self, notice: &Notice) -> String {
         let title = clean(&notice.title);
         let title = if self.colour && !title.is_empty() { format!("\x1b[1m{title}\x1b[0m") } else { title };
@@ -102,7 +103,7 @@ impl Style {
         parts.join(" ")
     }
 
-    /// An item as a line that begins with its time, without its end: `13:00:00 ann: text`, or `13:00:00 * ann joined`.
+    /// Formats an event without a trailing newline: `13:00:00 ann: text` or `13:00:00 * ann joined`.
     #[must_use]
     pub fn item(self, time: String, item: &Item) -> String {
         let about = match &item.what {
@@ -112,12 +113,14 @@ impl Style {
         self.item_about(time, item, &about)
     }
 
-    /// The same, where it is known how the message began that it is about.
+    /// Like [`Style::item`], with `about` describing the message that the event refers to.
+    ///
+    /// Scripts read this wording from a piped `syncnet tail`, so it must not change.
     #[must_use]
     pub fn item_about(self, time: String, item: &Item, about: &str) -> String {
         let mut line = time;
         let name = self.name(&item.user);
-        // Writing to a string can't fail.
+        // Writing to a `String` cannot fail.
         let _ = match &item.what {
             What::Message(text) => write!(line, " {name}: {}", clean_lines(text)),
             What::Notice(notice) => write!(line, " {name}: {}", self.notice(notice)),
@@ -156,7 +159,7 @@ pub fn markdown(text: &str) -> String {
     let marker = text.bytes().take_while(u8::is_ascii_digit).count();
     let mut out = String::new();
     for (at, c) in text.char_indices() {
-        // White space at either end would be dropped, or mean indentation, a line break or the end of the paragraph.
+        // Leading or trailing whitespace would be dropped or parsed as indentation, a line break or a paragraph end.
         let is_edge = at == 0 || at + c.len_utf8() == text.len();
         if matches!(c, '\n' | '\r') || (is_edge && c.is_whitespace()) {
             let _ = write!(out, "&#{};", u32::from(c));
@@ -184,7 +187,7 @@ pub(crate) fn markdown_item(time: &str, item: &Item, about: &str) -> String {
     format!("- **{time}** {}", lines.join("\\\n  "))
 }
 
-/// Rows whose columns stand below each other, two blanks apart, and how wide that is.
+/// Aligns rows in columns separated by two spaces. Returns the lines and the total width.
 #[must_use]
 pub fn columns<const N: usize>(rows: &[[String; N]]) -> (Vec<String>, usize) {
     let widths: [usize; N] = std::array::from_fn(|n| rows.iter().map(|row| row[n].width()).max().unwrap_or(0));
@@ -220,12 +223,12 @@ mod tests {
     }
 
     #[test]
-    fn the_time_is_that_of_the_stamp() {
+    fn formats_the_time_of_day() {
         assert_eq!(time_of_day(1_795_179_600_123), TIME);
     }
 
     #[test]
-    fn others_cannot_write_on_the_terminal_as_they_like() {
+    fn control_characters_are_replaced() {
         let plain = Style { colour: false };
         let nasty = "a\x1b[2Jb\u{9b}1mc\u{202E}d\re\u{7}";
         let line = plain.item(TIME.to_string(), &item(What::Message(nasty.into())));
@@ -235,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_notice_is_a_line_with_its_urgency_in_front() {
+    fn notice_is_one_line_prefixed_by_its_priority() {
         let notice = Notice {
             title: "disk\n full".into(),
             text: "db1\u{7}".into(),
@@ -250,14 +253,14 @@ mod tests {
     }
 
     #[test]
-    fn columns_stay_in_line_whatever_the_script() {
+    fn padding_accounts_for_wide_characters() {
         let line = |name| padded(name, 14) + "|";
         assert_eq!(line("日本語の部屋").width(), line("ops").width());
         assert_eq!(padded("as wide as it is", 3), "as wide as it is");
     }
 
     #[test]
-    fn a_second_line_cannot_pass_for_another_message() {
+    fn continuation_line_cannot_imitate_another_message() {
         let plain = Style { colour: false };
         let line = plain.item(TIME.to_string(), &item(What::Message("hi\n13:00:01 bob: I quit".into())));
         assert_eq!(line, "13:00:00 ann: hi\n         | 13:00:01 bob: I quit");
@@ -332,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn colour_is_for_terminals_whose_user_wants_it() {
+    fn color_requires_a_terminal_and_respects_no_color() {
         assert!(!Style::new(false, None).colour);
         assert!(Style::new(true, None).colour);
         assert!(!Style::new(true, Some("1".as_ref())).colour);

@@ -1,4 +1,4 @@
-//! `syncnet search`, and what people type to look for messages.
+//! The `syncnet search` command and the search query syntax.
 
 use std::time::Duration;
 
@@ -13,23 +13,21 @@ use crate::programs;
 use crate::talk::{Hit, Search};
 use crate::tls::trust::Trust;
 
-/// Reads what is typed: words, several in quotes, and `from:ann`, `in:ops`, `after:10m`, `before:2026-12-01`.
+/// Parses search terms: words, phrases and the filters `from:ann`, `in:ops`, `after:10m` and `before:2026-12-01`.
 ///
 /// # Errors
-/// What is wrong with it.
+/// Returns a message if a filter is invalid or the query is empty.
 pub fn read(typed: &[String], clock: &Clock, now: Timestamp) -> Result<Search, String> {
     let mut search = Search::default();
     for word in typed {
         let (key, value) = word.split_once(':').unwrap_or(("", word));
         let text = || match value.is_empty() {
-            true => Err(format!("{key}: must be followed by a name, without a blank")),
+            true => Err(format!("{key}: must be followed by a name, with no space in between")),
             false => Ok(Some(value.to_string())),
         };
         let moment = || {
             let moment = clock.moment(value, now, None);
-            moment.ok_or_else(|| {
-                format!("{value:?} is no time; write it like {key}:10m, {key}:02:10 or {key}:2026-12-20")
-            })
+            moment.ok_or_else(|| format!("invalid time {value:?}; use {key}:10m, {key}:02:10 or {key}:2026-12-20"))
         };
         match key.to_ascii_lowercase().as_str() {
             "from" => search.user = text()?,
@@ -40,12 +38,12 @@ pub fn read(typed: &[String], clock: &Clock, now: Timestamp) -> Result<Search, S
         }
     }
     if search == Search::default() {
-        return Err("say what to look for".to_string());
+        return Err("no search terms given".to_string());
     }
     Ok(search)
 }
 
-/// The words of a line; what stands in quotes is one.
+/// Splits a line into terms. A quoted phrase is one term.
 #[must_use]
 pub fn split(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
@@ -61,7 +59,7 @@ pub fn split(line: &str) -> Vec<String> {
     words
 }
 
-/// A message that was found, with its day if that is another one than that of the line before.
+/// Formats a search result, preceded by a date line if its day differs from the previous result's.
 pub fn lines(hit: &Hit, clock: &mut Clock, style: Style) -> Vec<String> {
     let (day, time) = clock.read(hit.item.time_ms);
     let room = programs::render::clean(&hit.room);
@@ -69,20 +67,20 @@ pub fn lines(hit: &Hit, clock: &mut Clock, style: Style) -> Vec<String> {
     day.map(|day| style.faint(&day)).into_iter().chain([line]).collect()
 }
 
-/// How results are printed.
+/// Output options for search results.
 #[derive(Clone, Debug)]
 pub struct Form {
-    /// How many at most.
+    /// Maximum number of results.
     pub count: u64,
     /// Whether to print JSON.
     pub json: bool,
-    /// The clock of who reads at a terminal; what is piped has its times in UTC.
+    /// The local clock if stdout is a terminal; piped output uses UTC.
     pub clock: Option<Clock>,
-    /// With or without colour.
+    /// Output styling.
     pub style: Style,
 }
 
-/// Runs it; gives the exit code.
+/// Runs the search and returns the exit code.
 #[must_use]
 pub fn run(options: Options, trust: Trust, search: &Search, form: Form, timeout: Option<Duration>) -> u8 {
     let asked = Asker::start(options, trust, timeout).map(|asker| print(asker, search, form));
@@ -123,7 +121,7 @@ fn print(mut asker: Asker, search: &Search, mut form: Form) -> Result<u8, (u8, S
         }
     }
     if printed == 0 {
-        complain("nothing is found");
+        complain("no messages found");
     }
     Ok(programs::OK)
 }
@@ -134,7 +132,7 @@ mod tests {
     use jiff::tz::TimeZone;
 
     #[test]
-    fn a_search_is_read_as_it_is_typed() {
+    fn parses_words_phrases_and_filters() {
         let now = "2026-12-20T02:00:00Z".parse().unwrap();
         let clock = Clock::new(TimeZone::UTC, now);
         let read = |line: &str| read(&split(line), &clock, now);
@@ -143,7 +141,8 @@ mod tests {
         assert_eq!((search.user.as_deref(), search.room.as_deref()), (Some("ann"), Some("ops")));
         assert_eq!((search.since_ms, search.until_ms), (1_797_731_400_000, Some(1_797_724_800_000)));
         assert!(read("from:ann").is_ok());
-        for (wrong, named) in [("", "look for"), ("\" \"", "look for"), ("from: ann", "from:"), ("after:soon", "soon")]
+        for (wrong, named) in
+            [("", "no search terms"), ("\" \"", "no search terms"), ("from: ann", "from:"), ("after:soon", "soon")]
         {
             assert!(read(wrong).unwrap_err().contains(named), "{wrong}");
         }

@@ -1,5 +1,5 @@
-//! `syncnet send`: lines become messages, pipelined; each is acknowledged, in the order of the lines, or the exit code says
-//! what became of it. The chat without a terminal is the same.
+//! The `syncnet send` command, also used by the chat when stdin is not a terminal. Lines are pipelined and acknowledged
+//! in order; the exit code reports any that were not.
 
 use std::collections::VecDeque;
 use std::io;
@@ -20,54 +20,53 @@ use crate::talk::{Act, Code, DedupKey, Notice, Outcome};
 use crate::tls::trust::Trust;
 use crate::types::RoomId;
 
-/// What to send, and how.
+/// Options of `syncnet send`.
 #[derive(Clone, Debug)]
 pub struct Send {
-    /// The room's name, or what the people are called together.
+    /// The room name; for a direct message, the recipients as typed.
     pub room: String,
-    /// To whom alone it is said, instead of in a room.
+    /// Recipients of a direct message; empty when posting to a room.
     pub to: Vec<String>,
-    /// The one message; each line of standard input if `None`.
+    /// The message; if `None`, each line of stdin is a message.
     pub text: Option<String>,
-    /// Makes the whole repeatable.
+    /// Idempotency key for the whole run.
     pub id: Option<String>,
-    /// Each line takes the place of the last message with this key.
+    /// Each line replaces the sender's last message with this key.
     pub replace: Option<String>,
-    /// Whether to make a missing room.
+    /// Whether to create a missing room.
     pub create: bool,
     /// Whether to print JSON.
     pub json: bool,
-    /// How long a line may wait for its acknowledgement; `None` for ever.
+    /// How long each line may wait for its acknowledgment; `None` waits forever.
     pub timeout: Option<Duration>,
 }
 
-/// What has become of a line.
+/// The status of a line.
 #[derive(Clone, Debug)]
 enum Fortune {
-    /// Not known yet.
+    /// Submitted and not yet acknowledged.
     OnTheWay(Ticket),
-    /// It can't be a message.
+    /// Rejected locally as invalid.
     Refused(Unfit),
 }
 
-/// A line that wasn't reported yet.
+/// A line whose result has not been reported yet.
 #[derive(Clone, Debug)]
 struct Pending {
     line: u64,
     fortune: Fortune,
 }
 
-/// Whether the room is known.
+/// Progress of resolving the room name.
 enum Room {
-    /// It wasn't asked for.
+    /// Not requested yet.
     Unasked,
-    /// It was asked for; given up then.
+    /// Requested, with the deadline for giving up.
     Asked(Ticket, Option<Instant>),
-    /// It is.
     Known(RoomId),
 }
 
-/// Runs it; gives the exit code.
+/// Sends the messages and returns the exit code.
 #[must_use]
 pub fn run(options: Options, trust: Trust, send: Send) -> u8 {
     let started = (|| {
@@ -87,7 +86,7 @@ pub fn run(options: Options, trust: Trust, send: Send) -> u8 {
     let (input, interrupts, client, events) = match started {
         Ok(started) => started,
         Err(error) => {
-            complain(&format!("can't start: {error}"));
+            complain(&format!("cannot start the client: {error}"));
             return programs::REFUSED;
         }
     };
@@ -98,7 +97,7 @@ pub fn run(options: Options, trust: Trust, send: Send) -> u8 {
         Ok(()) => sender.worst,
         Err(code) => code,
     };
-    // Without a server, a quorum or patience there is no use in trying; the session expires by itself.
+    // After an outage, timeout or interrupt, do not wait to close the session; it will expire.
     if matches!(code, programs::OK | programs::REFUSED) {
         sender.client.close_and_wait(&events);
     }
@@ -109,14 +108,14 @@ struct Sender {
     send: Send,
     client: Client,
     room: Room,
-    /// The line that waits for the room.
+    /// The line that is waiting for the room to be resolved.
     first: Option<Line>,
     pending: VecDeque<Pending>,
-    /// The exit code if nothing worse comes.
+    /// The most severe exit code so far.
     worst: u8,
     condition: Condition,
     told_of_sequences: bool,
-    /// `None` once nothing can be printed any more: what was asked is done all the same.
+    /// `None` once stdout has failed; sending continues regardless.
     out: Option<Out>,
 }
 
@@ -135,8 +134,8 @@ impl Sender {
         }
     }
 
-    /// Asks for the name and the room before there is a line: a refusal then costs none. A room that may be made is made for the first
-    /// line only.
+    /// Opens the session and resolves the room before reading input, so that a rejection consumes no line. A missing
+    /// room is only created once there is a line to post.
     fn begin(&mut self) -> Result<(), u8> {
         self.client.open().map_err(ended)?;
         if !self.send.create {
@@ -145,7 +144,7 @@ impl Sender {
         Ok(())
     }
 
-    /// Until all is sent and acknowledged, or the exit code is certain.
+    /// Runs until every line is acknowledged or the exit code is certain.
     fn all(
         &mut self,
         input: &Receiver<io::Result<Line>>,
@@ -155,7 +154,8 @@ impl Sender {
         let nothing = never();
         let mut open = true;
         while open || self.first.is_some() || !self.pending.is_empty() {
-            // While the outbox is full, lines wait where they are: what is in it ends sooner or later, and wakes this loop.
+            // Stop reading input while the outbox is full. Every pending operation eventually completes and wakes this
+            // loop.
             let is_free = self.pending.len() < limits::SESSION_RESULTS_MAX && self.client.room_in_outbox();
             let ready = self.first.is_none() && is_free;
             let input = if open && ready { input } else { &nothing };
@@ -165,10 +165,11 @@ impl Sender {
             };
             select! {
                 recv(input) -> line => match line {
-                    // It may have been read long ago: whoever takes what is printed only slowly makes the lines wait, not the servers.
+                    // The timeout starts now, not when the line was read: a slow consumer of stdout is not a server
+                    // delay.
                     Ok(Ok(line)) => self.line(line, self.send.timeout.map(|timeout| Instant::now() + timeout))?,
                     Ok(Err(error)) => {
-                        complain(&format!("standard input can't be read: {error}"));
+                        complain(&format!("cannot read stdin: {error}"));
                         self.worst = self.worst.max(programs::REFUSED);
                     }
                     Err(_) => open = false,
@@ -191,7 +192,7 @@ impl Sender {
         Ok(())
     }
 
-    /// A line that waits until `deadline` at most.
+    /// Submits a line that times out at `deadline`.
     fn line(&mut self, line: Line, deadline: Option<Instant>) -> Result<(), u8> {
         let text = match &line.text {
             Ok(plain) => {
@@ -266,7 +267,7 @@ impl Sender {
                 Some(info) if fresh => self.first_again(Room::Known(info.room)),
                 None if fresh => Err(self.no_room(Code::NoSuchRoom)),
                 _ => {
-                    // For a server without a quorum the name may still mean another room. The deadline bounds the retries.
+                    // A server without a quorum may map the name to the wrong room. The deadline bounds the retries.
                     std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_REST.0));
                     let deadline = match self.room {
                         Room::Asked(_, deadline) => deadline,
@@ -281,7 +282,7 @@ impl Sender {
                 Ok(())
             }
             Event::Unknown { ticket } if asked == Some(ticket) => {
-                // Making a room twice does no harm: it is found.
+                // Retrying is safe: if the room was created, the retry finds it.
                 self.first_again(Room::Unasked)
             }
             Event::Unknown { ticket } => {
@@ -289,7 +290,7 @@ impl Sender {
                 Ok(())
             }
             Event::TimedOut { ticket, fate } => {
-                // The room alone was asked for: no message was sent.
+                // Only the room request timed out, so no message was sent.
                 let fate = match fate {
                     Fate::Unknown if asked == Some(ticket) => Fate::NoQuorum,
                     fate => fate,
@@ -297,12 +298,12 @@ impl Sender {
                 Err(self.timed_out(fate))
             }
             Event::OpenRefused { code, text } => {
-                let hint = if code.wants_another_name() { " (-u NAME takes another)" } else { "" };
-                complain(&format!("the name is refused: {}{hint}", render::clean(&text)));
+                let hint = if code.wants_another_name() { " (choose another with -u NAME)" } else { "" };
+                complain(&format!("name rejected: {}{hint}", render::clean(&text)));
                 Err(programs::refusal_code(code))
             }
             Event::NoQuorum => {
-                complain("no server that answers has a quorum; waiting for one");
+                complain("no reachable server has a quorum; waiting");
                 Ok(())
             }
             Event::Elsewhere { leader } => {
@@ -314,7 +315,7 @@ impl Sender {
         }
     }
 
-    /// The line that waited for the room goes on, and has as long as it had before.
+    /// Updates the room state and resumes the waiting line with its original deadline.
     fn first_again(&mut self, room: Room) -> Result<(), u8> {
         let deadline = match std::mem::replace(&mut self.room, room) {
             Room::Asked(_, deadline) => deadline,
@@ -332,17 +333,18 @@ impl Sender {
         programs::REFUSED
     }
 
-    /// The next acknowledgement: they come in order, so it is that of the first pending ticket.
+    /// Handles an acknowledgment. They arrive in order, so it belongs to the first pending ticket.
     fn done(&mut self, ticket: Ticket, outcome: &Outcome) {
         let Some(line) = self.take(ticket) else { return };
         match outcome {
             Outcome::Posted { room, .. } if matches!(self.room, Room::Known(ours) if ours != *room) => {
-                // An idempotency key is the sender's, not the room's: what stands elsewhere isn't posted here, too.
+                // Idempotency keys are scoped to the sender, not the room, so a duplicate from another room was not
+                // posted here.
                 self.worst = self.worst.max(programs::REFUSED);
                 self.say_refused(
                     line,
                     "posted_elsewhere",
-                    "this key and line stand in another room; take another --id",
+                    "this line was already posted to another room with the same --id; use a different --id",
                 );
             }
             Outcome::Posted { seq, lamport, .. } if self.send.json => {
@@ -358,7 +360,7 @@ impl Sender {
     fn unknown(&mut self, ticket: Ticket) {
         let Some(line) = self.take(ticket) else { return };
         self.worst = programs::UNKNOWN;
-        let message = "the session has expired, and nobody knows whether this line was posted";
+        let message = "the session expired; this line may or may not have been posted";
         self.say_refused(line, "unknown", message);
         self.report();
     }
@@ -369,7 +371,7 @@ impl Sender {
         self.pending.remove(at).map(|pending| pending.line)
     }
 
-    /// Tells of lines that can't be messages once all before them are told.
+    /// Reports invalid lines in input order.
     fn report(&mut self) {
         while let Some(&Pending { line, fortune: Fortune::Refused(unfit) }) = self.pending.front() {
             self.pending.pop_front();
@@ -397,15 +399,17 @@ impl Sender {
         let lines = lines_waiting(self.waiting());
         match fate {
             Fate::Unreached => complain(&format!("{why}; {lines} not sent")),
-            Fate::NoQuorum => complain(&format!("no quorum in time; {lines} not acknowledged")),
-            Fate::Unknown => complain(&format!("no acknowledgement in time; {lines} may or may not be posted")),
+            Fate::NoQuorum => complain(&format!("timed out waiting for a quorum; {lines} not acknowledged")),
+            Fate::Unknown => {
+                complain(&format!("timed out waiting for acknowledgment; {lines} may or may not have been posted"))
+            }
         }
         programs::fate_code(fate)
     }
 
     fn interrupted(&self) -> u8 {
         match self.waiting() {
-            // As the shell has it for a program that an interrupt ended.
+            // The shell convention for a program terminated by SIGINT.
             0 => 130,
             waiting => {
                 complain(&format!("interrupted; {} not acknowledged", lines_waiting(waiting)));
@@ -428,7 +432,7 @@ impl Sender {
         self.printed(printed);
     }
 
-    /// Nobody needs to read what becomes of the lines, but what can't be written, on a full disk, is missing somewhere.
+    /// Handles the result of a write. A closed pipe is fine, but any other error, such as a full disk, loses output.
     fn printed(&mut self, printed: Result<(), Stop>) {
         if let Err(stop) = printed {
             self.out = None;
@@ -449,8 +453,7 @@ fn ended(ended: Ended) -> u8 {
     programs::REFUSED
 }
 
-/// The idempotency key of a line: the same key and line number are never posted twice. The zero byte keeps key and number
-/// apart.
+/// Derives a line's idempotency key from `--id` and the line number. The zero byte separates the two.
 #[must_use]
 pub fn dedup_key(id: &str, line: u64) -> DedupKey {
     let digest = Sha256::new()
@@ -470,13 +473,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_names_one_line_of_one_send() {
+    fn idempotency_key_is_unique_per_id_and_line() {
         assert_eq!(dedup_key("a", 1), dedup_key("a", 1));
         assert_ne!(dedup_key("a", 1), dedup_key("a", 2));
         assert_ne!(dedup_key("a1", 1), dedup_key("a", 11));
     }
 
-    /// What comes of these lines where no server is.
+    /// Runs `send` on `input` with no servers and returns its exit code.
     fn end_of(input: Vec<io::Result<Line>>) -> Result<u8, u8> {
         let options = Options {
             servers: Vec::new(),
@@ -511,14 +514,14 @@ mod tests {
     }
 
     #[test]
-    fn input_that_cannot_be_read_is_no_success() {
+    fn unreadable_input_fails() {
         assert_eq!(end_of(Vec::new()), Ok(programs::OK));
         let error = io::Error::from(io::ErrorKind::IsADirectory);
         assert_eq!(end_of(vec![Err(error)]), Ok(programs::REFUSED));
     }
 
     #[test]
-    fn a_text_that_no_server_would_read_is_refused_at_once() {
+    fn oversized_line_is_rejected_locally() {
         let line = Line { number: 1, text: Plain::read(vec![b'x'; limits::MESSAGE_BYTES_CEILING + 1]) };
         assert_eq!(end_of(vec![Ok(line)]), Ok(programs::REFUSED));
     }

@@ -1,4 +1,5 @@
-//! The last messages that a reader was shown of a room, with what became of them. Later items and typed commands refer to them. Pure.
+//! A room's recently shown messages with their current state, which later events and chat commands refer to. Does no
+//! I/O.
 
 use std::collections::VecDeque;
 
@@ -7,21 +8,21 @@ use super::render::{self, Style};
 use crate::talk::{Amendment, Item, Notice, What};
 use crate::types::Seq;
 
-/// Messages that are remembered.
+/// Maximum number of messages remembered.
 const MESSAGES_MAX: usize = 200;
-/// Marks behind one message; the oldest gives way.
+/// Maximum number of annotations per message; the oldest is dropped first.
 const MARKS_MAX: usize = 16;
 
-/// A message as it is now.
+/// A message with all later changes applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShownMessage {
     pub item: Item<'static>,
-    /// The number under which it was first shown, before other messages took its place.
+    /// The sequence number under which it was first shown, before any replacement.
     pub first: Seq,
-    /// The number that it had when a reminder was set: the reminder ends by that one.
+    /// Its sequence number when a reminder was set, which is needed to end the reminder.
     pub reminded: Option<Seq>,
     is_deleted: bool,
-    /// `edited`, `ann sees to it`, `+1 bob`.
+    /// Annotations such as `edited`, `taken by ann` or `+1 bob`.
     marks: Vec<String>,
 }
 
@@ -39,7 +40,7 @@ impl ShownMessage {
         self.marks.contains(&reaction(sign, user))
     }
 
-    /// Its line, with its marks behind it.
+    /// Formats the message, followed by its annotations.
     #[must_use]
     pub fn line(&self, time: String, style: Style) -> String {
         let line = style.item(time, &self.item);
@@ -64,8 +65,8 @@ impl ShownMessage {
                 return self.marks.clear();
             }
             Amendment::Reaction(sign, is_on) => (reaction(sign, user), *is_on),
-            Amendment::Taken => (format!("{user} sees to it"), true),
-            Amendment::Settled => (format!("{user} has settled it"), true),
+            Amendment::Taken => (format!("taken by {user}"), true),
+            Amendment::Settled => (format!("settled by {user}"), true),
             Amendment::Reminder { .. } => {
                 self.reminded = Some(seq);
                 (format!("{user} set a reminder"), true)
@@ -79,12 +80,12 @@ impl ShownMessage {
     }
 }
 
-/// The oldest first.
+/// Recently shown messages, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShownMessages(VecDeque<ShownMessage>);
 
 impl ShownMessages {
-    /// Takes the next item. Gives the earlier message that it changes, if that is remembered.
+    /// Records the next event. Returns the earlier message that it changes, if that is remembered.
     pub fn take(&mut self, item: &Item<'static>) -> Option<&ShownMessage> {
         if let What::Amended(seq, amendment) = &item.what {
             let message = self.0.iter_mut().rfind(|message| message.has_number(*seq))?;
@@ -94,9 +95,9 @@ impl ShownMessages {
         if !item.what.is_message() {
             return None;
         }
-        // History is shown once more from here on.
+        // History is being replayed from this message on.
         while self.0.pop_back_if(|message| message.item.seq >= item.seq).is_some() {}
-        // An alert that fires again is news, and nobody has taken it yet.
+        // An alert whose priority rises counts as new, so it loses its annotations.
         let replaced = self.0.iter().rposition(|message| replaces(item, &message.item));
         let replaced = replaced.and_then(|at| self.0.remove(at)).filter(|old| priority(item) <= priority(&old.item));
         let (first, reminded, marks) =
@@ -108,12 +109,12 @@ impl ShownMessages {
         self.0.back().filter(|_| first != item.seq)
     }
 
-    /// What to call the message that an item amends. To be asked before the item is taken.
+    /// Describes the message that an event changes. Must be called before [`ShownMessages::take`] records the event.
     #[must_use]
     pub fn about(&self, item: &Item<'_>) -> String {
         let What::Amended(seq, amendment) = &item.what else { return String::new() };
         match self.0.iter().rfind(|message| message.has_number(*seq)) {
-            // Its words are to vanish, not to be printed once more.
+            // Do not repeat the text of a deleted message.
             Some(message) if **amendment == Amendment::Deleted => {
                 format!("a message of {}", render::clean(&message.item.user))
             }
@@ -122,7 +123,7 @@ impl ShownMessages {
         }
     }
 
-    /// The messages in which these words stand, the newest first.
+    /// Returns the messages that contain `words`, newest first.
     pub fn with(&self, words: &str) -> impl Iterator<Item = &ShownMessage> {
         let words = words.to_lowercase();
         self.0.iter().rev().filter(move |message| !message.is_deleted && message.text().to_lowercase().contains(&words))

@@ -1,4 +1,4 @@
-//! `syncnet tail`: prints a room's messages and follows, over any number of connections, each message once.
+//! The `syncnet tail` command: prints and follows a room, showing each message exactly once across reconnects.
 
 use std::time::{Duration, Instant};
 
@@ -19,52 +19,52 @@ use crate::talk::{self, Item, RoomInfo, Until, What};
 use crate::tls::trust::Trust;
 use crate::types::{Position, RoomId, Seq};
 
-/// How often it looks whether somebody still reads what it prints, while there is nothing to print.
+/// How often to check for a closed stdout while there is nothing to print.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// Where to begin.
+/// Where to start reading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Begin {
-    /// After the message of this number.
+    /// After the message with this sequence number.
     After(Seq),
-    /// With the last so many.
+    /// At the last N messages.
     Last(u32),
-    /// At this moment, in milliseconds since 1970.
+    /// At this Unix time in milliseconds.
     Since(u64),
 }
 
-/// What to print, and how.
+/// Options of `syncnet tail`.
 #[derive(Clone, Debug)]
 pub struct Tail {
-    /// The room's name.
+    /// The room name.
     pub room: String,
-    /// Where to begin.
+    /// Where to start reading.
     pub begin: Begin,
-    /// How many messages at most.
+    /// Exit after this many messages.
     pub count: Option<u64>,
-    /// Whether to follow.
+    /// Keep printing new messages.
     pub follow: bool,
-    /// Whether to wait for a missing room.
+    /// Wait for the room to be created.
     pub wait: bool,
-    /// Whether any server's state is fresh enough.
+    /// Allow a stale read.
     pub stale: bool,
-    /// Whether to print events, too.
+    /// Also print room events other than messages.
     pub events: bool,
-    /// The moment with which it ends, in milliseconds since 1970.
+    /// Stop at this Unix time in milliseconds.
     pub until: Option<u64>,
-    /// Whether to print a timeline in Markdown.
+    /// Print a Markdown timeline.
     pub markdown: bool,
     /// Whether to print JSON.
     pub json: bool,
-    /// The clock of who reads at a terminal; what is piped has its times in UTC, and a message on each line.
+    /// The local clock if stdout is a terminal. Piped output uses UTC and has no date lines.
     pub clock: Option<Clock>,
-    /// With or without colour.
+    /// Output styling.
     pub style: Style,
-    /// How long nothing may come; `None` for ever.
+    /// Maximum time without a room event; `None` waits forever.
     pub timeout: Option<Duration>,
 }
 
-/// Why it ends.
+/// Why `tail` stops.
 enum End {
     Code(u8),
     Stop(Stop),
@@ -76,13 +76,13 @@ impl std::convert::From<Stop> for End {
     }
 }
 
-/// Runs it; gives the exit code.
+/// Prints the room and returns the exit code.
 #[must_use]
 pub fn run(options: Options, trust: Trust, tail: Tail) -> u8 {
     let (client, events) = match Client::start(options, trust) {
         Ok(started) => started,
         Err(error) => {
-            complain(&format!("can't start: {error}"));
+            complain(&format!("cannot start the client: {error}"));
             return programs::REFUSED;
         }
     };
@@ -113,10 +113,10 @@ struct Reader {
     client: Client,
     out: Out,
     condition: Condition,
-    /// Messages.
+    /// Number of messages printed.
     printed: u64,
     asked: Ticket,
-    /// Whether the room was waited for: all that is in it was said since.
+    /// Whether the room was created while waiting, in which case all its messages are new.
     awaited: bool,
     room: Option<RoomId>,
     past: Past,
@@ -133,7 +133,7 @@ impl Reader {
         let mut again: Option<Instant> = None;
         let mut patience = self.tail.timeout.map(|timeout| Instant::now() + timeout);
         loop {
-            // Printed lines go out when there is nothing more to print at this moment.
+            // Flush only when no event is ready, to batch writes.
             let event = match events.try_recv() {
                 Ok(event) => Ok(event),
                 Err(_) => {
@@ -179,17 +179,17 @@ impl Reader {
     fn give_up(&self) -> u8 {
         if self.condition.connected && !self.condition.no_quorum && self.room.is_some() {
             if !self.tail.follow {
-                complain("the server doesn't go on in time: there may be more messages than these");
+                complain("timed out waiting for the server; the output may be incomplete");
                 return programs::REFUSED;
             }
-            // Nothing was wrong, there was only nothing more to print.
+            // The connection is healthy; the room was just idle.
             return match self.tail.count {
                 Some(_) => programs::REFUSED,
                 None => programs::OK,
             };
         }
         if self.condition.connected && !self.condition.no_quorum && self.tail.wait {
-            complain(&format!("there is no room {} yet", render::clean(&self.tail.room)));
+            complain(&format!("room {} does not exist yet", render::clean(&self.tail.room)));
             return programs::REFUSED;
         }
         let (code, text) = self.condition.give_up();
@@ -204,7 +204,7 @@ impl Reader {
         }
     }
 
-    /// How long to rest before the room is asked for again, if it must be.
+    /// Handles a client event. Returns a delay if the room lookup must be retried.
     fn event(&mut self, event: Event) -> Result<Option<Duration>, End> {
         self.condition.watch(&event).map_err(|(code, text)| {
             complain(&text);
@@ -225,7 +225,7 @@ impl Reader {
                 if self.tail.json {
                     self.out.line(&json::gap(&self.tail.room, from, to))?;
                 } else {
-                    complain(&format!("messages {from} to {to} are kept no more"));
+                    complain(&format!("messages {from} to {to} are no longer retained"));
                 }
             }
             Event::End { fresh, .. } => {
@@ -233,11 +233,11 @@ impl Reader {
                 if fresh || self.tail.stale {
                     return Err(End::Code(programs::OK));
                 }
-                complain("no quorum: there may be newer messages than these");
+                complain("no quorum; newer messages may exist");
                 return Err(End::Code(programs::NO_QUORUM));
             }
             Event::NoQuorum if self.tail.follow => {
-                complain("no server that answers has a quorum; waiting for news");
+                complain("no reachable server has a quorum; waiting");
             }
             _ => {}
         }
@@ -247,15 +247,15 @@ impl Reader {
     fn missing(&mut self, fresh: bool) -> Result<Duration, End> {
         let room = render::clean(&self.tail.room);
         if fresh && !self.tail.wait && self.tail.room == RECORD {
-            complain("administrators have done nothing yet");
+            complain("the audit log is empty");
             return Err(End::Code(programs::OK));
         }
         if fresh && !self.tail.wait {
-            complain(&format!("there is no room {room}"));
+            complain(&format!("room {room} does not exist"));
             return Err(End::Code(programs::REFUSED));
         }
         if !fresh && !self.tail.follow && !self.tail.wait {
-            complain(&format!("no quorum, and the server that answers knows no room {room}"));
+            complain(&format!("no quorum, and the reachable server does not know room {room}"));
             return Err(End::Code(programs::NO_QUORUM));
         }
         self.awaited |= fresh && !self.tail.stale;
@@ -264,9 +264,9 @@ impl Reader {
 
     fn subscribe(&mut self, info: &RoomInfo) {
         self.room = Some(info.room);
-        // With events it is the record of what happened, earlier texts included.
+        // With `--events`, print the history unmodified, including text that was later edited.
         self.past = Past::new(if self.tail.events { Position(0) } else { info.position });
-        // What replaces a message may come after the end.
+        // A message's replacement may come after the `--until` time.
         self.past.keeps_replaced = self.tail.markdown || self.tail.until.is_some();
         let from = match self.tail.begin {
             Begin::After(seq) => talk::Begin::AfterSeq(seq),
@@ -279,7 +279,7 @@ impl Reader {
             (false, true) => Until::Here,
             (false, false) => Until::Now,
         };
-        // The thread has ended only if the channel of events has, too, and that is noticed there.
+        // This fails only if the client thread has exited, which the event loop detects from the closed channel.
         let _ = self.client.subscribe(info.room, from, until, self.tail.stale);
     }
 
@@ -292,9 +292,9 @@ impl Reader {
         if self.tail.until.is_some_and(|until| item.time_ms > until) {
             return Err(End::Code(programs::OK));
         }
-        // A server of the first release knows no times, and begins at the beginning.
+        // Servers of the first release cannot seek by time and start at the beginning.
         let is_early = matches!(self.tail.begin, Begin::Since(since) if item.time_ms < since);
-        // People are told what became of messages; scripts count on a message a line.
+        // Human readers also see edits and reactions; scripts expect only messages.
         let is_for_people = self.tail.markdown || (self.tail.clock.is_some() && !self.tail.json);
         let is_wanted = message || self.tail.events || (is_for_people && matches!(item.what, What::Amended(..)));
         if is_early || !is_wanted {
@@ -325,7 +325,7 @@ impl Reader {
         Ok(())
     }
 
-    /// A line of a list, below its day.
+    /// Prints a timeline entry, preceded by the title and a date heading where needed.
     fn markdown(&mut self, item: &Item, about: &str) -> Result<(), End> {
         if !std::mem::replace(&mut self.has_heading, true) {
             self.out.line(&render::markdown_heading(&self.tail.room))?;

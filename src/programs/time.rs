@@ -1,4 +1,4 @@
-//! Wall-clock times. Programs read them in UTC, as the servers stamp them, people in their time zone.
+//! Formats and parses wall-clock times: UTC for scripts, the local time zone for users.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -8,7 +8,7 @@ use jiff::tz::TimeZone;
 
 use crate::types::Span;
 
-/// Shows times line by line in the reader's time zone. A day is shown when it begins to count, and today counts already.
+/// Formats successive timestamps in one time zone, adding a date line when the day changes. Starts at the current day.
 #[derive(Clone, Debug)]
 pub struct Clock {
     zone: TimeZone,
@@ -16,13 +16,13 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// The time zone is that of `TZ`, else of `/etc/localtime`, else UTC.
+    /// Uses the time zone from `TZ`, then `/etc/localtime`, then UTC.
     #[must_use]
     pub fn local() -> Clock {
         Clock::new(TimeZone::system(), Timestamp::now())
     }
 
-    /// The same, of which every day is announced.
+    /// Like [`Clock::local`], but also emits a date line for today.
     #[must_use]
     pub fn of_reports() -> Clock {
         Clock::new(TimeZone::system(), Timestamp::MIN)
@@ -34,7 +34,7 @@ impl Clock {
         Clock { zone, day }
     }
 
-    /// The line that announces another day, if it is one, and the time of day, of milliseconds since 1970.
+    /// Formats a Unix time in milliseconds. Returns a date line, if the day changed, and the time of day.
     pub fn read(&mut self, ms: u64) -> (Option<String>, String) {
         let ms = i64::try_from(ms).unwrap_or(i64::MAX);
         let at = self.zone.to_datetime(Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX));
@@ -45,8 +45,8 @@ impl Clock {
 }
 
 impl Clock {
-    /// The moment that somebody means by `10m` (ago), `02:10`, `2026-12-20`, `2026-12-20T02:10` or a time with its zone, in milliseconds since 1970.
-    /// A time without a day is the last one, or the first after `after`.
+    /// Parses `10m` (ago), `02:10`, `2026-12-20`, `2026-12-20T02:10` or a timestamp with an offset into Unix
+    /// milliseconds. A time without a date means its most recent occurrence, or the first one from `after` on.
     #[must_use]
     pub fn moment(&self, text: &str, now: Timestamp, after: Option<u64>) -> Option<u64> {
         let ms = |at: Timestamp| u64::try_from(at.as_millisecond()).ok();
@@ -75,14 +75,14 @@ impl Clock {
     }
 }
 
-/// This moment, in milliseconds since 1970.
+/// Returns the current Unix time in milliseconds.
 #[must_use]
 pub fn now_ms() -> u64 {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// `2026-11-20T13:00:00.123Z` (RFC 3339) from milliseconds since 1970.
+/// Formats a Unix time in milliseconds as RFC 3339: `2026-11-20T13:00:00.123Z`.
 #[must_use]
 pub fn rfc3339(ms: u64) -> String {
     let (day, in_day) = (ms / 86_400_000, ms % 86_400_000);
@@ -92,7 +92,7 @@ pub fn rfc3339(ms: u64) -> String {
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z")
 }
 
-/// `2026-11-20 13:00:00 UTC`.
+/// Formats a Unix time in milliseconds as `2026-11-20 13:00:00 UTC`.
 #[must_use]
 pub fn for_people(ms: u64) -> String {
     let text = rfc3339(ms);
@@ -100,7 +100,7 @@ pub fn for_people(ms: u64) -> String {
     format!("{date} {} UTC", time.split('.').next().unwrap_or_default())
 }
 
-/// `2d 3h`, `3h 4m`, `4m 5s`, `5s`.
+/// Formats a duration as `2d 3h`, `3h 4m`, `4m 5s` or `5s`.
 #[must_use]
 pub fn span(ms: u64) -> String {
     let seconds = ms / 1000;
@@ -113,7 +113,8 @@ pub fn span(ms: u64) -> String {
     }
 }
 
-/// Year, month and day of a day since 1970 (Hinnant, "chrono-compatible low-level date algorithms", `civil_from_days`).
+/// Converts days since 1970 to year, month and day (Hinnant, "chrono-compatible low-level date algorithms",
+/// `civil_from_days`).
 fn civil(days: u64) -> (u64, u64, u64) {
     let z = days + 719_468;
     let era = z / 146_097;
@@ -131,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_right() {
+    fn formats_utc_times() {
         assert_eq!(rfc3339(0), "1970-01-01T00:00:00.000Z");
         assert_eq!(rfc3339(951_827_696_789), "2000-02-29T12:34:56.789Z");
         assert_eq!(rfc3339(1_795_179_600_123), "2026-11-20T13:00:00.123Z");
@@ -141,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn people_read_their_own_time_and_are_told_of_each_other_day() {
+    fn formats_local_time_and_marks_day_changes() {
         let at = |text: &str| text.parse::<Timestamp>().unwrap();
         let zone = TimeZone::posix("IST-5:30").unwrap();
         let mut clock = Clock::new(zone, at("2026-11-20T18:00:00Z"));
@@ -153,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_moment_is_what_people_mean() {
+    fn parses_relative_and_absolute_times() {
         let at = |text: &str| text.parse::<Timestamp>().unwrap();
         let now = at("2026-12-20T02:00:00Z");
         let clock = Clock::new(TimeZone::posix("CET-1").unwrap(), now);
@@ -180,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_are_short() {
+    fn formats_durations_compactly() {
         let shown: Vec<String> = [999, 41_800, 65_000, 3_660_000, 90_000_000].map(span).to_vec();
         assert_eq!(shown, ["0s", "41s", "1m 5s", "1h 1m", "1d 1h"]);
     }

@@ -1,5 +1,5 @@
-//! A question to a server, and to all servers side by side. Blocking, one connection for one question: what a program needs
-//! that asks now and then. Each server is asked by a thread of its own, so that one that is offline holds up nobody.
+//! Blocking status queries to one server or to all servers in parallel. Each query uses its own connection, which suits
+//! occasional polling, and its own thread, so that an offline server does not delay the others.
 
 use std::fmt;
 use std::io::{ErrorKind, Read, Write};
@@ -15,27 +15,27 @@ use crate::tls::trust::Trust;
 use crate::types::{FeatureLevel, ServerId, Span, Usage};
 use crate::wire::frame::{Split, split};
 
-/// What a server says of itself and its cluster.
+/// A server's response to a status query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
-    /// How it is.
+    /// The server's own status.
     pub row: StatusRow,
-    /// All servers, this one included.
+    /// All servers of the cluster, including this one.
     pub servers: Vec<ServerAddress>,
-    /// The cluster's name.
+    /// The cluster name.
     pub cluster: String,
 }
 
-/// Why there is no answer.
+/// Why a query failed. `syncnetctl check` prints these errors for monitoring systems, so their wording must not change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AskError {
-    /// No connection, or it broke.
+    /// The connection failed or was lost.
     Unreachable(String),
-    /// Not in time.
+    /// No response before the deadline.
     Timeout,
-    /// Something else than a SyncNet server answers there.
+    /// The peer is not a SyncNet server.
     NotOurs(String),
-    /// The server refused.
+    /// The server rejected the request.
     Refused(String),
 }
 
@@ -62,31 +62,31 @@ impl From<std::io::Error> for AskError {
 }
 
 const QUESTION: u64 = 1;
-/// Programs that support this level remember what happened.
+/// The feature level from which servers keep a cluster history.
 const REMEMBERS: FeatureLevel = FeatureLevel(5);
-/// How often it looks whether another server leads.
+/// How often to poll for the completion of a leadership transfer.
 const HAND_OVER_LOOK: Duration = Duration::from_millis(20);
 
-/// Who asks, and which servers are trusted.
+/// Credentials and TLS trust for status queries.
 #[derive(Clone, Debug)]
 pub struct Asker {
     pub trust: Trust,
-    /// Shown to servers that tell strangers nothing.
+    /// Presented to servers that require authentication.
     pub key: KeySecret,
 }
 
 impl Asker {
-    /// Somebody without a key.
+    /// Creates an unauthenticated client.
     #[must_use]
     pub fn guest(trust: Trust) -> Asker {
         Asker { trust, key: KeySecret::default() }
     }
 }
 
-/// Asks the server at `host:port` how it is. Takes no longer than `timeout`, but for the look-up of a name.
+/// Queries the status of the server at `host:port`. Takes at most `timeout`, excluding DNS resolution.
 ///
 /// # Errors
-/// Why there is no answer.
+/// Fails if the server is unreachable, times out or rejects the query.
 pub fn ask(address: &str, timeout: Span, asker: &Asker) -> Result<Report, AskError> {
     put(address, timeout, asker, &Ask::Status { id: QUESTION }, |response| match response {
         Answer::Status { id: QUESTION, row, servers, cluster } => Some(Report { row, servers, cluster }),
@@ -94,10 +94,10 @@ pub fn ask(address: &str, timeout: Span, asker: &Asker) -> Result<Report, AskErr
     })
 }
 
-/// Asks the server at `host:port` what its process has used. [`AskError::Refused`] by servers that don't know the question yet.
+/// Queries the resource usage of the server at `host:port`. Older servers respond with [`AskError::Refused`].
 ///
 /// # Errors
-/// Why there is no answer.
+/// Fails if the server is unreachable, times out or rejects the query.
 pub fn ask_usage(address: &str, timeout: Span, asker: &Asker) -> Result<Usage, AskError> {
     put(address, timeout, asker, &Ask::Usage { id: QUESTION }, |response| match response {
         Answer::Usage { id: QUESTION, usage } => Some(usage),
@@ -105,8 +105,8 @@ pub fn ask_usage(address: &str, timeout: Span, asker: &Asker) -> Result<Usage, A
     })
 }
 
-/// What has happened to the cluster since a time, as the server remembers it that belongs to the majority and has run for longest. Nothing, if
-/// none remembers: those of earlier releases don't.
+/// Returns the cluster events since `since_ms` from the longest-running server, preferring those in the majority.
+/// Returns none if the query fails or all servers are too old to keep a history.
 #[must_use]
 pub fn happenings(survey: &Survey, since_ms: u64, timeout: Span, asker: &Asker) -> Vec<Happening> {
     let online = survey.rows.iter().filter_map(|row| row.answer.as_ref()).filter(|row| row.supports >= REMEMBERS);
@@ -118,15 +118,15 @@ pub fn happenings(survey: &Survey, since_ms: u64, timeout: Span, asker: &Asker) 
     told.unwrap_or_default()
 }
 
-/// Has the leader of a survey let another server lead, and waits until it does.
+/// Asks the leader in `survey` to transfer leadership to `to` and waits for the transfer to complete.
 ///
 /// # Errors
-/// [`AskError::Refused`], or why the leader doesn't answer.
+/// Returns [`AskError::Refused`] if the transfer fails, or another error if the leader does not respond.
 pub fn hand_over(survey: &Survey, to: ServerId, timeout: Span, asker: &Asker) -> Result<(), AskError> {
     let leads = |row: &&StatusRow| row.role == Role::Leader;
     let online = || survey.rows.iter().filter_map(|row| row.answer.as_ref());
     let Some(leader) = online().filter(leads).max_by_key(|row| row.term) else {
-        return Err(AskError::Refused("no server leads now: syncnetctl status says why".to_string()));
+        return Err(AskError::Refused("the cluster has no leader; run `syncnetctl status` for details".to_string()));
     };
     if leader.id == to {
         return Ok(());
@@ -142,10 +142,10 @@ pub fn hand_over(survey: &Survey, to: ServerId, timeout: Span, asker: &Asker) ->
         }
         std::thread::sleep(HAND_OVER_LOOK);
     }
-    Err(AskError::Refused(format!("{to} didn't take the lead in time")))
+    Err(AskError::Refused(format!("{to} did not become the leader in time")))
 }
 
-/// Puts a question to a server; `pick` knows its answer.
+/// Sends one request and returns the first response that `pick` accepts.
 fn put<T>(
     address: &str,
     timeout: Span,
@@ -157,7 +157,7 @@ fn put<T>(
     let mut stream = asker.trust.connect(connect(address, deadline)?, address)?;
     let mut question = Vec::new();
     let hello = Ask::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
-    // Both at once: there is nothing in the welcome that the question depends on.
+    // Pipeline the request with the hello, since it does not depend on the welcome.
     encode_ask(&hello, &mut question);
     encode_ask(request, &mut question);
     stream.socket.set_write_timeout(Some(left(deadline)?))?;
@@ -188,12 +188,12 @@ fn put<T>(
                         refusals = 1;
                     }
                 }
-                // Of the question that was put before the key.
+                // Ignore the rejection of the request that was sent before authenticating.
                 Decoded::Answer(Answer::Refused { id: QUESTION, .. }) if refusals > 0 => refusals -= 1,
                 Decoded::Answer(Answer::Refused { id: QUESTION, text, .. } | Answer::Fatal { text }) => {
                     return Err(AskError::Refused(text));
                 }
-                // Others are what servers say unasked.
+                // Skip unsolicited messages.
                 Decoded::Answer(answer) => {
                     if let Some(answer) = pick(answer) {
                         return Ok(answer);
@@ -217,7 +217,7 @@ fn connect(address: &str, deadline: Instant) -> Result<TcpStream, AskError> {
     connect_to_one(&address.to_socket_addrs()?.collect::<Vec<_>>(), deadline)
 }
 
-/// The addresses share the time, so that one at which nobody answers leaves some to the others.
+/// Tries each address in turn, dividing the remaining time so that an unresponsive one does not use it all.
 fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStream, AskError> {
     let mut last = AskError::Unreachable("the name has no address".to_string());
     for (address, untried) in addresses.iter().zip((1..=addresses.len() as u32).rev()) {
@@ -237,21 +237,21 @@ fn left(deadline: Instant) -> Result<Duration, AskError> {
     if left.is_zero() { Err(AskError::Timeout) } else { Ok(left) }
 }
 
-/// What all servers said.
+/// The status of all servers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Survey {
-    /// The cluster's name, if anybody answered.
+    /// The cluster name, if any server responded.
     pub cluster: Option<String>,
-    /// A row for each server, in the order of the ring; for each address that was asked if nobody answered.
+    /// One row per server in ring order, or one per queried address if no server responded.
     pub rows: Vec<Row>,
-    /// Why those addresses didn't answer: (address, why).
+    /// The addresses that failed, with their errors.
     pub failures: Vec<(String, AskError)>,
 }
 
 type Reply = (String, Result<Report, AskError>);
 
-/// Asks all these addresses side by side, and as soon as the first answers, the servers that it names, too. Takes no longer
-/// than twice the time-out: the first may answer at the last moment, and name one that doesn't.
+/// Queries `addresses` in parallel, plus the servers listed in the first response. Takes at most about twice `timeout`:
+/// the first response may arrive at the last moment and list an unresponsive server.
 #[must_use]
 pub fn survey(addresses: &[String], timeout: Span, asker: &Asker) -> Survey {
     let (sender, receiver) = channel();
@@ -268,9 +268,9 @@ fn start(address: &str, timeout: Span, asker: &Asker, asked: &mut Vec<String>, s
     }
     asked.push(address.to_string());
     let (thread_address, thread_sender, asker) = (address.to_string(), sender.clone(), asker.clone());
-    let started = std::thread::Builder::new().name(format!("ask {address}")).spawn(move || {
+    let started = std::thread::Builder::new().name(format!("query {address}")).spawn(move || {
         let result = ask(&thread_address, timeout, &asker);
-        // Nobody listens any more if the look-up of a name took too long.
+        // The receiver is gone if DNS resolution took too long.
         let _ = thread_sender.send((thread_address, result));
     });
     if let Err(e) = started {
@@ -286,7 +286,7 @@ fn gather(
     sender: &Sender<Reply>,
     receiver: &Receiver<Reply>,
 ) -> Survey {
-    // Some more than the askers themselves wait.
+    // Slightly longer than the timeout of the query threads.
     let patience = Duration::from_micros(timeout.0) + Duration::from_millis(200);
     let mut deadline = Instant::now() + patience;
     let mut first: Option<Report> = None;
@@ -308,7 +308,7 @@ fn gather(
                     }
                 }
                 let first = first.get_or_insert_with(|| answer.clone());
-                // One server may have been asked by two addresses; one of another cluster isn't ours to judge.
+                // Skip duplicates (one server with two addresses) and servers of other clusters.
                 let known = answers.iter().any(|row| row.id == answer.row.id);
                 if first.cluster == answer.cluster && !known {
                     answers.push(answer.row);
@@ -345,7 +345,7 @@ mod tests {
         (listener, address)
     }
 
-    /// An address at which nothing listens: its port has just been given back.
+    /// Returns an address where nothing listens, because its port was just released.
     fn nobody() -> String {
         listener().1
     }
@@ -360,7 +360,7 @@ mod tests {
         all.iter().enumerate().map(server).collect()
     }
 
-    /// Serves one asker with these bytes, then closes. Ends when it has.
+    /// Serves these bytes to one client on a background thread, then closes the connection.
     fn serve(listener: TcpListener, answer: Vec<u8>) {
         std::thread::spawn(move || {
             let (mut stream, _) = listener.accept().unwrap();
@@ -376,7 +376,7 @@ mod tests {
                 }
             }
             assert!(requests[0].starts_with("Hello") && requests[1].starts_with("Ask(Status"), "{requests:?}");
-            // In pieces, as networks do.
+            // Write in small chunks to simulate fragmentation.
             for piece in answer.chunks(100) {
                 stream.write_all(piece).unwrap();
             }
@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_to_answer_names_the_others() {
+    fn servers_are_discovered_from_the_first_response() {
         let ((one, a), (two, b), c) = (listener(), listener(), nobody());
         let servers = addresses(&[&a, &b, &c]);
         serve(one, status("x", 1, &servers));
@@ -424,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_asked_by_two_names_is_one() {
+    fn server_with_two_addresses_is_counted_once() {
         let ((one, a), (again, alias)) = (listener(), listener());
         let servers = addresses(&[&a]);
         serve(one, status("x", 1, &servers));
@@ -434,7 +434,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_that_answers_for_another_cluster_counts_as_offline() {
+    fn server_of_another_cluster_counts_as_offline() {
         let ((one, a), (two, b)) = (listener(), listener());
         let servers = addresses(&[&a, &b]);
         serve(two, status("y", 2, &servers));
@@ -444,15 +444,15 @@ mod tests {
     }
 
     #[test]
-    fn when_nobody_answers_every_address_is_a_row() {
+    fn every_address_gets_a_row_if_no_server_responds() {
         let asked = [nobody(), nobody()];
         let survey = survey(&asked, TIMEOUT, &Asker::guest(Trust::off()));
         assert_eq!((survey.cluster, survey.rows.len(), survey.failures.len()), (None, 2, 2));
     }
 
     #[test]
-    fn an_address_at_which_nobody_answers_leaves_time_for_the_next() {
-        // A listener that is full answers nobody.
+    fn unresponsive_address_leaves_time_for_the_next() {
+        // A listener with a full backlog ignores new connections.
         let full = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None).unwrap();
         full.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
         full.listen(0).unwrap();
@@ -466,9 +466,9 @@ mod tests {
     }
 
     #[test]
-    fn what_goes_wrong_is_told_apart() {
+    fn failures_are_classified() {
         assert!(matches!(ask(&nobody(), TIMEOUT, &Asker::guest(Trust::off())), Err(AskError::Unreachable(_))));
-        // Accepted by the system, answered by nobody.
+        // The kernel accepts the connection, but nothing responds.
         let (silent, address) = listener();
         assert_eq!(ask(&address, SHORT, &Asker::guest(Trust::off())), Err(AskError::Timeout));
         drop(silent);

@@ -1,5 +1,5 @@
-//! `syncnetctl demo`: the cluster of the configuration that SyncNet comes with, on this machine, until Ctrl-C. The programs
-//! find its servers without being told.
+//! `syncnetctl demo`: runs the bundled cluster configuration on this machine until Ctrl-C. Clients find these servers
+//! by default.
 
 use std::fs::{self, DirBuilder, File};
 use std::net::TcpListener;
@@ -20,36 +20,37 @@ use crate::tls::trust::Trust;
 use crate::types::{ServerId, Span};
 
 const CONFIG: &str = include_str!("../../conf/cluster.toml");
-/// After this the cluster is shown as it is.
+/// How long to wait for the cluster to become healthy before showing its status anyway.
 const PATIENCE: Duration = Duration::from_secs(30);
 const LOOK: Duration = Duration::from_millis(100);
 const TIMEOUT: Span = Span::from_ms(1_000);
 
-/// Processes and directory end with it.
+/// A running demo. Dropping it kills the servers and removes their directory.
 struct Demo {
     directory: PathBuf,
     servers: Vec<(ServerId, Child)>,
 }
 
-/// Runs it until a signal comes. `say` prints; `usual` are the servers that the programs ask if they aren't told.
+/// Runs the demo until a signal arrives. `say` prints output; `usual` lists the clients' default servers.
 ///
 /// # Errors
-/// Why the servers don't start.
+/// Returns a message if the servers fail to start.
 pub fn run(usual: &[String], mut say: impl FnMut(&str)) -> Result<(), String> {
-    // SIGHUP too, or a terminal that is closed leaves the servers behind.
-    let mut signals = Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(|error| format!("signals: {error}"))?;
+    // Handle SIGHUP too, or closing the terminal would leave the servers running.
+    let mut signals =
+        Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(|error| format!("cannot install signal handler: {error}"))?;
     let config = config::parse(CONFIG, Path::new(config::LOCAL_CONFIG)).map_err(|error| error.to_string())?.config;
     let addresses: Vec<String> = config.servers.iter().map(|server| server.address(server.client_port)).collect();
     for address in &addresses {
-        // Servers that run already would answer in place of the new ones.
+        // Check the port first: an existing server would respond in place of the new one.
         TcpListener::bind(address)
-            .map_err(|error| format!("{address}: {error}; is a cluster running here already?"))?;
+            .map_err(|error| format!("{address}: {error}; is a cluster already running on this machine?"))?;
     }
-    let mut demo = Demo::create().map_err(|error| format!("no directory for the servers: {error}"))?;
+    let mut demo = Demo::create().map_err(|error| format!("cannot create the demo directory: {error}"))?;
     for server in &config.servers {
         demo.launch(server.id)?;
     }
-    say(&format!("{} servers start; their logs are in {}\n", addresses.len(), demo.directory.display()));
+    say(&format!("Starting {} servers; logs are in {}\n", addresses.len(), demo.directory.display()));
     let deadline = Instant::now() + PATIENCE;
     let report = loop {
         let report = Report::new(survey(&addresses, TIMEOUT, &Asker::guest(Trust::off())));
@@ -71,17 +72,17 @@ pub fn run(usual: &[String], mut say: impl FnMut(&str)) -> Result<(), String> {
     Ok(())
 }
 
-/// The `syncnetd` that belongs to this program.
+/// Returns the path of the `syncnetd` next to this executable.
 ///
 /// # Errors
-/// If there is none beside it.
+/// Fails if there is none.
 pub fn daemon() -> Result<PathBuf, String> {
-    let program = std::env::current_exe().map_err(|error| format!("this program can't find itself: {error}"))?;
+    let program = std::env::current_exe().map_err(|error| format!("cannot locate the current executable: {error}"))?;
     let daemon = program.with_file_name("syncnetd");
     if daemon.exists() {
         Ok(daemon)
     } else {
-        Err(format!("{} is missing: it must be beside this program", daemon.display()))
+        Err(format!("{} not found: it must be in the same directory as this program", daemon.display()))
     }
 }
 
@@ -113,28 +114,28 @@ impl Demo {
         Ok(())
     }
 
-    /// Whether all run; the last line of a server's log says why it has ended.
+    /// Fails if a server has exited, quoting the last line of its log.
     fn check(&mut self) -> Result<(), String> {
         let mut ended = self.servers.iter_mut().filter_map(|(id, child)| child.try_wait().ok()?.map(|_| *id));
         let Some(id) = ended.next() else { return Ok(()) };
         let log = fs::read_to_string(self.log(id)).unwrap_or_default();
-        Err(format!("{id} has ended: {}", log.lines().last().unwrap_or("its log is empty")))
+        Err(format!("{id} exited: {}", log.lines().last().unwrap_or("its log is empty")))
     }
 
-    /// What to type, with the server's address if it must be named.
+    /// Returns example commands, with `-s` if `address` is given.
     fn hints(&self, report: &Report, address: Option<&String>) -> String {
-        // As this program was called: the others are beside it.
+        // Use the path that this program was invoked by, since the others are in the same directory.
         let called = std::env::args_os().next().map(PathBuf::from).unwrap_or_default();
         let option = address.map_or(String::new(), |address| format!(" -s {address}"));
         let program = |name: &str| format!("{}{option}", called.with_file_name(name).display());
         let mut hints = vec![
-            (program("syncnet") + " lobby", "chat; /help lists the commands, /quit leaves"),
-            (program("syncnet") + " send ops 'hello'", "one message; without a text, each line of stdin"),
-            (program("syncnetctl") + " watch", "the servers, every 5 seconds"),
+            (program("syncnet") + " lobby", "chat (/help lists the commands, /quit exits)"),
+            (program("syncnet") + " send ops 'hello'", "send a message, or each line of stdin if no text is given"),
+            (program("syncnetctl") + " watch", "show cluster status every 5 seconds"),
         ];
         let leader = report.survey.rows.iter().find_map(|row| row.answer.as_ref()?.leader);
         if let Some((_, child)) = self.servers.iter().find(|(id, _)| Some(*id) == leader) {
-            hints.push((format!("kill -9 {}", child.id()), "the leader dies, and the chat goes on"));
+            hints.push((format!("kill -9 {}", child.id()), "kill the leader; the chat keeps working"));
         }
         let width = hints.iter().map(|(command, _)| command.len()).max().unwrap_or(0);
         let lines: String = hints.iter().map(|(command, what)| format!("  {command:width$}  {what}\n")).collect();

@@ -1,30 +1,32 @@
-//! How a cluster is, judged from what its servers said of themselves. Pure.
+//! Derives cluster health from the status that each server reports. Does no I/O.
+//!
+//! `syncnetctl check` prints the reasons for monitoring systems, so their wording must not change.
 
 use std::collections::BTreeMap;
 
 use crate::talk::{Role, ServerAddress, StatusRow};
 use crate::types::ServerId;
 
-/// Entries that a server's log may be behind the leader's and still count as caught up.
+/// Number of log entries by which a server may trail the leader and still count as caught up.
 pub const BEHIND_MAX: u64 = 1000;
 
-/// What is known of one server.
+/// The known state of one server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
-    /// Its name; the address by which it was asked if nobody told the name.
+    /// The server ID, or the queried address if the ID is unknown.
     pub name: String,
     /// `host:port` for clients.
     pub address: String,
-    /// Its place on the ring, if somebody told.
+    /// Ring position, if known.
     pub ring: Option<u16>,
-    /// The port of its heartbeats, if somebody told.
+    /// Heartbeat port, if known.
     pub heartbeat_port: Option<u16>,
-    /// What it said of itself; `None` if it is offline.
+    /// The server's status; `None` if it is offline.
     pub answer: Option<StatusRow>,
 }
 
 impl Row {
-    /// A server that others have named.
+    /// Creates a row for a known member of the cluster.
     #[must_use]
     pub fn of(server: &ServerAddress, answer: Option<StatusRow>) -> Row {
         Row {
@@ -36,28 +38,28 @@ impl Row {
         }
     }
 
-    /// An address that didn't answer, and that nobody knows.
+    /// Creates a row for an unresponsive address that is not known to be a member.
     #[must_use]
     pub fn unknown(address: &str) -> Row {
         Row { name: address.to_string(), address: address.to_string(), ring: None, heartbeat_port: None, answer: None }
     }
 }
 
-/// How a cluster is.
+/// Overall cluster health.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
-    /// All online, all agree on one leader, all caught up.
+    /// All servers are online, caught up and agree on one leader.
     Healthy,
-    /// It works, but something is not as it should be.
+    /// The cluster has a quorum but at least one problem.
     Degraded,
     /// No majority agrees on a leader.
     NoQuorum,
-    /// No server answers.
+    /// No server responded.
     Unknown,
 }
 
 impl Health {
-    /// As programs read it.
+    /// Returns the name used in JSON output.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -68,7 +70,7 @@ impl Health {
         }
     }
 
-    /// As people read it.
+    /// Returns the name used in the status table.
     #[must_use]
     pub const fn title(self) -> &'static str {
         match self {
@@ -79,7 +81,7 @@ impl Health {
         }
     }
 
-    /// As monitoring plug-ins call it.
+    /// Returns the monitoring plugin state.
     #[must_use]
     pub const fn state(self) -> &'static str {
         match self {
@@ -90,7 +92,7 @@ impl Health {
         }
     }
 
-    /// With which code `syncnetctl status` ends, as monitoring plug-ins do.
+    /// Returns the exit code of `syncnetctl status`, following the monitoring plugin convention.
     #[must_use]
     pub const fn exit_code(self) -> u8 {
         match self {
@@ -102,12 +104,11 @@ impl Health {
     }
 }
 
-/// A judgement and its reasons.
+/// Cluster health with its explanation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
-    /// The judgement.
     pub health: Health,
-    /// Why.
+    /// A one-line explanation.
     pub reason: String,
 }
 
@@ -117,7 +118,7 @@ impl std::fmt::Display for Verdict {
     }
 }
 
-/// Judges. `rows` has all servers of the cluster, if one of them answered.
+/// Evaluates cluster health. If any server responded, `rows` must list all servers of the cluster.
 #[must_use]
 pub fn judge(rows: &[Row]) -> Verdict {
     let verdict = |health, reason: String| Verdict { health, reason };
@@ -150,7 +151,7 @@ pub fn judge(rows: &[Row]) -> Verdict {
     verdict(Health::Degraded, faults.join("; "))
 }
 
-/// Everything that isn't as it should be in a cluster whose majority follows `leader`.
+/// Lists the problems of a cluster whose majority follows `leader`.
 fn faults(rows: &[Row], online: &[&StatusRow], leader: ServerId) -> Vec<String> {
     let mut faults = Vec::new();
     let mut fault = |who: Vec<String>, what: &str, all: &str| match who.as_slice() {
@@ -214,7 +215,7 @@ mod tests {
         ServerId::new(&format!("server{n}")).expect("an id")
     }
 
-    /// So many servers, all well, led by the last.
+    /// Returns `n` healthy servers, of which the last is the leader.
     fn cluster(n: usize) -> Vec<Row> {
         let rows = (1..=n).map(|i| {
             let server = ServerAddress {
@@ -258,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn healthy_is_all_online_with_a_single_leader() {
+    fn healthy_when_all_online_with_one_leader() {
         for n in 1..=5 {
             let verdict = judge(&cluster(n));
             assert_eq!(verdict.to_string(), "HEALTHY - All servers online with single leader");
@@ -267,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn one_offline_is_degraded_and_a_majority_offline_no_quorum() {
+    fn offline_minority_is_degraded_and_offline_majority_is_no_quorum() {
         let mut rows = cluster(3);
         rows[0].answer = None;
         expect(&rows, Health::Degraded, "server1 is offline");
@@ -285,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn no_majority_that_agrees_is_no_quorum() {
+    fn no_quorum_unless_a_majority_agrees_on_a_leader() {
         let mut rows = cluster(3);
         for n in 1..=3 {
             change(&mut rows, n, |row| row.leader = None);
@@ -317,13 +318,13 @@ mod tests {
     }
 
     #[test]
-    fn caught_up_is_within_a_thousand_entries_of_the_leader() {
+    fn server_within_1000_entries_of_the_leader_is_caught_up() {
         let mut rows = cluster(3);
         change(&mut rows, 1, |row| row.last_log = 4000);
         assert_eq!(judge(&rows).health, Health::Healthy);
         change(&mut rows, 1, |row| row.last_log = 3999);
         expect(&rows, Health::Degraded, "server1 is 1001 entries behind");
-        // More than the leader has is what a follower of a dead leader may have.
+        // A follower of a failed leader may have a longer log than the new leader.
         change(&mut rows, 1, |row| row.last_log = 9000);
         assert_eq!(judge(&rows).health, Health::Healthy);
     }
@@ -337,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn names_and_codes_are_those_that_monitoring_reads() {
+    fn names_and_exit_codes_are_stable() {
         let all = [Health::Healthy, Health::Degraded, Health::NoQuorum, Health::Unknown];
         assert_eq!(all.map(Health::name), ["healthy", "degraded", "no-quorum", "unknown"]);
         assert_eq!(all.map(Health::exit_code), [0, 1, 2, 3]);

@@ -1,5 +1,5 @@
-//! How the cluster is: the question to all servers side by side, the verdict on their answers, and how it is shown. Also a cluster to
-//! try it on.
+//! Cluster status: queries all servers in parallel, evaluates their health and formats the result. Also the local demo
+//! cluster.
 
 pub mod ask;
 pub mod demo;

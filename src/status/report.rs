@@ -1,4 +1,4 @@
-//! How a survey of the cluster is shown: as a table, as JSON, in one line, and as what has changed since the last one. Pure.
+//! Formats cluster status as a table, as JSON, for monitoring, or as changes since the previous report. Does no I/O.
 
 use serde::Serialize;
 
@@ -9,29 +9,29 @@ use crate::programs::time;
 use crate::talk::{Happening, Role, StatusRow};
 use crate::types::FeatureLevel;
 
-/// Events below the table: a screen has 24 lines.
+/// Number of events shown below the table, chosen to fit a 24-line screen.
 const EVENTS_SHOWN: usize = 6;
 
 const COLUMNS: [&str; 7] = ["Server", "Status", "Leader", "Uptime", "Clients", "Messages", "Ports"];
 
-/// A survey, judged.
+/// A survey with its health verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
-    /// What the servers said.
+    /// The servers' responses.
     pub survey: Survey,
-    /// What to think of it.
+    /// The health derived from them.
     pub verdict: Verdict,
 }
 
 impl Report {
-    /// Judges a survey.
+    /// Evaluates a survey.
     #[must_use]
     pub fn new(survey: Survey) -> Report {
         let verdict = judge(&survey.rows);
         Report { survey, verdict }
     }
 
-    /// Judges a survey that follows another: when nobody answers, the servers that were known then are the ones that are offline.
+    /// Evaluates a follow-up survey. If no server responded, the previously known servers are listed as offline.
     #[must_use]
     pub fn next(survey: Survey, before: Option<&Report>) -> Report {
         let known = before.map(|before| &before.survey).filter(|before| before.cluster.is_some());
@@ -42,7 +42,7 @@ impl Report {
         Report::new(Survey { cluster: known.cluster.clone(), rows: rows.collect(), failures: survey.failures })
     }
 
-    /// `host:port` of the servers in it.
+    /// Returns the `host:port` of each server.
     pub fn addresses(&self) -> impl Iterator<Item = String> {
         self.survey.rows.iter().map(|row| row.address.clone())
     }
@@ -52,7 +52,7 @@ impl Report {
         online.filter(|row| row.role == Role::Leader).count()
     }
 
-    /// For people. `now_ms` is the time in milliseconds since 1970.
+    /// Formats the human-readable table. `now_ms` is the current Unix time in milliseconds.
     #[must_use]
     pub fn table(&self, now_ms: u64) -> String {
         let rows = &self.survey.rows;
@@ -80,7 +80,7 @@ impl Report {
         text
     }
 
-    /// Why the cluster does not have all features of its newest program; `None` if it has.
+    /// Explains why the feature level is below what the newest server supports; `None` if it is not.
     fn upgrade(&self) -> Option<String> {
         let rows = &self.survey.rows;
         let online = || rows.iter().filter_map(|row| row.answer.as_ref());
@@ -101,7 +101,7 @@ impl Report {
         Some(format!("Feature level {level} of {newest}; {why}"))
     }
 
-    /// A line a server: what it is, or that it is offline.
+    /// Formats one line per server with its role, or `offline`.
     #[must_use]
     pub fn simple(&self) -> String {
         let line = |row: &Row| match &row.answer {
@@ -111,11 +111,11 @@ impl Report {
         self.survey.rows.iter().map(line).collect()
     }
 
-    /// For monitoring programs: verdict and cause in the first line, as only that one is in their alerts, with figures after a bar. Then
-    /// why servers didn't answer.
+    /// Formats monitoring plugin output. Alerts show only the first line, so it has the state, the cause and, after a
+    /// `|`, the performance data. Query failures follow on separate lines.
     #[must_use]
     pub fn check(&self) -> String {
-        // A second bar would begin other figures.
+        // Another `|` would start more performance data.
         let line = |text: &str| clean(text).replace('|', "/");
         let Verdict { health, reason } = &self.verdict;
         let mut text = format!("SYNCNET {} - {}", health.state(), line(reason));
@@ -134,7 +134,7 @@ impl Report {
         text
     }
 
-    /// One object in one line, without its end.
+    /// Formats one JSON object without a trailing newline.
     #[must_use]
     pub fn json(&self) -> String {
         let report = JsonReport {
@@ -142,11 +142,12 @@ impl Report {
             health: self.verdict.health.name(),
             servers: self.survey.rows.iter().map(JsonRow::new).collect(),
         };
-        // Texts and numbers only: nothing in it can fail.
+        // Serializing strings and numbers cannot fail.
         serde_json::to_string(&report).unwrap_or_default()
     }
 
-    /// What has changed since an earlier report, a line for each: its kind and what it is now. All of it if there is none.
+    /// Returns one line per change since `before`, giving its kind and the new value. Without `before`, returns the
+    /// full state.
     #[must_use]
     pub fn changes(&self, before: Option<&Report>) -> Vec<String> {
         let mut lines = Vec::new();
@@ -158,7 +159,7 @@ impl Report {
             } else if let (Some(old), Some(new)) = (old.and_then(|old| old.answer.as_ref()), &row.answer)
                 && new.uptime_ms < old.uptime_ms
             {
-                // Gone and back between two looks.
+                // The server restarted between two polls.
                 let since = time::span(new.uptime_ms);
                 lines.push(format!("server {} restarted ({since} ago)", row.name));
             }
@@ -181,7 +182,7 @@ impl Report {
         lines
     }
 
-    /// The server that says that it leads, in the highest term if there are several.
+    /// Returns the server that claims leadership, preferring the highest term.
     fn leader(&self) -> Option<(String, u64)> {
         let online = self.survey.rows.iter().filter_map(|row| row.answer.as_ref());
         let leading = online.filter(|row| row.role == Role::Leader);
@@ -189,7 +190,7 @@ impl Report {
     }
 }
 
-/// What has happened, the newest first, to stand below the table.
+/// Formats recent cluster events, newest first, for display below the table.
 #[must_use]
 pub fn story(events: &[Happening]) -> String {
     let told = events.iter().rev().take(EVENTS_SHOWN);
@@ -228,7 +229,7 @@ struct JsonReport<'a> {
     servers: Vec<JsonRow<'a>>,
 }
 
-/// A row that is offline has `null` in all but its name, status, ring position and address.
+/// For an offline server, all fields except the ID, status, ring position and address are `null`.
 #[derive(Serialize)]
 struct JsonRow<'a> {
     id: &'a str,
@@ -260,7 +261,7 @@ impl<'a> JsonRow<'a> {
             leader: answer.and_then(|row| row.leader).map(|leader| leader.to_string()),
             term: number(|row| row.term),
             ring_position: row.ring,
-            // Tenths are enough, and print as such.
+            // Truncate to tenths of a second to keep the output short.
             uptime_s: answer.map(|row| (row.uptime_ms / 100) as f64 / 10.0),
             clients: number(|row| row.clients),
             messages: number(|row| row.messages),
@@ -317,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_shows_what_there_is() {
+    fn table_lists_every_server() {
         let expected = "\
 SyncNet cluster status: sync\u{FFFD}\u{FFFD}net
 2000-02-29 12:34:56 UTC
@@ -339,7 +340,7 @@ DEGRADED - server1 is offline
     }
 
     #[test]
-    fn the_first_line_of_a_check_says_all_that_an_alert_shows() {
+    fn check_puts_everything_an_alert_needs_on_the_first_line() {
         assert_eq!(
             report([true, true, false], 1, 3).check(),
             "SYNCNET WARNING - server3 is offline | servers=2;;;0;3 clients=1 messages=15c\n"
@@ -351,7 +352,7 @@ DEGRADED - server1 is offline
     }
 
     #[test]
-    fn the_json_has_the_promised_keys_in_their_order() {
+    fn json_keys_and_their_order_are_stable() {
         let json = report([false, true, true], 2, 2).json();
         let start = "{\"cluster\":\"sync\\u001b\u{202E}net\",\"health\":\"degraded\",\"servers\":[";
         let offline = "{\"id\":\"server1\",\"status\":\"offline\",\"role\":null,\"leader\":null,\"term\":null,\
@@ -366,7 +367,7 @@ DEGRADED - server1 is offline
     }
 
     #[test]
-    fn changes_are_told_once() {
+    fn each_change_is_reported_once() {
         let first = report([true; 3], 2, 2);
         assert_eq!(first.changes(None).len(), 5);
         assert!(first.changes(Some(&first)).is_empty());
@@ -403,7 +404,7 @@ DEGRADED - server1 is offline
     }
 
     #[test]
-    fn an_upgrade_is_shown_until_the_level_is_raised() {
+    fn upgrade_is_shown_until_the_feature_level_is_raised() {
         let with = |levels: [(u16, u16); 3], online: [bool; 3]| {
             let mut report = report(online, 2, 2);
             for (row, (level, supports)) in report.survey.rows.iter_mut().zip(levels) {
@@ -418,7 +419,7 @@ DEGRADED - server1 is offline
         assert_eq!(half.upgrade(), behind("still to upgrade: server2, server3"));
         assert_eq!(with([(3, 4); 3], [true, false, true]).upgrade(), behind("not seen since the upgrade: server2"));
         assert_eq!(with([(3, 4); 3], [true; 3]).upgrade(), behind("the leader is about to raise it"));
-        // A follower hears a moment later of it.
+        // One follower has not yet learned of the new level.
         let done = with([(4, 4), (3, 4), (4, 4)], [true; 3]);
         assert_eq!(done.upgrade(), None);
         assert!(half.table(0).ends_with("still to upgrade: server2, server3\n"));

@@ -14,7 +14,7 @@ use crate::tls::trust::Trust;
 /// Runs a command other than `Audit` and returns the lines to print. The timeout applies to each request.
 ///
 /// # Errors
-/// [`Failed`].
+/// Returns the exit code and message of the first request that fails.
 pub fn administer(
     options: &Options,
     trust: &Trust,
@@ -48,7 +48,7 @@ fn failure((code, text): Rejection) -> Failed {
     (refusal_code(code), text)
 }
 
-/// Replaces the server's text where it is written for users and not for administrators.
+/// Replaces a server message that is written for users with one for administrators.
 fn explain(request: &AccountAsk, (code, mut text): Rejection) -> Failed {
     if let (AccountAsk::Administer(AdminAsk::Add { name, .. }), Code::NameOwned) = (request, code) {
         let name = clean(name);

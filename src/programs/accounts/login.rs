@@ -13,7 +13,7 @@ use crate::tls::trust::Trust;
 /// Sends a login or registration. If the key in `key_file` was revoked, repeats it with a new key and stores that.
 ///
 /// # Errors
-/// [`Failed`]. The key is unchanged then.
+/// Returns the exit code and message. The key file is then unchanged.
 pub fn log_in(
     options: Options,
     trust: Trust,

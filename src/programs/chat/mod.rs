@@ -1,4 +1,4 @@
-//! `syncnet`: the chat at a terminal.
+//! The interactive chat of `syncnet`.
 
 pub mod commands;
 pub mod model;

@@ -1,4 +1,5 @@
-//! The chat without its terminal: takes what is typed and what the client tells, gives lines to print and calls to make. Pure.
+//! The chat's state machine, without I/O. It takes typed lines and client events, and returns lines to print and client
+//! calls to make. This file handles the input; the `events` module handles the client events.
 
 mod connection;
 mod events;
@@ -20,24 +21,24 @@ use crate::types::{RoomId, Seq, SessionId, Span};
 use connection::Connection;
 use joined::Joined;
 
-const TOO_MUCH: &str = "too much is pending; try again later";
+const TOO_MUCH: &str = "too many pending messages; try again later";
 
-/// What the chat wants done.
+/// An effect for the caller to perform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Do {
     /// Print this line.
     Print(String),
-    /// Print the line of this message, which may change.
+    /// Print a message's line, which may be rewritten later.
     Message((RoomId, Seq), String),
-    /// Put `line` in the place of that message's, or else do the other.
+    /// Replace the line of message `of` with `line`. If that is not possible, perform `or` instead.
     Rewrite { of: (RoomId, Seq), line: String, or: Box<Do> },
-    /// Make this call; `Submit` only if there is room.
+    /// Call the client. If the outbox rejects a `Submit`, report that with [`Model::full`].
     Call(Call),
-    /// Close the session if it is open, and end with this code.
+    /// Close the session, if any, and exit with this code.
     Quit(u8),
 }
 
-/// What a ticket was for.
+/// What a pending request is for, which determines how its result is handled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Purpose {
     Say {
@@ -46,17 +47,17 @@ enum Purpose {
     },
     Create(String),
     Join(String),
-    /// Of a room in which the user is already, as far as the screen says.
+    /// Joins a room again that the user already appears to be in.
     Rejoin,
     Leave(RoomId),
     Topic,
-    /// Of a room, its people or what was said: the room shows what came of it.
+    /// Changes a room, a membership or a message. The result appears as a room event.
     Change,
-    /// Something for some people alone.
+    /// Opens a direct message in order to post this text.
     Tell(String),
-    /// Going to where they talk.
+    /// Opens a direct message in order to switch to it.
     Visit,
-    /// Making a private room, to go there.
+    /// Creates a private room in order to join it.
     Gather(String),
     OwnRooms,
     Name(String),
@@ -70,10 +71,11 @@ enum Purpose {
     Status,
 }
 
-/// The chat.
+/// The state of the interactive chat.
 #[derive(Clone, Debug)]
 pub struct Model {
-    /// What is printed is a record, in which own messages must not be missing, rather than the screen on which they were typed.
+    /// Whether the output is a transcript, which must include the user's own messages. On a terminal they are already
+    /// visible as typed input.
     pub is_recorded: bool,
     style: Style,
     clock: Clock,
@@ -81,25 +83,26 @@ pub struct Model {
     session: Option<SessionId>,
     rooms: BTreeMap<RoomId, Joined>,
     current: Option<RoomId>,
-    /// Where the user's last message stands, and the last one of others, since the user went to `current`.
+    /// The rooms of the last sent message and the last received one since the user switched to `current`.
     said_in: Option<RoomId>,
     heard_in: Option<RoomId>,
-    /// Whether another room had a message since the user chose this one. A `/reply` may be meant for that message.
+    /// Whether another room received a message since the user switched to this one. A `/reply` may be meant for that
+    /// message.
     has_heard_elsewhere: bool,
     /// Whether a line was rejected after the last message. An `/edit` may be meant for that line.
     has_unsent_line: bool,
-    /// How far the user had read when the chat began, where there was more; `None` until a server has said it.
+    /// The read marker at startup of each room that had unread messages; `None` until a server has reported them.
     seen: Option<BTreeMap<RoomId, Seq>>,
     purposes: BTreeMap<Ticket, Purpose>,
     last_ticket: u64,
-    /// Lines that depend on the room, typed while one is being joined.
+    /// Room-dependent input typed while a room switch is in progress.
     held: VecDeque<String>,
     connection: Connection,
     todo: VecDeque<Do>,
 }
 
 impl Model {
-    /// A chat that opens its session and joins a room.
+    /// Creates a chat that opens a session and joins `room`.
     #[must_use]
     pub fn new(name: String, room: String, style: Style, clock: Clock) -> Model {
         let mut model = Model {
@@ -126,18 +129,18 @@ impl Model {
         model
     }
 
-    /// What is to be done next.
+    /// Returns the next effect to perform.
     pub fn poll(&mut self) -> Option<Do> {
         self.todo.pop_front()
     }
 
-    /// Whether it will want to end once what is to be done before is done.
+    /// Returns true if a `Quit` is among the queued effects.
     #[must_use]
     pub fn ends(&self) -> bool {
         self.todo.iter().any(|what| matches!(what, Do::Quit(_)))
     }
 
-    /// The exit code if it ends now, though messages are pending.
+    /// Returns the exit code for quitting while messages are still pending.
     #[must_use]
     pub fn gives_up(&self) -> u8 {
         if self.session.is_some() && self.said() > 0 {
@@ -149,7 +152,7 @@ impl Model {
         }
     }
 
-    /// Messages that aren't acknowledged yet, also those that wait for a room.
+    /// Counts unacknowledged messages, including those that are waiting for a room switch.
     #[must_use]
     pub fn pending(&self) -> usize {
         let text = |line: &&String| matches!(commands::parse(line), Typed::Text(_));
@@ -161,7 +164,7 @@ impl Model {
         self.purposes.values().filter(say).count()
     }
 
-    /// A line was typed.
+    /// Handles a line of input.
     pub fn typed(&mut self, line: &str) {
         let plain = match Plain::read(line.into()) {
             Ok(plain) => plain,
@@ -177,7 +180,7 @@ impl Model {
         self.act(typed, false);
     }
 
-    /// Does what was typed, just now or while a room was being joined (`held`).
+    /// Executes parsed input. `held` is true if it was deferred during a room switch.
     fn act(&mut self, typed: Typed, held: bool) {
         match typed {
             Typed::Nothing => {}
@@ -236,12 +239,12 @@ impl Model {
         }
     }
 
-    /// The user wants to leave.
+    /// Handles a request to quit.
     pub fn quit(&mut self) {
         self.todo.push_back(Do::Quit(programs::OK));
     }
 
-    /// The outbox had no room for this act.
+    /// Handles an operation that was rejected because the outbox is full.
     pub fn full(&mut self, ticket: Ticket) {
         if let Some(Purpose::Say { text, .. }) = self.purposes.remove(&ticket) {
             self.refused(&text, TOO_MUCH);
@@ -253,7 +256,7 @@ impl Model {
         }
     }
 
-    /// Acknowledgements are late: says so, once for each message.
+    /// Reports that acknowledgments are late, once per message.
     pub fn slow(&mut self) {
         let mut new = false;
         for purpose in self.purposes.values_mut() {
@@ -268,7 +271,7 @@ impl Model {
         }
     }
 
-    /// Whether the user is on the way to another room.
+    /// Returns true while a room switch is in progress.
     fn moving(&self) -> bool {
         self.purposes.values().any(|purpose| match purpose {
             Purpose::Create(_) | Purpose::Join(_) | Purpose::Visit | Purpose::Gather(_) => true,
@@ -277,7 +280,7 @@ impl Model {
         })
     }
 
-    /// Keeps a line for the room that is being joined: it isn't for the one before.
+    /// Defers a line until the room switch completes, so that it does not go to the previous room.
     fn hold(&mut self, line: &str) {
         if self.held.len() == limits::CLIENT_HELD_TEXTS_MAX {
             return self.refused(line, TOO_MUCH);
@@ -287,13 +290,13 @@ impl Model {
         self.note(&format!("… pending ({pending})"));
     }
 
-    /// Whether lines wait for a room.
+    /// Returns true if input is waiting for a room switch.
     #[must_use]
     pub fn holds(&self) -> bool {
         !self.held.is_empty()
     }
 
-    /// Does what was held, up to the next room that is to be joined.
+    /// Executes deferred input until it starts another room switch.
     fn release(&mut self) {
         while !self.moving()
             && let Some(line) = self.held.pop_front()
@@ -302,7 +305,8 @@ impl Model {
         }
     }
 
-    /// The user doesn't get into the room for which these lines were.
+    /// Discards the input deferred for a room switch that failed, up to the next switch. Direct messages are still
+    /// sent.
     fn drop_held(&mut self) {
         let moves = |line: &String| match commands::parse(line) {
             Typed::Tell(_, text) => text.is_empty(),
@@ -346,7 +350,7 @@ impl Model {
         self.again(room, Begin::Last(count));
     }
 
-    /// Shows a part of the past once more.
+    /// Shows part of a room's history again.
     fn again(&mut self, room: RoomId, from: Begin) {
         if let Some(joined) = self.rooms.get_mut(&room) {
             joined.history = joined.seen;
@@ -360,13 +364,13 @@ impl Model {
         self.todo.push_back(Do::Call(Call::Subscribe { room, from, until, stale: false }));
     }
 
-    /// A private room, and its people to come.
+    /// Creates a private room with no other members.
     fn gather(&mut self, room: String) {
         let act = Act::Gather { name: Some(room_name(&room)), people: Vec::new() };
         self.submit(Purpose::Gather(room), act);
     }
 
-    /// Something for these people alone. Without a text the user goes to where they talk.
+    /// Sends a direct message, or switches to the conversation if `text` is empty.
     fn tell(&mut self, people: &[String], text: String) {
         let people = people.iter().map(|name| user_name(name)).collect();
         self.submit(
@@ -385,19 +389,19 @@ impl Model {
         self.submit(Purpose::Change, Act::Change { room, change });
     }
 
-    /// The user has to say which room: there is no way back.
+    /// Deletes the current room. This is irreversible, so the user must confirm it by naming the room.
     fn delete_room(&mut self, name: &str) {
         match self.current_name() {
             Some(current) if current.to_lowercase() == name.to_lowercase() => self.change_room(RoomChange::Deleted),
             Some(current) => {
                 let current = render::clean(&current);
-                self.note(&format!("you are in {current}; /delete {current} deletes it, with all that was said there"));
+                self.note(&format!("you are in {current}; /delete {current} deletes it and all its messages"));
             }
             None => self.no_room(None),
         }
     }
 
-    /// Amends the last message with these words, or without words the one that is most likely meant.
+    /// Applies `amendment` to the last message that contains `words`, or to the most likely target if `words` is empty.
     fn amend(&mut self, mut amendment: Amendment<'static>, words: &str) {
         let is_own = match amendment {
             _ if !words.is_empty() => None,
@@ -407,7 +411,7 @@ impl Model {
         };
         if is_own == Some(true) {
             if self.purposes.values().any(|purpose| matches!(purpose, Purpose::Say { .. } | Purpose::Tell(_))) {
-                return self.note("your last message isn't stored yet; try again when it is");
+                return self.note("your last message is still pending; try again once it is sent");
             }
             if self.is_elsewhere(self.said_in) {
                 return;
@@ -419,9 +423,9 @@ impl Model {
         }
         let Some((message, others)) = self.meant(words, is_own) else { return };
         match &mut amendment {
-            // There is no way back.
+            // Deletion is irreversible, so the target must be unambiguous.
             Amendment::Deleted if others > 0 && !words.is_empty() => {
-                return self.note(&format!("{} messages have these words; say more of the one to delete", others + 1));
+                return self.note(&format!("{} messages match; add words to select the one to delete", others + 1));
             }
             Amendment::Reaction(sign, is_on) => *is_on = !message.has_reaction(sign, &self.name),
             Amendment::Reminder { text, .. } => *text = render::beginning(&message.text()).into(),
@@ -432,7 +436,7 @@ impl Model {
         self.submit(Purpose::Change, Act::Amend { room: message.item.room, seq, amendment });
     }
 
-    /// A reply is an ordinary message that mentions the author and quotes the beginning, so every door can show it.
+    /// Posts a reply as an ordinary message that mentions the author and quotes the start, so every client can show it.
     fn reply(&mut self, text: &str, held: bool) {
         if self.is_elsewhere(self.heard_in) {
             return;
@@ -446,17 +450,18 @@ impl Model {
         self.say(format!("@{} \"{}\": {text}", message.item.user, render::beginning(&message.text())), held);
     }
 
-    /// Whether the last message is in another room, which the user is told: words that are meant for a direct talk must not appear here.
+    /// Returns true, and tells the user, if the last message is in another room. This keeps text meant for a direct
+    /// message out of the current room.
     fn is_elsewhere(&mut self, last: Option<RoomId>) -> bool {
         let Some(other) = last.filter(|_| last != self.current) else { return false };
         let name = self.rooms.get(&other).map_or_else(|| "another room".to_string(), |room| render::clean(&room.name));
         self.note(&format!(
-            "✗ the last message is in {name}; go to the room that you mean with /msg NAME or /join ROOM"
+            "✗ the last message is in {name}; switch to the intended room with /msg NAME or /join ROOM"
         ));
         true
     }
 
-    /// The last message that fits, and how many others do. The user is told if there is none.
+    /// Returns the last matching message and the number of other matches. Tells the user if there is none.
     fn meant(&mut self, words: &str, is_own: Option<bool>) -> Option<(ShownMessage, usize)> {
         let Some(room) = self.current.and_then(|id| self.rooms.get(&id)) else {
             self.no_room(None);
@@ -468,24 +473,23 @@ impl Model {
             return Some(((*last).clone(), others.len()));
         }
         self.note(match is_own {
-            Some(true) => "you have said nothing here that could be changed",
-            Some(false) => "nobody else has said anything here",
-            None => "no such message was shown here; /history 200 shows more",
+            Some(true) => "you have no recent message in this room",
+            Some(false) => "no recent message from another user in this room",
+            None => "no matching message has been shown; /history 200 loads more",
         });
         None
     }
 
-    /// What was said in that time, or while the user was away.
+    /// Shows the messages of the last `ago`, or those that were unread at startup.
     fn since(&mut self, ago: Option<Span>) {
         let Some(room) = self.current else { return self.no_room(None) };
         match (ago, self.seen.as_ref().and_then(|seen| seen.get(&room))) {
             (Some(ago), _) => self.again(room, Begin::Ago(ago.as_ms())),
             (None, Some(seq)) => self.again(room, Begin::AfterSeq(*seq)),
-            (None, None) => self.note("nothing was said here while you were away"),
+            (None, None) => self.note("no unread messages in this room"),
         }
     }
 
-    /// Looks for messages.
     fn search(&mut self, text: &str) {
         match search::read(&search::split(text), &self.clock, jiff::Timestamp::now()) {
             Ok(search) => self.ask(Purpose::Search, Question::Search { search, before: None }),
@@ -513,7 +517,7 @@ impl Model {
     fn no_room(&mut self, name: Option<&str>) {
         let text = match name {
             Some(name) => format!("you are not in {}; /join it first", render::clean(name)),
-            None => "you are in no room; /join ROOM, /rooms lists them".to_string(),
+            None => "you are not in a room; use /join ROOM, or /rooms to list them".to_string(),
         };
         self.note(&text);
     }
@@ -522,7 +526,7 @@ impl Model {
         Some(self.rooms.get(&self.current?)?.name.clone())
     }
 
-    /// Says in which room something is if it isn't the one in which the user writes.
+    /// Returns a `[room] ` prefix for any room other than the current one.
     fn prefix(&self, room: RoomId) -> String {
         match self.rooms.get(&room).filter(|_| self.current != Some(room)) {
             Some(other) => format!("[{}] ", render::clean(&other.name)),
@@ -540,7 +544,7 @@ impl Model {
         let ticket = self.ticket(purpose);
         self.todo.push_back(Do::Call(Call::Ask { ticket, question }));
         if self.connection.server().is_none() && self.purposes.get(&ticket) != Some(&Purpose::OwnRooms) {
-            self.note("not connected; the answer comes later");
+            self.note("not connected; the request will be sent after reconnecting");
         }
     }
 
@@ -551,10 +555,11 @@ impl Model {
         ticket
     }
 
-    /// A text wasn't sent. It is in the history of the prompt, so only its beginning is repeated: the reason must be seen.
+    /// Reports a text that was not sent. Only its start is repeated so that the reason stays visible; the full text is
+    /// in the input history.
     fn refused(&mut self, text: &str, why: impl std::fmt::Display) {
         self.has_unsent_line = true;
-        let hint = if self.is_recorded { "" } else { " (the up arrow brings it back)" };
+        let hint = if self.is_recorded { "" } else { " (press Up to recall it)" };
         self.note(&format!("✗ not sent: {}: {why}{hint}", render::beginning(text)));
     }
 

@@ -1,4 +1,4 @@
-//! What Tab completes: commands, and the names of people and rooms that were seen.
+//! Tab completion for commands and for the user and room names seen so far.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -15,9 +15,9 @@ use crate::agent::calls::Event;
 use crate::programs::render::clean;
 use crate::talk::Outcome;
 
-/// Names of each sort that are remembered.
+/// Maximum number of names remembered per kind.
 const NAMES_MAX: usize = 10_000;
-/// Commands whose first word is a room.
+/// Commands whose first argument is a room.
 const OF_ROOMS: [&str; 5] = ["/join", "/who", "/leave", "/delete", "/create"];
 
 #[derive(Debug, Default)]
@@ -27,12 +27,12 @@ struct Seen {
     was_asked: bool,
 }
 
-/// Shared by the chat, which sees them, and the editor, which completes them.
+/// Names shared between the chat, which records them, and the line editor, which completes them.
 #[derive(Clone, Debug, Default)]
 pub struct Names(Arc<Mutex<Seen>>);
 
 impl Names {
-    /// Remembers the names in an event.
+    /// Records the names in an event.
     pub fn note(&self, event: &Event) {
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let Seen { people, rooms, .. } = &mut *seen;
@@ -51,13 +51,13 @@ impl Names {
         }
     }
 
-    /// Whether Tab or Ctrl-R was pressed since the last call. The editor may print lines of its own then.
+    /// Returns true if Tab or Ctrl-R was pressed since the last call, in which case the editor may have printed lines.
     #[must_use]
     pub fn was_asked(&self) -> bool {
         std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner).was_asked)
     }
 
-    /// Where the word before the cursor begins, and how it may go on.
+    /// Returns the start of the word before the cursor and its possible completions.
     #[must_use]
     pub fn completions(&self, line: &str) -> (usize, Vec<String>) {
         let (command, is_first) = match line.split_once(' ') {
@@ -79,7 +79,7 @@ impl Names {
         let seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_room = (is_first && OF_ROOMS.contains(&command)) || line[..start].ends_with("in:");
         let names = if is_room { &seen.rooms } else { &seen.people };
-        // Every name begins with nothing.
+        // An empty prefix would match every name.
         (start, names.iter().filter(|name| !begun.is_empty() && fits(name)).cloned().collect())
     }
 }
@@ -98,7 +98,7 @@ impl Hinter for Names {
 }
 
 impl Highlighter for Names {
-    /// Another prompt is that of Ctrl-R, which puts off what is printed, perhaps until behind the entered line.
+    /// A non-default prompt means Ctrl-R, which delays printed output, possibly until after the line is entered.
     fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, default: bool) -> Cow<'b, str> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).was_asked |= !default;
         prompt.into()
@@ -115,7 +115,7 @@ mod tests {
     use crate::talk::RoomInfo;
 
     #[test]
-    fn a_word_goes_on_with_what_fits_its_place() {
+    fn completes_according_to_the_position_in_the_line() {
         let names = Names::default();
         let (users, away) = (vec!["Ann".to_string(), "anton".to_string(), "bob".to_string()], vec!["Zoë".to_string()]);
         names.note(&Event::Who { ticket: Ticket(1), users, away });

@@ -1,12 +1,12 @@
-//! The lines right above the prompt, so that one of them can be written anew. A terminal doesn't say what it shows, so only lines whose rows are
-//! certain are remembered. Pure.
+//! Tracks the lines above the prompt so that one can be rewritten in place. A terminal cannot report its contents, so
+//! only lines with a known height are tracked. Does no I/O.
 
 use std::collections::VecDeque;
 
 use crate::plain::without_sequences;
 use crate::types::{RoomId, Seq};
 
-/// Rows that are left to the prompt and to what is being typed.
+/// Rows reserved for the prompt and the input.
 const PROMPT_ROWS: usize = 4;
 
 #[derive(Debug)]
@@ -16,7 +16,7 @@ struct PrintedLine {
     rows: usize,
 }
 
-/// The default has no size, and remembers nothing.
+/// The lines above the prompt. The default has size zero and tracks nothing.
 #[derive(Debug, Default)]
 pub struct AbovePrompt {
     /// Rows and columns of the terminal.
@@ -25,7 +25,7 @@ pub struct AbovePrompt {
 }
 
 impl AbovePrompt {
-    /// Something else has written to the terminal.
+    /// Forgets all lines, for when something else has written to the terminal.
     pub fn forget(&mut self) {
         self.lines.clear();
     }
@@ -44,7 +44,7 @@ impl AbovePrompt {
         }
     }
 
-    /// What to print so that `text` stands in the place of that message's line; `None` if that is out of reach.
+    /// Returns the output that replaces the line of `message` with `text`, or `None` if that line is no longer tracked.
     pub fn rewrite(&mut self, message: (RoomId, Seq), text: String) -> Option<String> {
         let at = self.lines.iter().rposition(|line| line.message == Some(message))?;
         let mut again = self.lines.split_off(at);
@@ -55,7 +55,8 @@ impl AbovePrompt {
         Some(format!("\r\x1b[{up}A\x1b[J{}", texts.join("\n")))
     }
 
-    /// Terminals differ on the width of characters beyond ASCII: a row with them counts only if it fits at two columns each.
+    /// Returns the height of `text` in rows, if it is certain. Terminals disagree on the width of non-ASCII characters,
+    /// so a line with them must fit in one row at two columns each.
     fn rows(&self, text: &str) -> Option<usize> {
         let columns = Some(self.size.1).filter(|columns| *columns > 0)?;
         let rows = |line: &str| {
@@ -81,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn the_cursor_goes_up_by_rows_and_not_by_lines() {
+    fn cursor_moves_up_by_rows_not_lines() {
         for (below, up) in [("short", 2), ("\x1b[2m0123456789\x1b[0m", 2), ("01234567890", 3), ("a\nb", 3), ("👍", 2)]
         {
             assert_eq!(rewritten_above(&[below]), Some(format!("\r\x1b[{up}A\x1b[Jnew\n{below}")));
@@ -89,8 +90,8 @@ mod tests {
     }
 
     #[test]
-    fn a_line_whose_place_is_uncertain_is_left_alone() {
+    fn line_with_uncertain_position_is_not_rewritten() {
         assert_eq!(rewritten_above(&["x"; 6]), None, "it may have scrolled away");
-        assert_eq!(rewritten_above(&["👍 0123456"]), None, "one row or two");
+        assert_eq!(rewritten_above(&["👍 0123456"]), None, "it may take one row or two");
     }
 }

@@ -1,5 +1,5 @@
-//! The chat's terminal: a prompt with line editing and history, above which the lines of others appear without disturbing what
-//! is being typed.
+//! Terminal I/O for the chat: a prompt with line editing and history. Incoming messages appear above it without
+//! disturbing the input.
 
 use std::io::{ErrorKind, IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -27,36 +27,37 @@ use crate::programs::{self, complain};
 use crate::tls::trust::Trust;
 use crate::types::{RoomId, Seq};
 
-/// An acknowledgement that takes longer is mentioned.
+/// An acknowledgment that takes longer than this is reported as pending.
 const SLOW: Duration = Duration::from_secs(1);
 
-/// How long the next prompt waits for the effects of the last line. Not for ever: while no prompt is there the editor prints at most one
-/// line for us, so whoever prints a second one waits for the prompt, and must not be waited for.
+/// How long the next prompt waits for the output of the previous line. The wait must be bounded: without an active
+/// prompt the editor buffers only one line, so printing a second one blocks until the prompt appears, which would
+/// deadlock.
 const TURN: Duration = Duration::from_millis(200);
 
-/// Lines typed ahead of what the program has looked at.
+/// Capacity of the input queue, in lines.
 const KEYS_MAX: usize = 1024;
 
-/// What the keyboard says.
+/// Input from the prompt thread.
 enum Key {
     Line(String),
     /// Ctrl-C.
     Interrupt,
-    /// Something that isn't UTF-8, with which the editor drops what was typed of the line.
+    /// Invalid UTF-8, which makes the editor discard the line typed so far.
     Garbled,
-    /// A line that lacks or has something because of its bytes, which is offered again, and why.
+    /// A line that may be mangled and is offered for editing again instead of being sent, with the reason.
     Rest(&'static str),
-    /// Ctrl-D, or the terminal is gone.
+    /// Ctrl-D, or the terminal was closed.
     End,
 }
 
-/// Whether somebody types; otherwise each line of standard input is a message (see `send`).
+/// Returns true if stdin is a terminal. Otherwise each line of stdin is a message (see `send`).
 #[must_use]
 pub fn is_there() -> bool {
     std::io::stdin().is_terminal()
 }
 
-/// Standard output that is no terminal, such as `tee`: it gets lines alone.
+/// Prints plain lines to a stdout that is not a terminal, such as a pipe to `tee`.
 struct Piped;
 
 impl ExternalPrinter for Piped {
@@ -67,17 +68,17 @@ impl ExternalPrinter for Piped {
     }
 }
 
-/// A prompt that has just begun has set up the terminal by then.
+/// Time that a starting prompt needs to finish configuring the terminal.
 const BEGINS: Duration = Duration::from_millis(20);
 
-/// Puts the terminal back as it was, however the program ends: the thread that edits lines may be in the middle of one, or about to begin it.
+/// Restores the terminal settings on any exit. The prompt thread may be editing a line or about to start one.
 struct Restore(Option<Termios>);
 
 impl Drop for Restore {
     fn drop(&mut self) {
         if let Some(termios) = &self.0 {
             std::thread::sleep(BEGINS);
-            // The editor has had pastes marked, and may have begun another prompt.
+            // Erase any new prompt and turn off bracketed paste, which the editor enabled.
             let _ = write!(std::io::stdout(), "\r\x1b[K\x1b[?2004l");
             let _ = std::io::stdout().flush();
             set_back(termios);
@@ -85,18 +86,19 @@ impl Drop for Restore {
     }
 }
 
-/// Waits for nothing, not even for a terminal that takes no output.
+/// Applies `termios` immediately, without blocking on a terminal that accepts no output.
 fn set_back(termios: &Termios) {
     let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, termios);
 }
 
-/// Ctrl-Z, which is for the thread that edits lines alone: it puts the terminal back, stops the process, and draws the prompt again. If
-/// another thread could take the signal, the prompt would be back before the process stops.
+/// Returns the signal set for Ctrl-Z, which only the prompt thread may handle: it restores the terminal, stops the
+/// process and redraws the prompt. If another thread received the signal, the prompt would be redrawn before the
+/// process stops.
 fn stop_signal() -> SigSet {
     SigSet::from(Signal::SIGTSTP)
 }
 
-/// Runs it; gives the exit code. `history` is the file with the lines typed before.
+/// Runs the interactive chat and returns the exit code. `history` is the input history file.
 #[must_use]
 pub fn run(options: Options, trust: Trust, room: String, style: Style, history: Option<PathBuf>) -> u8 {
     let (name, names) = (options.name.clone(), Names::default());
@@ -104,7 +106,7 @@ pub fn run(options: Options, trust: Trust, room: String, style: Style, history: 
     let before = termios.clone();
     let is_piped = !std::io::stdout().is_terminal();
     if !is_piped {
-        // The threads that are started from here on inherit it.
+        // Threads spawned from here on inherit the signal mask.
         let _ = stop_signal().thread_block();
     }
     let is_disturbed = Arc::new(AtomicBool::new(false));
@@ -123,7 +125,7 @@ pub fn run(options: Options, trust: Trust, room: String, style: Style, history: 
     let (editor, printer, interrupts, client, events) = match started {
         Ok(started) => started,
         Err(error) => {
-            complain(&format!("can't start: {error}"));
+            complain(&format!("cannot start the chat: {error}"));
             return programs::REFUSED;
         }
     };
@@ -136,7 +138,7 @@ pub fn run(options: Options, trust: Trust, room: String, style: Style, history: 
         None => read_lines(&keys),
     });
     if let Err(error) = reading {
-        complain(&format!("can't start: {error}"));
+        complain(&format!("cannot spawn thread: {error}"));
         return programs::REFUSED;
     }
     let mut model = Model::new(name, room, style, Clock::local());
@@ -147,10 +149,10 @@ pub fn run(options: Options, trust: Trust, room: String, style: Style, history: 
     chat.all(&events, &typed, &interrupts)
 }
 
-/// The line editor, and what prints above its prompt.
+/// Creates the line editor and the printer for output above its prompt.
 fn prompt(names: Names) -> rustyline::Result<(Editor<Names, FileHistory>, impl ExternalPrinter + 'static)> {
     let config = Config::builder().max_history_size(limits::CLIENT_HISTORY_LINES_MAX)?;
-    // `Names` colours nothing, but learns of Ctrl-R only as a highlighter.
+    // `Names` highlights nothing, but it can only detect Ctrl-R as a highlighter.
     let config =
         config.color_mode(ColorMode::Forced).auto_add_history(true).completion_type(CompletionType::List).build();
     let mut editor: Editor<Names, FileHistory> = Editor::with_config(config)?;
@@ -160,13 +162,13 @@ fn prompt(names: Names) -> rustyline::Result<(Editor<Names, FileHistory>, impl E
     }
     let printer = editor.create_external_printer().map_err(|error| {
         std::io::Error::other(format!(
-            "this terminal can't show a prompt ({error}); set TERM, or use syncnet send and syncnet tail"
+            "cannot show a prompt on this terminal ({error}); set TERM, or use syncnet send and syncnet tail"
         ))
     })?;
     Ok((editor, printer))
 }
 
-/// Reads lines that are typed without a prompt.
+/// Reads typed lines without a prompt.
 fn read_lines(keys: &Sender<Key>) {
     for line in std::io::stdin().lines() {
         let key = match line {
@@ -181,7 +183,7 @@ fn read_lines(keys: &Sender<Key>) {
     let _ = keys.send(Key::End);
 }
 
-/// Reads lines, each after it was asked for the next, so that a line's effects are printed before the prompt.
+/// Runs the prompt. Waits for a signal on `turns` before each line so that the previous line's output is printed first.
 fn read(
     mut editor: Editor<Names, FileHistory>,
     history: Option<&Path>,
@@ -191,7 +193,7 @@ fn read(
 ) {
     let _ = stop_signal().thread_unblock();
     if let Some(file) = history {
-        // Without it there is a history of this run, at least.
+        // On failure, the history of this run still works.
         let _ = file.parent().map(std::fs::create_dir_all);
         let _ = editor.load_history(file);
     }
@@ -202,18 +204,16 @@ fn read(
         let key = match line {
             Ok(line) => {
                 let why = match (std::mem::take(&mut is_garbled), HAS_REMAINS.swap(false, Ordering::Relaxed)) {
-                    (true, _) => Some("nothing was sent: this is what is left of the line"),
-                    (_, true) => {
-                        Some("nothing was sent: pieces of colour codes may be left in the line; take them out")
-                    }
+                    (true, _) => Some("not sent: part of the line was lost; check what remains"),
+                    (_, true) => Some("not sent: the line may contain fragments of color codes; remove them"),
                     _ => None,
                 };
-                // A command does no harm: it is said to nobody.
+                // Let commands through, since they are not posted as messages.
                 if let Some(why) = why.filter(|_| !line.starts_with('/')) {
                     rest = line;
                     Key::Rest(why)
                 } else {
-                    // Written at once: the program may end at any moment.
+                    // Save immediately, because the program may exit at any time.
                     if let Some(file) = history {
                         let _ = editor.append_history(file);
                     }
@@ -233,10 +233,10 @@ fn read(
     }
 }
 
-/// Whether the editor has read the beginning of a control sequence and taken its end for text.
+/// Set when the editor consumed the start of an escape sequence and treated the rest as text.
 static HAS_REMAINS: AtomicBool = AtomicBool::new(false);
 
-/// Listens to the editor, which tells only its log what it has read of a control sequence that is no key.
+/// Intercepts the editor's log, the only place where it reports an unsupported escape sequence.
 struct EditorLog;
 
 impl log::Log for EditorLog {
@@ -248,7 +248,7 @@ impl log::Log for EditorLog {
         if self.enabled(record.metadata()) {
             let text = record.args().to_string();
             let read = text.strip_prefix("unsupported esc sequence: \\E[").map(|read| read.trim_end_matches('\''));
-            // A whole one ends with one of these.
+            // A complete sequence ends with a byte in this range.
             if read.is_some_and(|read| !read.ends_with(|c| ('@'..='~').contains(&c))) {
                 HAS_REMAINS.store(true, Ordering::Relaxed);
             }
@@ -264,13 +264,13 @@ struct Chat {
     client: Client,
     printer: Box<dyn ExternalPrinter>,
     screen: AbovePrompt,
-    /// A line was entered, or the shell had the terminal.
+    /// Set when the screen changed outside the chat's control: a line was entered, or the process was suspended.
     is_disturbed: Arc<AtomicBool>,
     next: Sender<()>,
     interrupted: bool,
-    /// Standard output is no terminal.
+    /// Stdout is not a terminal.
     is_piped: bool,
-    /// The program ends before the thread that edits lines would print for it.
+    /// The program is about to exit, so output cannot be left to the prompt thread.
     ending: bool,
 }
 
@@ -299,10 +299,10 @@ impl Chat {
                         }
                         Ok(Key::Interrupt) if !self.interrupted => {
                             self.interrupted = true;
-                            self.print("-- Ctrl-C again, Ctrl-D or /quit leaves the chat");
+                            self.print("-- press Ctrl-C again, Ctrl-D or type /quit to exit");
                         }
                         Ok(Key::Garbled) => {
-                            self.print("-- this terminal doesn't send UTF-8: what you had typed is gone; set its encoding");
+                            self.print("-- input discarded: not valid UTF-8; set your terminal's encoding to UTF-8");
                         }
                         Ok(Key::Rest(why)) => self.print(&format!("-- {why}")),
                         Ok(Key::Interrupt | Key::End) | Err(_) => self.model.quit(),
@@ -321,7 +321,7 @@ impl Chat {
         }
     }
 
-    /// Does what the model wants; gives the exit code once it wants to end.
+    /// Performs the model's effects. Returns the exit code if the model quits.
     fn drain(&mut self) -> Option<u8> {
         self.ending |= self.model.ends();
         let mut instead = None;
@@ -350,7 +350,7 @@ impl Chat {
         None
     }
 
-    /// Ends the session; what is pending gets its last chance to be acknowledged.
+    /// Closes the session, giving pending messages a last chance to be acknowledged.
     fn end(&mut self, code: u8, events: &Receiver<Event>) -> u8 {
         if code == programs::OK {
             let until = Instant::now() + Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0);
@@ -381,7 +381,7 @@ impl Chat {
         match self.model.pending() {
             0 => code,
             pending => {
-                self.print(&format!("-- messages that were not acknowledged: {pending}"));
+                self.print(&format!("-- unacknowledged messages: {pending}"));
                 match code {
                     programs::OK => self.model.gives_up(),
                     code => code,
@@ -390,7 +390,7 @@ impl Chat {
         }
     }
 
-    /// What is known to stand above the prompt now. A pipe has no size.
+    /// Returns the tracked lines above the prompt, discarding them if they may be stale. A pipe has size zero.
     fn screen(&mut self) -> &mut AbovePrompt {
         let size = tcgetwinsize(std::io::stdout()).map(|size| (size.ws_row.into(), size.ws_col.into()));
         self.screen.resize(size.unwrap_or_default());
@@ -411,12 +411,12 @@ impl Chat {
 
     fn write(&mut self, line: &str) {
         if self.ending && !self.is_piped {
-            // Over the prompt, whatever state the terminal is in.
+            // Overwrite the prompt, in a way that works in both raw and cooked mode.
             let _ = write!(std::io::stdout(), "\r\x1b[K{}\r\n", line.replace('\n', "\r\n"));
             let _ = std::io::stdout().flush();
             return;
         }
-        // A terminal that is gone is noticed by the thread that reads it, a pipe only here.
+        // The prompt thread detects a closed terminal, but a closed pipe is only noticed here.
         if self.printer.print(format!("{line}\n")).is_err() && self.is_piped && !self.ending {
             self.ending = true;
             self.model.quit();

@@ -43,8 +43,8 @@ impl Connection {
     pub fn connected(&mut self, at: At, leader: Option<ServerId>, quorum: bool) -> Option<String> {
         let verb = match (&self.at, self.was_connected) {
             (Some(old), _) if *old == at => None,
-            (Some(_), _) => Some("moved to"),
-            (None, true) => Some("back, on"),
+            (Some(_), _) => Some("switched to"),
+            (None, true) => Some("reconnected to"),
             (None, false) => Some("connected to"),
         };
         let change = verb.map(|verb| {
@@ -68,7 +68,7 @@ impl Connection {
     /// Records a failed connection attempt. Each address is reported once per outage.
     pub fn unreachable(&mut self, address: &str, reason: &str) -> Option<String> {
         let is_new = self.failures.insert(address.to_string());
-        is_new.then(|| format!("can't reach {} ({}); trying on", clean(address), clean(reason)))
+        is_new.then(|| format!("cannot reach {} ({}); retrying", clean(address), clean(reason)))
     }
 
     pub fn quorum_lost(&mut self) {
@@ -82,7 +82,7 @@ impl Connection {
 
     pub fn leader_reported(&mut self, leader: ServerId) -> Option<String> {
         let previous = self.leader.replace(leader);
-        (previous != Some(leader)).then(|| format!("{leader} leads now"))
+        (previous != Some(leader)).then(|| format!("{leader} is now the leader"))
     }
 
     /// Describes the server and the leader for `/whereami`.
@@ -93,7 +93,7 @@ impl Connection {
         };
         match self.leader {
             _ if !self.quorum => format!("{at}, without a quorum"),
-            Some(leader) => format!("{at}, {leader} leads"),
+            Some(leader) => format!("{at}, leader is {leader}"),
             None => at,
         }
     }

@@ -9,15 +9,15 @@ use crate::programs::{self, render, search};
 use crate::talk::{Act, Begin, Code, Hits, Item, Outcome, Privacy, RoomInfo, StatusRow, What};
 use crate::types::{Position, RoomId, Seq, SessionId};
 
-/// Messages that are shown when a room is joined.
+/// Number of recent messages shown after joining a room.
 const SHOWN_AT_JOIN: u32 = 10;
-/// Messages that are shown of those that were found.
+/// Maximum number of search results shown.
 const FOUND_SHOWN: usize = 20;
-/// Unread messages of a direct talk that are shown without being asked for.
+/// Maximum number of unread direct messages shown automatically.
 const UNREAD_SHOWN: u64 = 50;
 
 impl Model {
-    /// The client tells something.
+    /// Handles an event from the client.
     pub fn event(&mut self, event: Event) {
         match event {
             Event::Connected { server, address, cluster, leader, quorum, .. } => {
@@ -35,12 +35,12 @@ impl Model {
             }
             Event::NoQuorum => {
                 self.connection.quorum_lost();
-                self.note("no server that answers has a quorum; what you write waits");
+                self.note("no reachable server has a quorum; your messages are queued");
             }
             Event::Elsewhere { leader } => self.note(&programs::elsewhere(&leader)),
             Event::QuorumBack => {
                 self.connection.quorum_restored();
-                self.note("the quorum is back");
+                self.note("quorum restored");
             }
             Event::Leader(leader) => {
                 let change = leader.and_then(|leader| self.connection.leader_reported(leader));
@@ -48,21 +48,21 @@ impl Model {
             }
             Event::Opened { session, name, .. } => self.opened(session, name),
             Event::OpenRefused { code, text } => self.open_refused(code, &text),
-            Event::Expired => self.note("the session has expired; a new one is opened"),
+            Event::Expired => self.note("session expired; opening a new one"),
             Event::Done { ticket, outcome, .. } => self.done(ticket, outcome),
             Event::Unknown { ticket } => self.outcome_unknown(ticket),
             Event::Item(item) => self.item(item),
             Event::Gap { room, seqs: (from, to), .. } if from <= to => {
                 let prefix = self.prefix(room);
-                self.note(&format!("{prefix}messages {from} to {to} are kept no more"));
+                self.note(&format!("{prefix}messages {from} to {to} are no longer retained"));
             }
             Event::SubscribeRefused { room, code: Code::NoSuchRoom | Code::NotPermitted, .. } => self.lost_room(room),
             Event::SubscribeRefused { text, .. } => self.note(&render::clean(&text)),
             Event::Invited(info) => self.invited(info),
-            // The chat asks nothing about accounts.
+            // The chat sends no account requests.
             Event::Account { .. } => {}
             Event::AskRefused { ticket, text, .. } => {
-                // Nobody has asked for it at the keyboard.
+                // `OwnRooms` is a background query, so its failure is not shown.
                 if self.purposes.remove(&ticket) != Some(Purpose::OwnRooms) {
                     self.note(&render::clean(&text));
                 }
@@ -78,7 +78,7 @@ impl Model {
             }
             Event::Status { ticket, row, cluster, .. } => self.show_status(ticket, &row, &cluster),
             Event::Remark(text) => self.note(&render::clean(&text)),
-            // Nothing that is typed has a deadline.
+            // Interactive requests have no deadline.
             Event::TimedOut { .. } => {}
             Event::Gap { .. } | Event::End { .. } | Event::Closed => {}
         }
@@ -93,11 +93,11 @@ impl Model {
     fn outcome_unknown(&mut self, ticket: Ticket) {
         match self.purposes.remove(&ticket) {
             Some(Purpose::Say { text, .. }) => {
-                self.note(&format!("? nobody knows whether this was posted: {}", render::beginning(&text)));
+                self.note(&format!("? this may or may not have been posted: {}", render::beginning(&text)));
             }
-            // Whether it was done or not, this does no harm, and what was typed for the room waits for it.
+            // Joining is harmless whatever the outcome was, and deferred input is waiting for it.
             Some(Purpose::Create(room) | Purpose::Join(room)) => self.join(room),
-            // The name may be that of a public room.
+            // Do not retry with a join: the name may belong to a public room.
             Some(Purpose::Visit | Purpose::Gather(_)) => {
                 self.current = None;
                 self.drop_held();
@@ -127,9 +127,9 @@ impl Model {
 
     fn show_status(&mut self, ticket: Ticket, row: &StatusRow, cluster: &str) {
         self.purposes.remove(&ticket);
-        let leader = row.leader.map_or_else(|| "nobody".to_string(), |leader| leader.to_string());
+        let leader = row.leader.map_or_else(|| "unknown".to_string(), |leader| leader.to_string());
         self.note(&format!(
-            "{}: {} is {:?}, up {} s, {} other clients, {} messages; {leader} leads in term {}",
+            "{}: {} is {:?}, up {} s, {} other clients, {} messages; leader {leader}, term {}",
             render::clean(cluster),
             row.id,
             row.role,
@@ -143,18 +143,18 @@ impl Model {
     fn opened(&mut self, session: SessionId, name: String) {
         let first = self.session.is_none();
         self.session = Some(session);
-        // Somebody may have begun a talk while there was no connection.
+        // A direct message may have been started while the client was disconnected.
         self.ask_for_own();
         if first {
-            self.note(&format!("you are {}; /help shows what you can do", render::clean(&name)));
+            self.note(&format!("you are {}; /help lists the commands", render::clean(&name)));
         }
         self.name = name;
-        // Whoever was silent for a minute is in no room any more, in the same session too, and nobody says so: the client
-        // can't know it. Joining a room that it is in changes nothing.
+        // After a minute of silence the cluster removes a user from all rooms without notice, even within the same
+        // session. Rejoin them all; joining is idempotent.
         let joined = self.rooms.iter().filter(|(_, room)| !room.is_direct);
         let rooms: Vec<(RoomId, String)> = joined.map(|(&id, room)| (id, room.name.clone())).collect();
         for (id, room) in rooms {
-            // Its leaving may be on the way.
+            // Skip rooms with a pending leave.
             if !self.purposes.values().any(|purpose| *purpose == Purpose::Leave(id)) {
                 self.submit(Purpose::Rejoin, Act::Join { room: room_name(&room) });
             }
@@ -166,12 +166,12 @@ impl Model {
         let name = render::clean(&self.name);
         if self.session.is_some() {
             self.session = None;
-            let advice = if code.wants_another_name() { "; take another name with /name NAME" } else { "" };
+            let advice = if code.wants_another_name() { "; choose another name with /name NAME" } else { "" };
             self.note(&format!("{name}: {text}{advice}"));
         } else {
             self.note(&format!("{name}: {text}"));
             if code.wants_another_name() {
-                self.note("syncnet -u NAME takes another name");
+                self.note("choose another name with syncnet -u NAME");
             }
             self.todo.push_back(Do::Quit(programs::refusal_code(code)));
         }
@@ -198,7 +198,7 @@ impl Model {
                 self.overhear(room, name.to_string(), position, Begin::Last(SHOWN_AT_JOIN));
                 self.joined(room, name.to_string(), &topic, position);
             }
-            // Its subscription is refused, too, and says so.
+            // The subscription is rejected too, and that is reported.
             (Purpose::Rejoin, Outcome::Refused(Code::NoSuchRoom | Code::NotPermitted)) => {}
             (Purpose::Tell(text), Outcome::Refused(code)) => self.refused(&text, code),
             (Purpose::Join(_), Outcome::Room { room, name, topic, position, .. }) => {
@@ -206,11 +206,11 @@ impl Model {
             }
             (Purpose::Join(room), Outcome::Refused(Code::NoSuchRoom)) => {
                 let room = render::clean(&room);
-                self.note(&format!("there is no room {room}; /create {room} makes it"));
+                self.note(&format!("room {room} does not exist; /create {room} creates it"));
                 self.drop_held();
             }
             (Purpose::Leave(room), Outcome::Done | Outcome::Refused(Code::NotMember)) => {
-                // What people say to the user directly is shown in every room.
+                // Direct messages stay subscribed, because they are shown in every room.
                 if self.rooms.get(&room).is_some_and(|room| !room.is_direct)
                     && let Some(left) = self.rooms.remove(&room)
                 {
@@ -221,19 +221,19 @@ impl Model {
                     self.current = self.rooms.iter().find(|(_, room)| !room.is_direct).map(|(id, _)| *id);
                     let now = self.current_name();
                     self.note(&now.map_or_else(
-                        || "you are in no room; /rooms lists them".to_string(),
-                        |name| format!("you write in {} now", render::clean(&name)),
+                        || "you are not in a room; /rooms lists them".to_string(),
+                        |name| format!("you are now in {}", render::clean(&name)),
                     ));
                 }
             }
             (Purpose::Name(name), Outcome::Done) => {
-                self.note(&format!("you are {} now", render::clean(&name)));
+                self.note(&format!("you are now {}", render::clean(&name)));
                 self.name = name;
             }
             (purpose, Outcome::Refused(code)) => {
                 self.note(&code.to_string());
                 if matches!(purpose, Purpose::Visit | Purpose::Gather(_)) {
-                    // The next line is probably private.
+                    // The next line is probably private, so keep it out of the previous room.
                     self.current = None;
                 }
                 if matches!(purpose, Purpose::Create(_) | Purpose::Join(_) | Purpose::Visit | Purpose::Gather(_)) {
@@ -277,13 +277,13 @@ impl Model {
         if item.what.is_message() && (self.current == Some(item.room) || room.is_direct) {
             self.todo.push_back(Do::Call(Call::Seen(item.room, item.seq)));
         }
-        // A screen folds them itself, and so keeps who has taken an earlier state of an alert.
+        // The screen collapses replaced messages itself, which preserves who took an earlier state of an alert.
         room.past.keeps_replaced = !self.is_recorded;
         for item in room.past.push(item) {
             self.show(&item);
         }
         if is_titled {
-            // The name may have a number behind it for this user.
+            // For this user, the new name may need an ID suffix to be unambiguous.
             self.ask_for_own();
         }
     }
@@ -302,7 +302,7 @@ impl Model {
             let (_, time) = self.clock.clone().read(changed.item.time_ms);
             ((item.room, changed.first), format!("{prefix}{}", changed.line(time, self.style)))
         });
-        // What this session did stands on the screen already.
+        // What this session typed is already on the screen.
         let is_typed = !matches!(item.what, What::Amended(..) | What::Placed(..) | What::Titled(_) | What::Archived(_));
         let own = is_typed && Some(item.session) == self.session && !((history || self.is_recorded) && message);
         if own || (history && !message && changed.is_none()) {
@@ -321,7 +321,7 @@ impl Model {
         });
     }
 
-    /// The user's private rooms, and those with a mark. What is unread is said once.
+    /// Handles the list of the user's private rooms and rooms with a read marker. Unread counts are reported only once.
     fn own_rooms(&mut self, rooms: &[RoomInfo]) {
         for info in rooms {
             match self.rooms.get_mut(&info.room) {
@@ -337,7 +337,7 @@ impl Model {
         self.seen = Some(news().map(|info| (info.room, Seq(info.seq.0.saturating_sub(info.unread.0)))).collect());
         let news: Vec<String> = news().map(|info| format!("{} {}", render::clean(&info.name), unread(info))).collect();
         if !news.is_empty() {
-            self.note(&format!("unread: {}; /since shows it in the room", news.join(", ")));
+            self.note(&format!("unread: {}; use /since in a room to read them", news.join(", ")));
         }
     }
 
@@ -368,14 +368,14 @@ impl Model {
             let (members, messages) = (info.members, info.seq);
             let unread = if info.unread.0 > 0 { format!("({} unread) ", unread(info)) } else { String::new() };
             let line = format!(
-                "{mark} {} {members:>4} here {messages:>7} messages  {unread}{topic}",
+                "{mark} {} {members:>4} users {messages:>7} messages  {unread}{topic}",
                 render::padded(&name, 20)
             );
             self.print(line.trim_end().to_string());
         }
     }
 
-    /// The room in which they talk is there.
+    /// Posts a direct message once its room exists.
     fn told(&mut self, room: RoomId, name: String, position: Position, text: String) {
         self.overhear(room, name, position, Begin::Position(position.next()));
         self.said_in = Some(room);
@@ -383,7 +383,7 @@ impl Model {
         self.submit(purpose, Act::Post { room, text: text.into(), dedup: None });
     }
 
-    /// What was found is shown as history is, the newest last, so that it stands above the prompt.
+    /// Shows search results like history, with the newest last, right above the prompt.
     fn found(&mut self, ticket: Ticket, hits: &Hits) {
         self.purposes.remove(&ticket);
         let (mut clock, style) = (self.clock.clone(), self.style);
@@ -392,39 +392,39 @@ impl Model {
             self.print(line);
         }
         if shown.is_empty() {
-            self.note("nothing is found");
+            self.note("no messages found");
         } else if shown.len() < hits.hits.len() || hits.more.is_some() {
-            self.note("there are older ones: say more, or before:TIME");
+            self.note("older matches exist; add search words or before:TIME");
         }
     }
 
-    /// Asks for the rooms that only the user and some others know of: what is said there is for them.
+    /// Requests the user's own rooms, to discover direct messages and private rooms.
     fn ask_for_own(&mut self) {
         self.ask(Purpose::OwnRooms, Question::OwnRooms);
     }
 
-    /// A room is there in which people write to the user.
+    /// Handles being added to a private room or a direct message.
     fn invited(&mut self, info: RoomInfo) {
         if self.rooms.contains_key(&info.room) {
             return;
         }
         let name = render::clean(&info.name);
         match info.privacy {
-            Privacy::Direct => self.note(&format!("{name}: what is said there is for you alone")),
-            _ => self.note(&format!("you may come into {name}; /join {name} goes there")),
+            Privacy::Direct => self.note(&format!("new direct message: {name}")),
+            _ => self.note(&format!("you were invited to {name}; /join {name} opens it")),
         }
         if info.privacy == Privacy::Direct {
             self.overhear_unread(&info);
         }
     }
 
-    /// Follows a direct talk from its first unread message on.
+    /// Follows a direct message from its first unread message.
     fn overhear_unread(&mut self, info: &RoomInfo) {
         let from = Begin::AfterSeq(Seq(info.seq.0.saturating_sub(info.unread.0.min(UNREAD_SHOWN))));
         self.overhear(info.room, info.name.clone(), info.position, from);
     }
 
-    /// Follows a direct talk without going there.
+    /// Follows a direct message without switching to it.
     fn overhear(&mut self, room: RoomId, name: String, position: Position, from: Begin) {
         if let Entry::Vacant(entry) = self.rooms.entry(room) {
             entry.insert(Joined::new(name, position, true));
@@ -432,18 +432,21 @@ impl Model {
         }
     }
 
-    /// The user is in no room afterwards: the next line may have been meant for the people of this one.
+    /// Handles losing access to a room. No other room becomes current, because the next line may be meant for this one.
     fn lost_room(&mut self, room: RoomId) {
         let Some(lost) = self.rooms.remove(&room) else { return };
         self.current = self.current.filter(|current| *current != room);
-        self.note(&format!("{} is gone, or not for you any more; /rooms lists the others", render::clean(&lost.name)));
+        self.note(&format!(
+            "{} was deleted or you no longer have access; /rooms lists the others",
+            render::clean(&lost.name)
+        ));
     }
 }
 
-/// How much is unread, and how much of it names the user.
+/// Formats the number of unread messages and of mentions among them.
 fn unread(info: &RoomInfo) -> String {
     match info.unread {
         (all, 0) => all.to_string(),
-        (all, named) => format!("{all}, {named} for you"),
+        (all, named) => format!("{all}, {named} mentioning you"),
     }
 }

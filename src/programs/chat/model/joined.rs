@@ -4,23 +4,23 @@ use crate::programs::past::Past;
 use crate::programs::shown::ShownMessages;
 use crate::types::Position;
 
-/// A room that the user is in.
+/// A room that the user follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Joined {
     pub name: String,
-    /// The last item seen.
+    /// Position of the last event received.
     pub seen: Position,
-    /// Up to here it is history, in which own messages are shown, too.
+    /// Events up to this position are history, in which the user's own messages are shown too.
     pub history: Position,
     pub past: Past,
-    /// The last messages, which may be meant by what the user does.
+    /// Recent messages that commands can refer to.
     pub shown: ShownMessages,
-    /// A talk between people: it is followed without being joined.
+    /// A direct message, which is followed without joining.
     pub is_direct: bool,
 }
 
 impl Joined {
-    /// `position` is its last item now.
+    /// `position` is that of the room's latest event.
     pub fn new(name: String, position: Position, is_direct: bool) -> Joined {
         let (past, shown) = (Past::new(position), ShownMessages::default());
         Joined { name, seen: position, history: position, past, shown, is_direct }

@@ -1,4 +1,4 @@
-//! The chat against a script of typing and events.
+//! Tests the chat with scripted input and client events.
 
 use super::*;
 use crate::agent::calls::Event;
@@ -29,7 +29,7 @@ impl World {
         world
     }
 
-    /// In the lobby, connected.
+    /// Returns a chat that is connected and in the lobby.
     fn there() -> World {
         let mut world = World::new();
         world.event(connected("server3"));
@@ -68,7 +68,7 @@ impl World {
             Call::Submit { ticket, .. } => Some(*ticket),
             _ => None,
         };
-        self.calls.iter().rev().find_map(submitted).expect("something submitted")
+        self.calls.iter().rev().find_map(submitted).expect("no operation was submitted")
     }
 
     fn said(&self, words: &str) -> bool {
@@ -135,7 +135,7 @@ fn said(position: u64, session: SessionId, text: &str) -> Event {
 }
 
 #[test]
-fn it_joins_and_shows_the_last_messages_and_what_others_say() {
+fn joins_and_shows_history_and_new_messages() {
     let mut world = World::there();
     assert!(world.said("you are in lobby"));
     assert!(matches!(world.calls.last(), Some(Call::Subscribe { from: Begin::Last(10), .. })));
@@ -145,19 +145,19 @@ fn it_joins_and_shows_the_last_messages_and_what_others_say() {
 }
 
 #[test]
-fn own_messages_are_not_echoed_but_are_part_of_the_history() {
+fn own_messages_are_not_echoed_but_appear_in_history() {
     let mut world = World::there();
-    world.event(said(5, SESSION, "mine of before"));
-    assert!(world.said("mine of before"));
-    world.event(said(7, SESSION, "mine of now"));
-    assert!(!world.said("mine of now"));
+    world.event(said(5, SESSION, "my old message"));
+    assert!(world.said("my old message"));
+    world.event(said(7, SESSION, "my new message"));
+    assert!(!world.said("my new message"));
     world.typed("/history");
-    world.event(said(7, SESSION, "mine of now"));
-    assert!(world.said("mine of now"));
+    world.event(said(7, SESSION, "my new message"));
+    assert!(world.said("my new message"));
 }
 
 #[test]
-fn what_is_typed_while_disconnected_is_pending_until_it_is_acknowledged() {
+fn messages_typed_while_disconnected_stay_pending_until_acknowledged() {
     let mut world = World::there();
     world.typed("first");
     let ticket = world.last_ticket();
@@ -168,7 +168,7 @@ fn what_is_typed_while_disconnected_is_pending_until_it_is_acknowledged() {
     world.typed("second");
     assert!(world.said("… pending (2)"));
     world.event(connected("server2"));
-    assert!(world.said("back, on server2"));
+    assert!(world.said("reconnected to server2"));
     world.done(ticket, posted());
     assert!(world.said("✓ sent, 1 pending"));
     let ticket = world.last_ticket();
@@ -178,7 +178,7 @@ fn what_is_typed_while_disconnected_is_pending_until_it_is_acknowledged() {
 }
 
 #[test]
-fn what_is_typed_before_the_room_is_joined_is_sent_once_it_is() {
+fn input_typed_before_joining_is_sent_after_joining() {
     let mut world = World::new();
     world.typed("early");
     assert!(world.said("… pending (1)"));
@@ -189,7 +189,7 @@ fn what_is_typed_before_the_room_is_joined_is_sent_once_it_is() {
 }
 
 #[test]
-fn what_is_typed_ahead_is_for_the_room_that_was_asked_for() {
+fn input_typed_ahead_goes_to_the_requested_room() {
     let mut world = World::there();
     for line in ["/join ops", "secret", "/create nowhere", "lost", "/topic lost", "/join lobby", "hello"] {
         world.typed(line);
@@ -200,7 +200,7 @@ fn what_is_typed_ahead_is_for_the_room_that_was_asked_for() {
     let ticket = world.last_ticket();
     world.done(ticket, Outcome::Refused(Code::RoomExists));
     assert!(world.said("✗ not sent: lost") && world.said("✗ not sent: /topic lost"));
-    // Nobody knows whether she is back in the lobby: she asks again.
+    // The outcome of joining the lobby is unknown, so the chat retries.
     let ticket = world.last_ticket();
     world.event(Event::Unknown { ticket });
     let ticket = world.last_ticket();
@@ -213,7 +213,7 @@ fn what_is_typed_ahead_is_for_the_room_that_was_asked_for() {
 }
 
 #[test]
-fn what_is_typed_after_leaving_a_room_does_not_go_there() {
+fn input_typed_after_leave_does_not_go_to_that_room() {
     let mut world = World::there();
     world.typed("/join ops");
     let ticket = world.last_ticket();
@@ -230,7 +230,7 @@ fn what_is_typed_after_leaving_a_room_does_not_go_there() {
 }
 
 #[test]
-fn what_no_server_would_read_is_refused_at_once() {
+fn oversized_input_is_rejected_locally() {
     let mut world = World::there();
     let calls = world.calls.len();
     let long = "x".repeat(limits::MESSAGE_BYTES_CEILING + 1);
@@ -242,7 +242,7 @@ fn what_no_server_would_read_is_refused_at_once() {
 }
 
 #[test]
-fn a_refusal_ends_with_its_reason_however_long_the_text_was() {
+fn rejection_of_a_long_text_still_shows_the_reason() {
     let mut world = World::there();
     world.typed(&"x".repeat(60_000));
     let ticket = world.last_ticket();
@@ -252,7 +252,7 @@ fn a_refusal_ends_with_its_reason_however_long_the_text_was() {
 }
 
 #[test]
-fn a_record_has_what_the_user_says_too() {
+fn transcript_includes_own_messages() {
     let mut world = World::there();
     world.model.is_recorded = true;
     world.event(said(7, SESSION, "mine"));
@@ -260,12 +260,12 @@ fn a_record_has_what_the_user_says_too() {
 }
 
 #[test]
-fn a_room_that_does_not_exist_is_refused_and_can_be_made() {
+fn joining_a_missing_room_fails_and_suggests_creating_it() {
     let mut world = World::there();
     world.typed("/join ops");
     let ticket = world.last_ticket();
     world.done(ticket, Outcome::Refused(Code::NoSuchRoom));
-    assert!(world.said("there is no room ops; /create ops makes it"));
+    assert!(world.said("room ops does not exist; /create ops creates it"));
     world.typed("/create ops");
     let ticket = world.last_ticket();
     world.done(ticket, in_room());
@@ -273,15 +273,15 @@ fn a_room_that_does_not_exist_is_refused_and_can_be_made() {
 }
 
 #[test]
-fn a_taken_name_ends_the_chat_and_says_what_to_do() {
+fn name_in_use_quits_with_a_hint() {
     let mut world = World::new();
     world.event(Event::OpenRefused { code: Code::NameTaken, text: "taken".into() });
     assert_eq!(world.quit, Some(5));
-    assert!(world.said("-u NAME takes another"));
+    assert!(world.said("another name with syncnet -u NAME"));
 }
 
 #[test]
-fn a_long_absence_takes_nobody_out_of_a_room_and_changes_none() {
+fn reopening_the_session_rejoins_all_rooms_silently() {
     let mut world = World::there();
     world.typed("/join ops");
     let ticket = world.last_ticket();
@@ -289,7 +289,7 @@ fn a_long_absence_takes_nobody_out_of_a_room_and_changes_none() {
     world.typed("/join lobby");
     let ticket = world.last_ticket();
     world.done(ticket, in_room());
-    // The same session, whose memberships may have ended, and another after the first has expired.
+    // First the same session, whose memberships may have expired, then a new session.
     for session in [SESSION, SessionId(20)] {
         let (calls, lines) = (world.calls.len(), world.lines.len());
         world.event(opened(session));
@@ -304,19 +304,19 @@ fn a_long_absence_takes_nobody_out_of_a_room_and_changes_none() {
 }
 
 #[test]
-fn a_room_that_is_being_left_is_not_joined_again() {
+fn room_with_a_pending_leave_is_not_rejoined() {
     let mut world = World::there();
     world.typed("/leave");
     let ticket = world.last_ticket();
     world.event(opened(SESSION));
     assert_eq!(world.last_ticket(), ticket);
-    // The absence was so long that the cluster has ended the membership itself.
+    // The client was gone so long that the cluster already ended the membership.
     world.done(ticket, Outcome::Refused(Code::NotMember));
     assert!(world.said("you have left lobby"));
 }
 
 #[test]
-fn one_outage_is_told_once_for_each_server() {
+fn outage_is_reported_once_per_server() {
     let mut world = World::there();
     world.event(lost());
     for _ in 0..50 {
@@ -324,15 +324,15 @@ fn one_outage_is_told_once_for_each_server() {
             world.event(Event::Unreachable { address: address.into(), reason: "refused".into() });
         }
     }
-    assert_eq!(world.lines.iter().filter(|line| line.contains("can't reach")).count(), 2);
+    assert_eq!(world.lines.iter().filter(|line| line.contains("cannot reach")).count(), 2);
 }
 
 #[test]
-fn a_long_loss_of_quorum_is_told_once_and_its_end_once() {
+fn quorum_loss_and_recovery_are_each_reported_once() {
     let mut world = World::there();
     world.event(lost());
     world.event(Event::NoQuorum);
-    // It goes round: one server can be reached and has no quorum, the other two can't.
+    // The client cycles through the servers: one is reachable without a quorum, the other two are down.
     for _ in 0..50 {
         let mut there = connected("server1");
         if let Event::Connected { quorum, .. } = &mut there {
@@ -344,21 +344,21 @@ fn a_long_loss_of_quorum_is_told_once_and_its_end_once() {
         }
     }
     let told = |world: &World, what: &str| world.lines.iter().filter(|line| line.contains(what)).count();
-    assert_eq!(told(&world, "can't reach"), 2);
+    assert_eq!(told(&world, "cannot reach"), 2);
     world.event(Event::QuorumBack);
-    assert_eq!(told(&world, "the quorum is back"), 1);
+    assert_eq!(told(&world, "quorum restored"), 1);
     world.event(Event::Unreachable { address: "b:1".into(), reason: "refused".into() });
-    assert_eq!(told(&world, "can't reach"), 3, "the next outage is told again");
+    assert_eq!(told(&world, "cannot reach"), 3, "the next outage is reported again");
 }
 
 #[test]
-fn a_leader_that_is_out_of_reach_is_not_named() {
+fn stale_leader_is_not_shown_without_a_quorum() {
     let mut world = World::there();
     world.model.connection.leader_reported(ServerId::new("server3").unwrap());
     world.typed("/whereami");
-    assert!(world.said("server3 leads"));
+    assert!(world.said("leader is server3"));
     world.event(Event::NoQuorum);
     world.lines.clear();
     world.typed("/whereami");
-    assert!(world.said("without a quorum") && !world.said("leads"), "{:?}", world.lines);
+    assert!(world.said("without a quorum") && !world.said("leader"), "{:?}", world.lines);
 }
