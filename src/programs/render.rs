@@ -150,6 +150,30 @@ impl Style {
         };
         line
     }
+
+    /// Like [`Style::item_about`], for the chat and for `tail` on a terminal, where the wording is free to change.
+    pub(crate) fn interactive_line(self, time: String, item: &Item, about: &str) -> String {
+        let action = match &item.what {
+            What::Created => "created the room".to_string(),
+            What::Placed(person, None) if person == &item.user => "is no longer a member".to_string(),
+            What::Placed(person, None) => format!("removed {} from the room", self.name(person)),
+            What::Placed(person, Some(standing)) => {
+                format!("set the role of {} to {}", self.name(person), standing.name())
+            }
+            What::Titled(new) => format!("renamed the room to {}", clean(new)),
+            What::Archived(false) => "reopened the room".to_string(),
+            What::Amended(_, amendment) => match &**amendment {
+                Amendment::Reaction(sign, true) => format!("reacted with {} to {about}", clean(sign)),
+                Amendment::Reaction(sign, false) => format!("removed {} from {about}", clean(sign)),
+                Amendment::Taken => format!("took on {about}"),
+                Amendment::Settled => format!("settled {about}"),
+                Amendment::Reminder { .. } => format!("set a reminder for {about}"),
+                Amendment::Text(_) | Amendment::Deleted => return self.item_about(time, item, about),
+            },
+            _ => return self.item_about(time, item, about),
+        };
+        format!("{time} * {} {action}", self.name(&item.user))
+    }
 }
 
 /// Escapes one line of user text, so that Markdown shows it literally, also at the start of a line.
@@ -225,6 +249,13 @@ mod tests {
     #[test]
     fn formats_the_time_of_day() {
         assert_eq!(time_of_day(1_795_179_600_123), TIME);
+    }
+
+    #[test]
+    fn piped_output_keeps_its_wording() {
+        let (plain, taken) = (Style { colour: false }, item(What::Amended(Seq(1), Box::new(Amendment::Taken))));
+        assert_eq!(plain.item(TIME.to_string(), &taken), "13:00:00 * ann sees to message 1");
+        assert_eq!(plain.interactive_line(TIME.to_string(), &taken, "message 1"), "13:00:00 * ann took on message 1");
     }
 
     #[test]

@@ -316,7 +316,12 @@ impl Reader {
             if let Some(day) = day {
                 self.out.line(&self.tail.style.faint(&day))?;
             }
-            self.out.line(&self.tail.style.item_about(time, item, &about))?;
+            let line = if is_for_people {
+                self.tail.style.interactive_line(time, item, &about)
+            } else {
+                self.tail.style.item_about(time, item, &about)
+            };
+            self.out.line(&line)?;
         }
         self.printed += u64::from(message);
         if self.tail.count == Some(self.printed) {

@@ -312,7 +312,7 @@ impl Model {
         if let Some(day) = day {
             self.print(self.style.faint(&day));
         }
-        let line = format!("{prefix}{}", self.style.item_about(time, item, &about));
+        let line = format!("{prefix}{}", self.style.interactive_line(time, item, &about));
         let of = changed.as_ref().map_or((item.room, item.seq), |(of, _)| *of);
         let below = if message { Do::Message(of, line) } else { Do::Print(line) };
         self.todo.push_back(match changed {
