@@ -515,7 +515,7 @@ mod tests {
         let network: Network = "192.0.2.0/24".parse().unwrap();
         assert_eq!(admin("ban add 192.0.2.9/24 --days 3"), Ok(Admin::Ban { network, days: Some(3) }));
         assert_eq!(admin("ban remove 192.0.2.0/24"), Ok(Admin::Unban { network }));
-        assert!(admin("ban add office").unwrap_err().contains("\"office\" is no address"));
+        assert!(admin("ban add office").unwrap_err().contains("\"office\" is not a valid IP address"));
         assert_eq!(admin("audit --last 5"), Ok(Admin::Audit { last: Some(5), follow: false }));
         for bad in
             ["user", "user ad ann", "user add", "user delete", "invite", "invite new --uses 0", "token list", "audit x"]
