@@ -11,6 +11,7 @@ mod written;
 mod tests;
 
 use std::fmt;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use crate::limits;
@@ -321,4 +322,8 @@ pub fn own_server(config: &Config, given: Option<&str>, machine: &str) -> Result
             all()
         )),
     }
+}
+
+fn is_loopback(address: &str) -> bool {
+    address.eq_ignore_ascii_case("localhost") || address.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }

@@ -7,8 +7,7 @@ use std::path::PathBuf;
 use serde::Deserialize;
 use toml::Spanned;
 
-use super::ServerConfig;
-use super::written::is_loopback;
+use super::{ServerConfig, is_loopback};
 use crate::talk::Auth;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -12,6 +12,7 @@ use super::secret::HOW_TO_MAKE;
 use super::tls::WrittenTls;
 use super::{
     ChatConfig, Config, ConfigError, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing,
+    is_loopback,
 };
 use crate::limits;
 use crate::talk::Auth;
@@ -546,10 +547,6 @@ fn is_host(text: &str) -> bool {
             && text.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'.' | b'_'))
     };
     text.parse::<IpAddr>().is_ok() || is_name(text)
-}
-
-pub(super) fn is_loopback(address: &str) -> bool {
-    address.eq_ignore_ascii_case("localhost") || address.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
 /// The nearest expected word in a message such as "unknown field `a`, expected one of `b`, `c`", if one is near.

@@ -4,6 +4,7 @@
 //! [`stream`] is the connection of both sides. [`identity`] is what a server shows, read with [`pem`]; [`trust`] is what a client makes of
 //! it; [`pin`] names a key. [`issue`] makes certificates.
 
+mod error;
 pub mod identity;
 pub mod issue;
 mod pem;

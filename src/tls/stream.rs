@@ -9,7 +9,7 @@ use std::sync::Arc;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection};
 
-use super::trust::explain;
+use super::error::explain;
 use crate::limits;
 
 /// A socket, and what encrypts if anything does.

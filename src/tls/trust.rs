@@ -14,12 +14,10 @@ use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme, version,
 };
 
+pub use super::error::WHY_TLS;
 use super::pin::Pin;
 use super::stream::Stream;
 use super::{pem, provider};
-
-/// With this begins every reason that other servers of the cluster won't cure.
-pub const WHY_TLS: &str = "TLS: ";
 
 /// How a client verifies servers, as people write it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -228,18 +226,4 @@ fn refusal(error: &Error, name: &ServerName<'_>) -> String {
 fn bare(presented: &str) -> String {
     let inner = presented.split_once('(').and_then(|(_, rest)| rest.strip_suffix(')'));
     inner.unwrap_or(presented).trim_matches('"').to_string()
-}
-
-/// What went wrong between the two sides, in words for the people at either.
-pub(super) fn explain(error: &Error) -> String {
-    let why = match error {
-        Error::InvalidCertificate(CertificateError::Other(OtherError(why))) => why.to_string(),
-        Error::InvalidMessage(_) => {
-            "the answer is no TLS; a server without a certificate ([tls] in its configuration) needs --tls off"
-                .to_string()
-        }
-        Error::AlertReceived(alert) => format!("the other side gave up: {alert:?}"),
-        error => error.to_string(),
-    };
-    WHY_TLS.to_string() + &why
 }
