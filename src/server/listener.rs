@@ -10,6 +10,7 @@ use mio::net::{TcpListener, TcpStream};
 use mio::{Interest, Registry, Token};
 use socket2::{Domain, Protocol, Socket, Type};
 
+use super::Door;
 use crate::{limits, machine};
 
 /// A socket that listens.
@@ -174,6 +175,36 @@ pub fn connections_max() -> usize {
         log::warn!("the limit of open files is {descriptors}: room for {connections} connections of clients only");
     }
     connections
+}
+
+/// The listening sockets of a server.
+#[derive(Debug)]
+pub(super) struct Listeners {
+    pub(super) peer: Listener,
+    /// `None` once shutdown has begun.
+    pub(super) client: Option<Listener>,
+    /// `None` if HTTP is not served, or once shutdown has begun.
+    pub(super) http: Option<Listener>,
+}
+
+impl Listeners {
+    pub(super) fn get(&mut self, kind: Door) -> Option<&mut Listener> {
+        match kind {
+            Door::Peer => Some(&mut self.peer),
+            Door::Client => self.client.as_mut(),
+            Door::Web => self.http.as_mut(),
+        }
+    }
+
+    /// Returns whether any listener may have a connection to accept.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.peer.is_waiting() || self.client.iter().chain(&self.http).any(Listener::is_waiting)
+    }
+
+    /// Closes the client and HTTP listeners.
+    pub(super) fn close_to_clients(&mut self) {
+        (self.client, self.http) = (None, None);
+    }
 }
 
 #[cfg(test)]

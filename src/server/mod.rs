@@ -17,7 +17,6 @@ pub mod complaints;
 pub mod connection;
 pub mod datagrams;
 pub mod disk;
-mod figures;
 pub mod handshake;
 pub mod hashing;
 pub mod link;

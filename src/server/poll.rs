@@ -2,10 +2,12 @@
 //! come before clients, and everything that the node wants done is gathered before anything is sent.
 
 use std::io::ErrorKind;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::Receiver;
+use mio::net::TcpStream;
 use mio::{Events, Poll, Token};
 
 use super::clients::{Clients, Errand, SendBudget};
@@ -14,7 +16,7 @@ use super::complaints::Complaints;
 use super::datagrams::{Datagrams, Heard};
 use super::disk::{LogWorkers, Told};
 use super::hashing::Hashing;
-use super::listener::Listener;
+use super::listener::{Accepted, Listeners};
 use super::logging::Logging;
 use super::peers::Peers;
 use super::resolve::Found;
@@ -25,13 +27,14 @@ use super::turns::Turns;
 use super::{Alarm, Context, Door, Failure, Ids};
 use crate::agent::resident::AgentWish;
 use crate::agent::residents::Residents;
-use crate::doors::web;
+use crate::doors::{Conversation, native, web};
+use crate::figures::{Page, seconds};
 use crate::limits;
 use crate::log::data_directory::DataDir;
 use crate::machine;
 use crate::node::{Effect, Input, Node};
 use crate::talk::{Answer, Auth};
-use crate::types::{AppendId, ConnId, Level, Now, ServerId, Tick, Usage};
+use crate::types::{AppendId, ConnId, Level, Now, Origin, ServerId, Tick, Usage};
 use crate::wire::auth::key_id;
 
 /// Under these the fixed sources are told of; connections come after them.
@@ -91,9 +94,7 @@ pub struct Server {
     pub(super) node: Node,
     pub(super) disk: LogWorkers,
     pub(super) hashing: Hashing,
-    pub(super) client_door: Option<Listener>,
-    pub(super) web_door: Option<Listener>,
-    pub(super) peer_door: Listener,
+    pub(super) listeners: Listeners,
     pub(super) clients: Clients,
     pub(super) agents: Residents,
     /// Who may use it over HTTP.
@@ -132,9 +133,7 @@ pub(super) struct Parts {
     pub(super) node: Node,
     pub(super) disk: LogWorkers,
     pub(super) hashing: Hashing,
-    pub(super) client_door: Listener,
-    pub(super) web_door: Option<Listener>,
-    pub(super) peer_door: Listener,
+    pub(super) listeners: Listeners,
     pub(super) clients: Clients,
     pub(super) agents: Residents,
     /// Who may use it over HTTP.
@@ -165,8 +164,6 @@ macro_rules! context {
     };
 }
 
-mod accepting;
-
 impl Server {
     pub(super) fn new(parts: Parts) -> Server {
         Server {
@@ -179,9 +176,7 @@ impl Server {
             node: parts.node,
             disk: parts.disk,
             hashing: parts.hashing,
-            client_door: Some(parts.client_door),
-            web_door: parts.web_door,
-            peer_door: parts.peer_door,
+            listeners: parts.listeners,
             clients: parts.clients,
             agents: parts.agents,
             access: parts.access,
@@ -252,14 +247,11 @@ impl Server {
     }
 
     fn is_busy(&self) -> bool {
-        let door = |door: &Option<Listener>| door.as_ref().is_some_and(Listener::is_waiting);
         self.peers.is_busy()
             || self.has_answers
             || self.clients.has_unsent()
             || self.datagrams.ready
-            || self.peer_door.is_waiting()
-            || door(&self.client_door)
-            || door(&self.web_door)
+            || self.listeners.is_waiting()
             || (!self.disk.is_behind() && self.clients.has_unread(&self.node))
     }
 
@@ -285,9 +277,9 @@ impl Server {
         self.now = self.clock.now();
         for event in events.iter() {
             match event.token() {
-                CLIENT_DOOR => self.door(Door::Client).map_or((), |door| door.ready = true),
-                WEB_DOOR => self.door(Door::Web).map_or((), |door| door.ready = true),
-                PEER_DOOR => self.peer_door.ready = true,
+                CLIENT_DOOR => self.listeners.get(Door::Client).map_or((), |door| door.ready = true),
+                WEB_DOOR => self.listeners.get(Door::Web).map_or((), |door| door.ready = true),
+                PEER_DOOR => self.listeners.peer.ready = true,
                 DATAGRAMS => self.datagrams.ready = true,
                 SIGNALS => self.signals.set_ready(),
                 // Answers are looked for in every turn.
@@ -350,6 +342,58 @@ impl Server {
             self.node.step(self.now, input);
         }
         news
+    }
+
+    /// Takes in who waits at the doors, a bounded number of each.
+    fn accept(&mut self) {
+        for (door, budget) in [
+            (Door::Peer, limits::PEER_ACCEPTS_PER_TURN),
+            (Door::Client, limits::ACCEPTS_PER_TURN),
+            (Door::Web, limits::ACCEPTS_PER_TURN),
+        ] {
+            for _ in 0..budget {
+                let Some(listener) = self.listeners.get(door).filter(|listener| listener.is_waiting()) else {
+                    break;
+                };
+                match listener.accept() {
+                    Accepted::None => break,
+                    Accepted::One(stream, address) => {
+                        let from = (address, origin(&stream, address.ip()));
+                        match door {
+                            Door::Peer => self.peers.accept(stream, address, context!(self)),
+                            Door::Client => {
+                                let native = Conversation::Native(native::Conversation::default());
+                                let sender = self.node.sender();
+                                self.clients.accept(stream, from, native, &self.node, context!(self, sender));
+                            }
+                            Door::Web => {
+                                let access = Arc::clone(&self.access);
+                                let web = web::Conversation::new(access, (address.ip(), from.1), self.node.auth());
+                                let (web, sender) = (Conversation::Web(web.into()), self.node.sender());
+                                self.clients.accept(stream, from, web, &self.node, context!(self, sender));
+                            }
+                        }
+                    }
+                    Accepted::Exhausted(error) => {
+                        listener.resting = true;
+                        self.complaints.warn(self.now.tick, &format!("no connection can be accepted for now: {error}"));
+                        self.timers.set(Alarm::Accept(door), self.now.tick.after(limits::ACCEPT_REST));
+                    }
+                }
+            }
+        }
+    }
+
+    /// Passes a change of the effective `auth` on to the HTTP connections.
+    fn sync_http_auth(&mut self) {
+        if self.http_auth != self.node.auth() {
+            self.reconfigure_http();
+        }
+    }
+
+    fn reconfigure_http(&mut self) {
+        self.http_auth = self.node.auth();
+        self.clients.reconfigure_http(&self.access, self.http_auth, context!(self));
     }
 
     fn take_answers(&mut self) -> Result<(), Failure> {
@@ -422,7 +466,7 @@ impl Server {
                 self.clients.close_banned(&self.node, context!(self));
                 self.timers.set(Alarm::Pulse, self.now.tick.after(limits::PULSE));
             }
-            Alarm::Accept(door) => self.door(door).map_or((), |door| door.resting = false),
+            Alarm::Accept(door) => self.listeners.get(door).map_or((), |door| door.resting = false),
             Alarm::Leave => {
                 if let Stage::Flushing(last) = self.stage {
                     self.stage = Stage::Leaving(last);
@@ -489,6 +533,27 @@ impl Server {
             }
         }
         worked
+    }
+
+    /// Renders the Prometheus metrics of the node, the event loop and the process.
+    fn figures(&self) -> String {
+        let mut page = Page::default();
+        self.node.figures(&mut page);
+        self.disk.figures(&mut page);
+        self.turns.figures(&mut page);
+        let help = "Connections of clients.";
+        page.each("gauge", "syncnet_connections", help, "door", self.clients.by_door());
+        let help = "How full each table and queue is, from 0 to 1.";
+        page.each("gauge", "syncnet_used_ratio", help, "of", self.node.fullness().chain(self.clients.fullness()));
+        let version = [(env!("CARGO_PKG_VERSION"), 1)];
+        page.each("gauge", "syncnet_build_info", "The program that runs.", "version", version);
+        let (usage, started_ms) =
+            (machine::usage(), self.now.wall_ms.saturating_sub(self.now.tick.since(Tick(0)).as_ms()));
+        let cpu = seconds(usage.user_us + usage.system_us);
+        page.counter("process_cpu_seconds_total", "Processor time, in seconds.", cpu);
+        page.gauge("process_resident_memory_bytes", "Resident memory.", usage.resident_bytes);
+        page.gauge("process_start_time_seconds", "The start, since 1970.", started_ms / 1000);
+        page.into_text()
     }
 
     fn carry_out(&mut self, effect: Effect) -> Result<(), Failure> {
@@ -563,7 +628,7 @@ impl Server {
         log::info!("stopping");
         let _ = sd_notify::notify(&[sd_notify::NotifyState::Stopping]);
         // A closed door sends clients to the other servers at once.
-        (self.client_door, self.web_door) = (None, None);
+        self.listeners.close_to_clients();
         self.stage = Stage::HandingOver;
         self.timers.set(Alarm::Stop, self.now.tick.after(limits::STOP_TIMEOUT));
         self.node.step(self.now, Input::Stop);
@@ -581,5 +646,13 @@ impl Server {
 
     fn is_flushed(&self, last: AppendId, waits: bool) -> bool {
         self.clients.is_flushed(waits) && self.peers.is_flushed() && self.disk.is_durable(last)
+    }
+}
+
+/// As what a client counts that comes from there. This machine has other addresses than those of loopback.
+fn origin(stream: &TcpStream, from: IpAddr) -> Origin {
+    match stream.local_addr() {
+        Ok(own) if own.ip().to_canonical() == from.to_canonical() => Origin(0),
+        _ => Origin::of(from),
     }
 }

@@ -17,7 +17,7 @@ use super::clock::Clock;
 use super::datagrams::{Datagrams, Route, reachable};
 use super::disk::LogWorkers;
 use super::hashing::Hashing;
-use super::listener::{Listener, connections_max};
+use super::listener::{Listener, Listeners, connections_max};
 use super::logging::Logging;
 use super::peers::{PeerAddress, Peers};
 use super::poll::{CLIENT_DOOR, DATAGRAMS, PEER_DOOR, Parts, SIGNALS, Server, WAKER, WEB_DOOR};
@@ -158,9 +158,7 @@ impl Server {
             node,
             disk: LogWorkers::new(workers, keeper),
             hashing,
-            client_door,
-            web_door,
-            peer_door,
+            listeners: Listeners { peer: peer_door, client: Some(client_door), http: web_door },
             clients: Clients::new(clients_max, config.chat.messages_per_second, certificates),
             agents: agents(seed)?,
             access: Arc::new(access),
