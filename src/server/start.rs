@@ -68,100 +68,39 @@ impl Server {
 
         // Before the data: a second process with the same ports must not touch its directory.
         let listen = listen_address(own)?;
-        let client_door = bind(listen, own.client_port, "client_port", registry, CLIENT_DOOR)?;
-        // The first release didn't serve this port: a configuration that names one which isn't free must go on working.
-        let web_door = own.http_port.and_then(|port| {
-            let door = bind(listen, port, "http_port", registry, WEB_DOOR);
-            door.map_err(|error| log::warn!("no HTTP is served: {error}")).ok()
-        });
-        let peer_door = bind(listen, own.peer_port, "peer_port", registry, PEER_DOOR)?;
-        let route = route(&config, own, listen, &hosts);
-        let ids: Vec<ServerId> = config.servers.iter().map(|server| server.id).collect();
-        let datagrams = Datagrams::open(route.clone(), config.secrets.clone(), ids, registry, DATAGRAMS)
-            .map_err(|error| datagram_failure(&route, &error))?;
+        let listeners = bind_listeners(own, listen, registry)?;
+        let datagrams = open_heartbeat_socket(&config, &route(&config, own, listen, &hosts), registry)?;
 
-        let mut renounced = renounced.map(ToOwned::to_owned);
-        let mut is_told = false;
-        let (dir, opened) = loop {
-            match open_data(&config, me, data, &mut renounced) {
-                Err(Failure::Full(what)) => {
-                    // Whoever starts it again and again would come no further.
-                    if !std::mem::replace(&mut is_told, true) {
-                        log::error!("{what}: the start waits until there is space");
-                    }
-                }
-                opened => break opened?,
-            }
-            std::thread::sleep(Duration::from_micros(limits::DISK_FULL_REST.0));
-            if signals.take().contains(&Wish::Stop) {
-                return Ok(None);
-            }
+        let Some((dir, opened)) = open_data_when_space_allows(&config, me, data, renounced, &mut signals)? else {
+            return Ok(None);
         };
         report(&opened.report);
 
         let seed = getrandom::u64().map_err(system("the system gives no random numbers"))?;
-        let setup = Setup {
-            config: Arc::clone(&config),
-            me,
-            directory: dir.directory,
-            boot: dir.boot,
-            recovered: opened.recovered,
-            state: opened.state,
-            replaced: dir.replaced,
-            seed,
-        };
+        let (directory, boot, replaced) = (dir.directory, dir.boot, dir.replaced);
+        let (recovered, state) = (opened.recovered, opened.state);
+        let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
         let node = Node::new(setup, clock.now()).map_err(Failure::Misconfigured)?;
 
-        let wake = Arc::clone(&waker);
-        let notify = Arc::new(move || {
-            // The only failure is a full counter, and then the loop is awake already.
-            let _ = wake.wake();
-        });
+        let notify = Arc::new(notifier(&waker));
         let workers = spawn(opened.log, opened.reader, notify.clone()).map_err(system("no thread for the log"))?;
         let keeper = keeper_thread::spawn(opened.keeper, notify.clone()).map_err(system("no thread for the log"))?;
         let secrets = Secrets::new(path, notify.clone());
         let hashing = Hashing::spawn(move || notify()).map_err(system("no thread for passwords"))?;
-        let names = Names::of(config.servers.iter().filter(|server| server.id != me).map(|server| {
-            let known = hosts.of(server.id).map(|ip| SocketAddr::new(ip, 0)).collect();
-            (server.id, server.host.clone(), known)
-        }));
-        let found = names.watch(&waker).map_err(system("no thread for looking up hosts"))?;
+        let found = hosts.names(&config, me).watch(&waker).map_err(system("no thread for looking up hosts"))?;
         let peers = Peers::new(&config.name, config.secrets.clone(), config.timing, hosts.peers(&config, own));
-        let http = own.http_port.filter(|_| web_door.is_some()).map_or("none".to_string(), |port| port.to_string());
-        let heartbeats =
-            config.multicast.map_or_else(|| own.heartbeat_port.to_string(), |group| format!("multicast {group}"));
-        let address = peer_door.address().map_err(system("a listening socket has no address"))?.ip();
-        log::info!(
-            "{me} listens at {address}: clients {}, HTTP {http}, servers {}, heartbeats {heartbeats}",
-            own.client_port,
-            own.peer_port
-        );
+        log_addresses(&config, own, &listeners)?;
         log::info!("directory {:016x}, start {}, at most {clients_max} clients", dir.directory.0, dir.boot);
-        let hosts = config.servers.iter().map(|server| &*server.host);
-        let pages = config.servers.iter().filter_map(|server| Some((server.id, server.address(server.http_port?))));
-        let pages: Vec<_> = pages.collect();
-        let names = web::Names::new(
-            hosts.chain(config.http.names.iter().map(String::as_str)),
-            pages.iter().map(|(_, address)| address.as_str()),
-        );
-        let access = web::Access {
-            names,
-            tokens: web::Tokens(config.http.tokens.clone()),
-            message_bytes_max: config.chat.message_size_max,
-            servers: pages,
-            has_remote_page: config.http.remote_page,
-            trust: config.http.trust.clone(),
-        };
         Ok(Some(Server::new(Parts {
             poll,
             clock,
             node,
             disk: LogWorkers::new(workers, keeper),
             hashing,
-            listeners: Listeners { peer: peer_door, client: Some(client_door), http: web_door },
+            listeners,
             clients: Clients::new(clients_max, config.chat.messages_per_second, certificates),
             agents: agents(seed)?,
-            access: Arc::new(access),
+            access: Arc::new(http_access(&config)),
             peers,
             datagrams,
             signals,
@@ -171,6 +110,91 @@ impl Server {
             ports: config.servers.iter().map(|s| (s.id, s.peer_port, s.heartbeat_port)).collect(),
             data: dir,
         })))
+    }
+}
+
+/// Returns the callback with which worker threads wake the event loop.
+fn notifier(waker: &Arc<Waker>) -> impl Fn() + Send + Sync + use<> {
+    let waker = Arc::clone(waker);
+    move || {
+        // The only failure is a full counter, and then the loop is awake already.
+        let _ = waker.wake();
+    }
+}
+
+fn bind_listeners(own: &ServerConfig, listen: SocketAddr, registry: &mio::Registry) -> Result<Listeners, Failure> {
+    let client = bind(listen, own.client_port, "client_port", registry, CLIENT_DOOR)?;
+    // The first release didn't serve this port: a configuration that names one which isn't free must go on working.
+    let http = own.http_port.and_then(|port| {
+        let door = bind(listen, port, "http_port", registry, WEB_DOOR);
+        door.map_err(|error| log::warn!("no HTTP is served: {error}")).ok()
+    });
+    let peer = bind(listen, own.peer_port, "peer_port", registry, PEER_DOOR)?;
+    Ok(Listeners { peer, client: Some(client), http })
+}
+
+fn open_heartbeat_socket(config: &Config, route: &Route, registry: &mio::Registry) -> Result<Datagrams, Failure> {
+    let ids: Vec<ServerId> = config.servers.iter().map(|server| server.id).collect();
+    Datagrams::open(route.clone(), config.secrets.clone(), ids, registry, DATAGRAMS)
+        .map_err(|error| datagram_failure(route, &error))
+}
+
+fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> Result<(), Failure> {
+    let me = own.id;
+    let http = own.http_port.filter(|_| listeners.http.is_some()).map_or("none".to_string(), |port| port.to_string());
+    let heartbeats =
+        config.multicast.map_or_else(|| own.heartbeat_port.to_string(), |group| format!("multicast {group}"));
+    let address = listeners.peer.address().map_err(system("a listening socket has no address"))?.ip();
+    log::info!(
+        "{me} listens at {address}: clients {}, HTTP {http}, servers {}, heartbeats {heartbeats}",
+        own.client_port,
+        own.peer_port
+    );
+    Ok(())
+}
+
+fn http_access(config: &Config) -> web::Access {
+    let hosts = config.servers.iter().map(|server| &*server.host);
+    let pages = config.servers.iter().filter_map(|server| Some((server.id, server.address(server.http_port?))));
+    let pages: Vec<_> = pages.collect();
+    let names = web::Names::new(
+        hosts.chain(config.http.names.iter().map(String::as_str)),
+        pages.iter().map(|(_, address)| address.as_str()),
+    );
+    web::Access {
+        names,
+        tokens: web::Tokens(config.http.tokens.clone()),
+        message_bytes_max: config.chat.message_size_max,
+        servers: pages,
+        has_remote_page: config.http.remote_page,
+        trust: config.http.trust.clone(),
+    }
+}
+
+/// Calls [`open_data`], retrying while the disk is full. Returns `None` if a stop signal arrives in the meantime.
+fn open_data_when_space_allows(
+    config: &Config,
+    me: ServerId,
+    data: &Path,
+    renounced: Option<&str>,
+    signals: &mut Signals,
+) -> Result<Option<(DataDir, OpenedData<RealDisk>)>, Failure> {
+    let mut renounced = renounced.map(ToOwned::to_owned);
+    let mut is_told = false;
+    loop {
+        match open_data(config, me, data, &mut renounced) {
+            Err(Failure::Full(what)) => {
+                // Whoever starts it again and again would come no further.
+                if !std::mem::replace(&mut is_told, true) {
+                    log::error!("{what}: the start waits until there is space");
+                }
+            }
+            opened => return opened.map(Some),
+        }
+        std::thread::sleep(Duration::from_micros(limits::DISK_FULL_REST.0));
+        if signals.take().contains(&Wish::Stop) {
+            return Ok(None);
+        }
     }
 }
 
@@ -306,6 +330,14 @@ impl Hosts {
     fn of(&self, server: ServerId) -> impl Iterator<Item = IpAddr> {
         let known = self.known.iter().filter(move |(id, _)| *id == server);
         known.flat_map(|(_, ips)| ips).copied()
+    }
+
+    /// Returns the host names of the other servers with their current addresses, for periodic re-resolution.
+    fn names(&self, config: &Config, me: ServerId) -> Names {
+        Names::of(config.servers.iter().filter(|server| server.id != me).map(|server| {
+            let known = self.of(server.id).map(|ip| SocketAddr::new(ip, 0)).collect();
+            (server.id, server.host.clone(), known)
+        }))
     }
 
     fn peers(&self, config: &Config, own: &ServerConfig) -> Vec<PeerAddress> {
