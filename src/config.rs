@@ -1,5 +1,5 @@
-//! The configuration: one TOML file for the whole cluster. `written` has its syntax and checks; the rest of the program sees only the checked
-//! [`Config`]. [`parse`] is pure; [`load`] reads the files.
+//! The cluster configuration, one TOML file shared by all servers. `written` defines its syntax and validation. The
+//! rest of the program sees only the validated [`Config`]. [`parse`] is pure, and [`load`] reads the files.
 
 mod http;
 mod quantity;
@@ -26,20 +26,20 @@ pub use tls::{PlainFrom, TlsConfig, TlsFiles};
 pub use written::{ParsedConfig, parse};
 pub(crate) use written::{distance, text_of, unreadable};
 
-/// A cluster's configuration, checked.
+/// A validated cluster configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
     pub name: String,
-    /// Servers that share one of these talk to each other. None only if all servers are on one machine; two while the first is exchanged for the
-    /// second.
+    /// Two servers can connect if they share one of these. Empty only if all servers are on one machine. Holds two
+    /// secrets during rotation.
     pub secrets: Vec<Secret>,
     pub election: Election,
     pub leader: LeaderMode,
     pub routing: Routing,
     pub timing: Timing,
-    /// `None`: heartbeats go by unicast.
+    /// The multicast group for heartbeats. `None` means unicast.
     pub multicast: Option<std::net::SocketAddrV4>,
-    /// The interface for multicast; `None`: that of the server's own host.
+    /// The multicast interface. `None` means the interface of the server's own host.
     pub interface: Option<std::net::Ipv4Addr>,
     pub log: LogConfig,
     pub chat: ChatConfig,
@@ -49,7 +49,7 @@ pub struct Config {
     pub servers: Vec<ServerConfig>,
 }
 
-/// A secret of the cluster; never printed.
+/// A cluster secret or token. Its `Debug` output is redacted.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Secret(pub Vec<u8>);
 
@@ -59,7 +59,7 @@ impl std::fmt::Debug for Secret {
     }
 }
 
-/// How the server that asks for votes first is found.
+/// How the server that becomes a candidate first is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Election {
     /// The eligible server with the highest ring position.
@@ -71,35 +71,36 @@ pub enum Election {
 /// Whether leadership returns to the highest ring position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum LeaderMode {
-    /// The leader hands over to a higher ring position once that server has caught up.
+    /// The leader transfers leadership to a server with a higher ring position once that server has caught up.
     Preferred,
     /// The leader stays until it fails or stops.
     Sticky,
 }
 
-/// What a follower does with commands of its clients.
+/// How a follower handles its clients' commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Routing {
     /// Forwards them to the leader.
     Forward,
-    /// Sends the client to the leader.
+    /// Redirects the client to the leader.
     Redirect,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Timing {
-    /// Between two heartbeats.
+    /// The interval between heartbeats.
     pub heartbeat_interval: Span,
-    /// After this long without a sign of life, a server is suspected.
+    /// A server is suspected after being silent for this long.
     pub failure_timeout: Span,
-    /// After this long without answers from a majority, a leader steps down. Candidates wait one such time-out for each better candidate.
+    /// A leader steps down after this long without responses from a majority. A candidate waits one such timeout for
+    /// each higher-priority candidate.
     pub election_timeout: Span,
-    /// For connections between servers.
+    /// The timeout for establishing a peer link.
     pub connect_timeout: Span,
 }
 
 impl Timing {
-    /// Warnings about time-outs that are accepted, but so short that a server which works may be suspected.
+    /// Returns warnings for timeouts that are valid but so short that a healthy server may be suspected.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         let good = self.heartbeat_interval.times(limits::TIMEOUT_HEARTBEATS_GOOD);
@@ -107,8 +108,8 @@ impl Timing {
         let short = timeouts.into_iter().filter(|&(_, span)| span < good);
         let warning = |(name, span)| {
             format!(
-                "{name} = \"{}\" is less than three heartbeats: one that is lost and one that is late look like a dead server; \
-                 \"{}\" or more is safer",
+                "{name} = \"{}\" is less than three heartbeats, so one lost and one late heartbeat look \
+                     like a server failure; \"{}\" or more is safer",
                 show_duration(span),
                 show_duration(good)
             )
@@ -120,36 +121,36 @@ impl Timing {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct LogConfig {
     pub segment_size: u64,
-    /// In commands.
+    /// The number of commands between checkpoints.
     pub checkpoint_every: u64,
     /// Replicas compare digests of their state at every multiple of this log index. Always `limits::DIGEST_EVERY`, except in tests.
     pub digest_every: u64,
     pub retention: Retention,
 }
 
-/// Which part of the log is kept.
+/// How much of the log is retained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Retention {
     Forever,
-    /// Entries that are younger.
+    /// Entries younger than this.
     Age(Span),
-    /// The newest entries, up to so many bytes.
+    /// The newest entries, up to this many bytes.
     Size(u64),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ChatConfig {
-    /// Who may talk without an account.
+    /// The authentication mode, which determines what clients may do without an account.
     pub auth: Auth,
-    /// How long a server keeps serving reads after it lost the quorum. `None`: without limit.
+    /// How long a server keeps serving reads after losing the quorum. `None` means no limit.
     pub read_without_quorum: Option<Span>,
-    /// In bytes.
+    /// The maximum message size in bytes.
     pub message_size_max: usize,
-    /// What clients of one network may write, on average. 0: as much as they can.
+    /// The average write rate allowed per network. 0 means unlimited.
     pub messages_per_second: u32,
-    /// How long a silent session is kept, in log age.
+    /// How long an inactive session is kept, in log age.
     pub session_expiry: Span,
-    /// How long a silent session keeps its name, in log age. Always `limits::NAME_RELEASE`, except in tests.
+    /// How long an inactive session keeps its name, in log age. Always `limits::NAME_RELEASE`, except in tests.
     pub name_release: Span,
     /// How often a server reports its live sessions: `limits::TOUCH_INTERVAL`, or less than half of a shorter `name_release`.
     pub touch_interval: Span,
@@ -157,11 +158,11 @@ pub struct ChatConfig {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct HttpConfig {
-    /// Names by which the servers may be called, beside their hosts and addresses.
+    /// Host names that the servers accept in addition to their own hosts and addresses.
     pub names: Vec<String>,
-    /// With one of these a client of another machine may post and read.
+    /// Tokens that allow remote clients to post and read.
     pub tokens: Vec<Secret>,
-    /// Whether browsers of other machines may use the page.
+    /// Whether remote browsers may use the web UI.
     pub remote_page: bool,
     pub trust: HttpTrust,
 }
@@ -172,17 +173,17 @@ pub struct ServerConfig {
     pub ring: RingPosition,
     /// The address or name that others connect to.
     pub host: String,
-    /// The address to bind; `None`: the host.
+    /// The address to bind. `None` means the address of `host`.
     pub listen: Option<String>,
     pub client_port: u16,
-    /// `None`: no HTTP.
+    /// `None` disables HTTP.
     pub http_port: Option<u16>,
     pub heartbeat_port: u16,
     pub peer_port: u16,
 }
 
 impl Config {
-    /// What is accepted, but can hardly be meant.
+    /// Returns warnings for settings that are valid but probably unintended.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         self.timing
@@ -198,35 +199,35 @@ impl Config {
         self.servers.iter().find(|s| s.id == id)
     }
 
-    /// The port that receives a server's heartbeats: the multicast group's, or the server's own.
+    /// Returns the port on which a server receives heartbeats: the multicast group's, or its own.
     #[must_use]
     pub fn heartbeat_port(&self, server: &ServerConfig) -> u16 {
         self.multicast.map_or(server.heartbeat_port, |group| group.port())
     }
 }
 
-/// The preference of a server as leader of a group: the higher, the better. A function of the group, so that groups can later prefer
-/// different servers.
+/// Returns a server's priority as leader of a group, where higher is preferred. It takes the group so that groups can
+/// prefer different servers in the future.
 #[must_use]
 pub fn rank(_group: GroupId, ring: RingPosition) -> u64 {
     u64::from(ring.0)
 }
 
 impl ServerConfig {
-    /// The TCP ports, under their names in the configuration.
+    /// Returns the TCP ports with their configuration keys.
     pub fn tcp_ports(&self) -> impl Iterator<Item = (&'static str, u16)> + Clone + use<> {
         let http = self.http_port.map(|port| ("http_port", port));
         [Some(("client_port", self.client_port)), http, Some(("peer_port", self.peer_port))].into_iter().flatten()
     }
 
-    /// `host:port`, for one of its ports.
+    /// Formats `host:port` for one of the server's ports.
     #[must_use]
     pub fn address(&self, port: u16) -> String {
         if self.host.contains(':') { format!("[{}]:{port}", self.host) } else { format!("{}:{port}", self.host) }
     }
 }
 
-/// The text says what is wrong and what to do about it.
+/// A configuration error. `text` describes the problem and how to fix it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigError {
     pub file: PathBuf,
@@ -246,21 +247,21 @@ impl fmt::Display for ConfigError {
 
 impl std::error::Error for ConfigError {}
 
-/// Reads and checks a configuration, but not the secrets that it names.
+/// Reads and validates a configuration without loading the secret files that it refers to.
 ///
 /// # Errors
-/// If the file can't be read or is invalid.
+/// Fails if the file cannot be read or is invalid.
 pub fn read(path: &Path) -> Result<ParsedConfig, ConfigError> {
     let error = |text: String| ConfigError { file: path.to_path_buf(), line: None, text };
     let bytes = std::fs::read(path)
-        .map_err(|e| error(format!("can't read the configuration: {e}; name another with --config FILE")))?;
+        .map_err(|e| error(format!("cannot read the configuration: {e}; specify another file with --config FILE")))?;
     parse(&text_of(bytes, path)?, path)
 }
 
-/// Reads and checks a configuration and the secret that it names.
+/// Reads and validates a configuration and loads its secrets and tokens.
 ///
 /// # Errors
-/// If a file can't be read or is invalid.
+/// Fails if a file cannot be read or is invalid.
 pub fn load(path: &Path) -> Result<Config, ConfigError> {
     let ParsedConfig { mut config, secret_file, token_file } = read(path)?;
     if let Some(file) = secret_file {
@@ -272,12 +273,12 @@ pub fn load(path: &Path) -> Result<Config, ConfigError> {
     Ok(config)
 }
 
-/// Where a cluster on this machine has its configuration, from the directory that a program is started in.
+/// The configuration path of a local cluster, relative to the working directory.
 pub const LOCAL_CONFIG: &str = "conf/cluster.toml";
-/// Where an installed server has its configuration.
+/// The configuration path of an installed server.
 pub const SYSTEM_CONFIG: &str = "/etc/syncnet/cluster.toml";
 
-/// The given configuration, else the local one if it exists, else the system's.
+/// Returns the given path, or else the local configuration if it exists, or else the system configuration.
 #[must_use]
 pub fn find_config(given: Option<&Path>) -> PathBuf {
     match given {
@@ -287,8 +288,8 @@ pub fn find_config(given: Option<&Path>) -> PathBuf {
     }
 }
 
-/// The data directory of a server: the given one, else below `/var/lib/syncnet` with the system's configuration, else below `data` in the
-/// current directory.
+/// Returns a server's data directory. The default is `/var/lib/syncnet/ID` with the system configuration, and `data/ID`
+/// in the working directory otherwise.
 #[must_use]
 pub fn data_dir(config: &Path, given: Option<&Path>, id: ServerId) -> PathBuf {
     let root = match given {
@@ -299,10 +300,11 @@ pub fn data_dir(config: &Path, given: Option<&Path>, id: ServerId) -> PathBuf {
     root.join(id.as_str())
 }
 
-/// The id of this server: the given one, else the server whose id or host is this machine's name, with or without its domain.
+/// Returns this server's id: the given one, or else that of the server whose id or host matches this machine's name,
+/// with or without its domain.
 ///
 /// # Errors
-/// If there is no such server.
+/// Fails if no configured server matches.
 pub fn own_server(config: &Config, given: Option<&str>, machine: &str) -> Result<ServerId, String> {
     let short = machine.split('.').next().unwrap_or(machine);
     let all = || config.servers.iter().map(|s| s.id.as_str()).collect::<Vec<_>>().join(", ");
@@ -315,10 +317,10 @@ pub fn own_server(config: &Config, given: Option<&str>, machine: &str) -> Result
     };
     match (found, given) {
         (Some(server), _) => Ok(server.id),
-        (None, Some(id)) => Err(format!("the configuration has no server {id:?}; it has {}", all())),
+        (None, Some(id)) => Err(format!("server {id:?} is not in the configuration; configured servers: {}", all())),
         (None, None) => Err(format!(
-            "this machine is called {machine:?}, and no server of the configuration is; say which one this is with \
-             --server-id (one of {})",
+            "no configured server matches this machine's name {machine:?}; select one with --server-id (one \
+                 of {})",
             all()
         )),
     }

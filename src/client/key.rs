@@ -1,5 +1,5 @@
-//! The client's key: 32 random bytes that hold its name. Made once for a user of this machine; two clients that start at once
-//! end with the same one.
+//! The client key: 32 random bytes that prove ownership of a name. It is created once per local user. Clients that
+//! start concurrently end up with the same key.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Read, Write};
@@ -8,20 +8,23 @@ use std::path::{Path, PathBuf};
 
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 
-/// A client's key.
+/// A client key.
 pub type Key = [u8; 32];
 
-/// The key to use, and what the user should hear about it: the key of the file, a new one that is in the file from now on, or,
-/// if nothing can be read or written, one for this run alone.
+/// Loads the key from `path`, creating the file if necessary. If that fails, returns a temporary key and a warning for
+/// the user.
 #[must_use]
 pub fn load(path: Option<&Path>) -> (Key, Option<String>) {
     match path {
         Some(path) => load_from(path),
-        None => (random(), Some("there is no home directory; the name is held by this run alone".into())),
+        None => (
+            random(),
+            Some("no home directory to store the client key in; the name is reserved for this run only".into()),
+        ),
     }
 }
 
-/// The key in a file, if there is one. Whoever only reads needs none, and gets none.
+/// Returns the stored key, if any, without creating one. Read-only clients need no key.
 #[must_use]
 pub fn existing(path: Option<&Path>) -> Option<Key> {
     path.and_then(|path| read(path).ok())
@@ -32,7 +35,7 @@ fn load_from(path: &Path) -> (Key, Option<String>) {
         Ok(key) => (key, None),
         Err(error) => {
             let text = format!(
-                "the client key {} can't be used ({error}); the name is held by this run alone",
+                "cannot use the client key {} ({error}); the name is reserved for this run only",
                 path.display()
             );
             (random(), Some(text))
@@ -40,7 +43,7 @@ fn load_from(path: &Path) -> (Key, Option<String>) {
     }
 }
 
-/// A secret for one session.
+/// Generates a session secret.
 #[must_use]
 pub fn session_secret() -> [u8; 16] {
     let mut secret = [0; 16];
@@ -56,9 +59,9 @@ fn read_or_make(path: &Path) -> io::Result<Key> {
     if let Some(folder) = path.parent().filter(|folder| !folder.as_os_str().is_empty()) {
         fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     }
-    // 1. Another client may do the same at this moment, and this one may be killed half-way: so the key is complete, on the
-    //    disk, under a name of its own, before it gets the name under which others look for it.
-    // 2. A hard link, unlike a rename, fails if the name exists: whoever comes second takes the key of the first.
+    // 1. Another client may be doing the same, and this one may be killed midway. So write and sync the key under a
+    //    temporary name before publishing it.
+    // 2. Unlike a rename, a hard link fails if the target exists, so the loser of a race uses the winner's key.
     let own = temporary(path);
     let made = make(&own).and_then(|()| match fs::hard_link(&own, path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => rename_new(&own, path),
@@ -75,7 +78,7 @@ fn temporary(path: &Path) -> PathBuf {
     path.with_extension(format!("{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0)))
 }
 
-/// A new key that is on disk beside the key file. It is discarded unless it is committed.
+/// A new key stored next to the key file. It is discarded unless it is committed.
 pub(crate) struct Replacement {
     pub key: Key,
     temporary: PathBuf,
@@ -84,7 +87,8 @@ pub(crate) struct Replacement {
 
 impl Replacement {
     pub fn prepare(key_file: &Path) -> io::Result<Replacement> {
-        // A mounted file cannot be replaced. Trying it with a copy shows that before the new key is in use.
+        // A bind-mounted file cannot be replaced. Replacing it with a copy first detects that before the new key is
+        // used.
         Replacement::with(key_file, read(key_file)?)?.commit()?;
         Replacement::with(key_file, random())
     }
@@ -93,7 +97,7 @@ impl Replacement {
         let target = key_file.canonicalize()?;
         let replacement = Replacement { key, temporary: temporary(&target), target };
         create(&replacement.temporary, &key)?;
-        // An administrator may log in for a service whose user owns the file.
+        // Preserve the owner: an administrator may log in on behalf of a service account that owns the file.
         let old = fs::metadata(&replacement.target)?;
         std::os::unix::fs::chown(&replacement.temporary, Some(old.uid()), Some(old.gid()))?;
         fs::set_permissions(&replacement.temporary, old.permissions())?;
@@ -112,7 +116,8 @@ impl Drop for Replacement {
     }
 }
 
-/// The same for file systems without hard links, such as FAT; not all know this either.
+/// Renames without replacing the target. A fallback for file systems without hard links, such as FAT, though not all of
+/// them support it.
 fn rename_new(from: &Path, to: &Path) -> io::Result<()> {
     Ok(renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE)?)
 }
@@ -131,13 +136,13 @@ fn read(path: &Path) -> io::Result<Key> {
     let mut bytes = Vec::new();
     fs::File::open(path)?.take(33).read_to_end(&mut bytes)?;
     let wrong = |bytes: Vec<u8>| {
-        let text = format!("it has {} bytes, not 32; remove it to get another", bytes.len());
+        let text = format!("expected 32 bytes but found {}; remove the file to generate a new key", bytes.len());
         io::Error::new(io::ErrorKind::InvalidData, text)
     };
     bytes.try_into().map_err(wrong)
 }
 
-/// A new key.
+/// Generates a random key.
 #[must_use]
 pub fn random() -> Key {
     let mut key = [0; 32];
@@ -147,7 +152,7 @@ pub fn random() -> Key {
 
 fn fill(bytes: &mut [u8]) {
     let filled = getrandom::fill(bytes);
-    assert!(filled.is_ok(), "the system gives no random numbers: {filled:?}");
+    assert!(filled.is_ok(), "cannot generate random bytes: {filled:?}");
 }
 
 #[cfg(test)]
@@ -156,7 +161,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
 
     #[test]
-    fn clients_that_start_at_once_get_the_same_key() {
+    fn concurrent_clients_get_the_same_key() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("state/syncnet/key");
         let keys: Vec<(Key, Option<String>)> = std::thread::scope(|scope| {
@@ -167,11 +172,11 @@ mod tests {
         let mode = fs::metadata(&path).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
         let files = fs::read_dir(path.parent().unwrap()).unwrap().count();
-        assert_eq!(files, 1, "nothing else is left behind");
+        assert_eq!(files, 1, "no temporary files remain");
     }
 
     #[test]
-    fn a_key_that_is_there_is_not_replaced_without_hard_links_either() {
+    fn rename_fallback_does_not_replace_an_existing_key() {
         let folder = tempfile::tempdir().unwrap();
         let [first, second, key] = ["first", "second", "key"].map(|name| folder.path().join(name));
         make(&first).unwrap();
@@ -183,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_place_to_write_there_is_a_key_for_this_run() {
+    fn falls_back_to_a_temporary_key() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("file");
         fs::write(&file, b"x").unwrap();
@@ -191,6 +196,6 @@ mod tests {
         assert!(note.is_some());
         assert_ne!(one, load_from(&file.join("key")).0);
         let (_, note) = load_from(&file);
-        assert!(note.unwrap().contains("not 32"));
+        assert!(note.unwrap().contains("expected 32 bytes"));
     }
 }

@@ -1,4 +1,4 @@
-//! The core over a real socket: one thread with a poll of its own, and bounded channels to and from the program.
+//! Runs the client core over a real socket, on its own thread, connected to the application by bounded channels.
 
 use std::collections::VecDeque;
 use std::io;
@@ -18,10 +18,10 @@ use crate::tls::trust::Trust;
 use crate::types::{RoomId, Tick};
 
 const WAKE: Token = Token(0);
-/// How long the thread waits at a stretch for a program that takes no events.
+/// How long the thread blocks at a time when the application is not consuming events.
 const EVENTS_WAIT: Duration = Duration::from_millis(100);
 
-/// A client of the cluster: what a program holds of it. Dropping it ends the connection without closing the session.
+/// The application's handle to a cluster client. Dropping it closes the connection but not the session.
 pub struct Client {
     actions: Sender<Call>,
     calls: Sender<Call>,
@@ -30,23 +30,24 @@ pub struct Client {
     last_ticket: AtomicU64,
 }
 
-/// The client's thread has ended; nothing can be asked of it any more.
+/// The client thread has exited and accepts no more calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ended;
 
 impl std::fmt::Display for Ended {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("the connection's thread has ended")
+        f.write_str("the client thread has exited")
     }
 }
 
 impl std::error::Error for Ended {}
 
 impl Client {
-    /// Begins to connect, to servers that are trusted like this. The program reads the events; while it doesn't, the connection isn't read either.
+    /// Starts the client thread, which connects using `trust`. The application must consume the events: while it does
+    /// not, the connection is not read.
     ///
     /// # Errors
-    /// What the system says when it has no descriptor or thread left.
+    /// Returns the OS error if file descriptors or threads run out.
     pub fn start(options: Options, trust: Trust) -> io::Result<(Client, Receiver<Event>)> {
         let poll = Poll::new()?;
         let waker = Arc::new(Waker::new(poll.registry(), WAKE)?);
@@ -71,10 +72,11 @@ impl Client {
         Ok((client, events_in))
     }
 
-    /// Puts a command into the outbox and waits while it is full: only for programs that have few unacknowledged.
+    /// Adds an operation to the outbox, blocking while it is full. Suitable only for applications with few
+    /// unacknowledged operations.
     ///
     /// # Errors
-    /// [`Ended`].
+    /// Returns [`Ended`] if the client thread has exited.
     pub fn submit(&self, act: Act<'static>, deadline: Option<Instant>) -> Result<Ticket, Ended> {
         let (ticket, call) = self.submission(act, deadline);
         self.actions.send(call).map_err(|_| Ended)?;
@@ -82,20 +84,20 @@ impl Client {
         Ok(ticket)
     }
 
-    /// Puts a command into the outbox; `None` if it is full.
+    /// Adds an operation to the outbox. Returns `None` if the outbox is full.
     ///
     /// # Errors
-    /// [`Ended`].
+    /// Returns [`Ended`] if the client thread has exited.
     pub fn try_submit(&self, act: Act<'static>, deadline: Option<Instant>) -> Result<Option<Ticket>, Ended> {
         let (ticket, call) = self.submission(act, deadline);
         Ok(self.try_call(call)?.then_some(ticket))
     }
 
-    /// Makes a call with a ticket of the caller's own; tickets of [`Client::submit`] and [`Client::ask`] must not be mixed with
-    /// these. False if it is an act and the outbox is full.
+    /// Makes a call with a caller-assigned ticket. Do not mix these with tickets from [`Client::submit`] and
+    /// [`Client::ask`]. Returns false if the call is an operation and the outbox is full.
     ///
     /// # Errors
-    /// [`Ended`].
+    /// Returns [`Ended`] if the client thread has exited.
     pub fn try_call(&self, call: Call) -> Result<bool, Ended> {
         if !matches!(call, Call::Submit { .. }) {
             return self.call(call).map(|()| true);
@@ -110,47 +112,47 @@ impl Client {
         }
     }
 
-    /// Whether the outbox takes another command now.
+    /// Returns whether the outbox has room for another operation.
     #[must_use]
     pub fn room_in_outbox(&self) -> bool {
         !self.actions.is_full()
     }
 
-    /// Asks something.
+    /// Sends a query.
     ///
     /// # Errors
-    /// [`Ended`].
+    /// Returns [`Ended`] if the client thread has exited.
     pub fn ask(&self, question: Question) -> Result<Ticket, Ended> {
         let ticket = self.ticket();
         self.call(Call::Ask { ticket, question })?;
         Ok(ticket)
     }
 
-    /// Opens the session now.
+    /// Opens the session immediately.
     ///
     /// # Errors
-    /// [`Ended`].
+    /// Returns [`Ended`] if the client thread has exited.
     pub fn open(&self) -> Result<(), Ended> {
         self.call(Call::Open)
     }
 
-    /// Reads a room.
+    /// Subscribes to a room.
     ///
     /// # Errors
-    /// [`Ended`].
+    /// Returns [`Ended`] if the client thread has exited.
     pub fn subscribe(&self, room: RoomId, from: Begin, until: Until, stale: bool) -> Result<(), Ended> {
         self.call(Call::Subscribe { room, from, until, stale })
     }
 
-    /// Ends the session and the connection; [`Event::Closed`] is the last event.
+    /// Closes the session and the connection. [`Event::Closed`] is the last event.
     ///
     /// # Errors
-    /// [`Ended`].
+    /// Returns [`Ended`] if the client thread has exited.
     pub fn close(&self) -> Result<(), Ended> {
         self.call(Call::Close)
     }
 
-    /// Ends the session as [`Client::close`] does and reads the events until it has ended, in bounded time.
+    /// Calls [`Client::close`] and discards events until the client has closed or a timeout expires.
     pub fn close_and_wait(&self, events: &Receiver<Event>) {
         let grace = Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0) + EVENTS_WAIT;
         let until = Instant::now() + grace;
@@ -182,14 +184,14 @@ impl Client {
     }
 
     fn wake(&self) {
-        // It fails only when the poll is gone, and then so is the thread that would have read the call.
+        // This fails only if the poll is gone, in which case the client thread has exited too.
         let _ = self.waker.wake();
     }
 }
 
 impl Drop for Client {
     fn drop(&mut self) {
-        // The thread sees that the channels are closed only when it looks.
+        // Disconnect the channels first, then wake the thread so that it notices.
         let (closed, _) = bounded(0);
         self.actions = closed.clone();
         self.calls = closed;
@@ -202,7 +204,7 @@ fn tick(start: Instant, at: Instant) -> Tick {
     Tick(u64::try_from(micros).unwrap_or(u64::MAX))
 }
 
-/// What the client's thread owns.
+/// The state of the client thread.
 struct Thread {
     core: Core,
     socket: Socket,
@@ -211,7 +213,7 @@ struct Thread {
     actions: Receiver<Call>,
     calls: Receiver<Call>,
     events: Sender<Event>,
-    /// Events for which the channel had no room.
+    /// Events that did not fit into the channel.
     pending: VecDeque<Event>,
     held: bool,
 }
@@ -224,7 +226,7 @@ impl Thread {
             if self.wait(&mut ready).is_err() {
                 return;
             }
-            // What has come in is read before the clock is asked who is late: this process may have slept itself.
+            // Read input before checking deadlines, because this process itself may have been suspended.
             let writable = ready.iter().any(|event| event.token() == CONNECTION && event.is_writable());
             let readable = ready
                 .iter()
@@ -254,7 +256,7 @@ impl Thread {
         let timeout = if self.socket.unread() {
             Some(Duration::ZERO)
         } else {
-            // Rounded up, or the last fraction of a millisecond would be spent in empty turns.
+            // Round up, to avoid spinning through the last fraction of a millisecond.
             let until = self.core.deadline().map(|deadline| deadline.since(self.now()));
             until.map(|span| Duration::from_millis(span.0.div_ceil(1000)))
         };
@@ -287,7 +289,7 @@ impl Thread {
             }
         }
         if came {
-            // What is large may take a slow line longer than a server may be silent.
+            // Partial input proves liveness: on a slow link, a large frame may take longer than the idle timeout.
             self.step(Input::Heard);
         }
     }
@@ -304,7 +306,7 @@ impl Thread {
         loop {
             match self.calls.try_recv() {
                 Ok(Call::Close) => {
-                    // What was submitted before is to be sent, too.
+                    // Send the operations that were submitted before closing.
                     self.take_actions(true)?;
                     self.step(Input::Call(Call::Close));
                 }
@@ -316,7 +318,7 @@ impl Thread {
         self.take_actions(false)
     }
 
-    /// `all`, or as many as the outbox has room for.
+    /// Takes as many submitted operations as fit into the outbox, or all of them if `all` is set.
     fn take_actions(&mut self, all: bool) -> Result<(), Ended> {
         while all || self.core.room_in_outbox() {
             match self.actions.try_recv() {
@@ -328,7 +330,7 @@ impl Thread {
         Ok(())
     }
 
-    /// One step, and everything that follows from it.
+    /// Feeds one input to the core and carries out the resulting outputs.
     fn step(&mut self, input: Input) {
         let now = self.now();
         self.core.step(now, input);
@@ -341,7 +343,7 @@ impl Thread {
                 }
                 Output::Send(request) => self.socket.send(&request),
                 Output::Disconnect => {
-                    // What was said last, such as the end of the session, should still go out.
+                    // Flush the final requests, such as closing the session.
                     let _ = self.socket.flush();
                     self.socket.close();
                 }
@@ -350,7 +352,7 @@ impl Thread {
         }
     }
 
-    /// Hands the events to the program. One that takes none is waited for, and meanwhile the connection isn't read.
+    /// Passes events to the application. If its channel is full, waits and stops reading the connection meanwhile.
     fn deliver(&mut self) -> Result<(), Ended> {
         while let Some(event) = self.pending.pop_front() {
             let last = event == Event::Closed;
@@ -364,7 +366,7 @@ impl Thread {
                         Ok(()) | Err(SendTimeoutError::Disconnected(_)) => {}
                         Err(SendTimeoutError::Timeout(event)) => {
                             self.pending.push_front(event);
-                            // Calls and timers get their turn, too.
+                            // Let calls and timers run in the meantime.
                             self.wake_soon();
                             return Ok(());
                         }

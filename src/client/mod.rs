@@ -1,5 +1,5 @@
-//! A connection to the cluster with fail-over and an outbox: the [`agent`](crate::agent) over a real socket, and whom to ask under which
-//! name. Calls `agent` and what is below it.
+//! A cluster client with failover and an outbox. It runs the client core ([`agent`](crate::agent)) over a real socket
+//! and resolves the client's settings and key. It may depend on `agent` and the modules below it.
 
 pub mod key;
 pub mod link;

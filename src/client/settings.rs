@@ -1,6 +1,6 @@
-//! What a client program goes by: its command line first, then the environment, then the client file, then what a cluster on
-//! this machine needs. Gathered once, by a function of what was given; only [`Environment::of_process`] and the reading of
-//! the file touch the system.
+//! Client settings, in order of precedence: command line, environment, client configuration file, and defaults for a
+//! local cluster. They are resolved once by a pure function. Only [`Environment::of_process`] and reading the file
+//! perform I/O.
 
 use serde::Deserialize;
 use std::fmt;
@@ -12,33 +12,33 @@ use crate::config::{text_of, unreadable};
 use crate::talk::{Hidden, KeySecret};
 use crate::tls::trust::{Trust, Verify};
 
-/// The servers of `conf/cluster.toml`, which whoever just started that cluster means.
+/// The servers of `conf/cluster.toml`, used by default so that a freshly started local cluster just works.
 pub const LOCAL_SERVERS: [&str; 3] = ["127.0.0.1:8000", "127.0.0.1:8001", "127.0.0.1:8002"];
 
-/// What a client program goes by.
+/// The resolved settings of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// `host:port` of the servers that are known from the start; never empty.
+    /// The initial servers, as `host:port`. Never empty.
     pub servers: Vec<String>,
-    /// Whether they were named on the command line, and so are tried first and in that order.
+    /// Whether the servers were given on the command line, in which case they are tried first and in order.
     pub explicit: bool,
-    /// Nobody has named any: these are those of a cluster on this machine.
+    /// Whether no servers were configured, so that `servers` holds the local defaults.
     pub is_local: bool,
-    /// Whether to use no others.
+    /// Whether to use only these servers and ignore discovered ones.
     pub only: bool,
-    /// The name to go by; `None` if there is none, not even a login name.
+    /// The user name. `None` if none is configured and there is no login name.
     pub user: Option<String>,
-    /// Nobody has asked for it: it is the login name.
+    /// Whether `user` defaulted to the login name.
     pub is_guess: bool,
-    /// A key of an account, in the place of the one in the file.
+    /// An account token, used instead of the key file.
     pub token: Option<KeySecret>,
-    /// The file with the key that holds the name; `None` if there is no place for one.
+    /// The path of the client key file. `None` if there is no location for it.
     pub key_file: Option<PathBuf>,
     /// How servers are verified.
     pub tls: Verify,
 }
 
-/// What of the process's environment counts.
+/// The relevant parts of the process environment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Environment {
     /// `SYNCNET_SERVERS`.
@@ -51,9 +51,9 @@ pub struct Environment {
     pub token: Option<Hidden>,
     /// `SYNCNET_TLS`.
     pub tls: Option<String>,
-    /// Where a user's configuration is: `XDG_CONFIG_HOME`, else `~/.config`.
+    /// The user's configuration directory: `XDG_CONFIG_HOME`, or else `~/.config`.
     pub config_home: Option<PathBuf>,
-    /// Where a user's programs keep what they remember: `XDG_STATE_HOME`, else `~/.local/state`.
+    /// The user's state directory: `XDG_STATE_HOME`, or else `~/.local/state`.
     pub state_home: Option<PathBuf>,
     /// The home directory.
     pub home: Option<PathBuf>,
@@ -62,13 +62,13 @@ pub struct Environment {
 }
 
 impl Environment {
-    /// That of this process. An empty variable is none.
+    /// Reads the environment of this process. Empty variables count as unset.
     #[must_use]
     pub fn of_process() -> Environment {
         let var = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
         let text = |name: &str| var(name).and_then(|value| value.into_string().ok());
         let home = var("HOME").map(PathBuf::from);
-        // The specification of these variables says that a relative path is to be ignored.
+        // The XDG specification requires ignoring relative paths.
         let place = |name: &str, below: &str| {
             let named = var(name).map(PathBuf::from).filter(|path| path.is_absolute());
             named.or_else(|| home.as_ref().map(|home| home.join(below)))
@@ -87,7 +87,7 @@ impl Environment {
     }
 }
 
-/// From the table of users, for a process without the variables, such as one that a timer started.
+/// Looks up the login name in `/etc/passwd`, for processes without `USER` or `LOGNAME`, such as scheduled jobs.
 fn login_name() -> Option<String> {
     let own = rustix::process::getuid().as_raw().to_string();
     let users = std::fs::read_to_string("/etc/passwd").ok()?;
@@ -98,7 +98,7 @@ fn login_name() -> Option<String> {
     })
 }
 
-/// Why the settings can't be gathered; the program was misused.
+/// Invalid settings. This is a usage error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SettingsError(pub String);
 
@@ -110,7 +110,7 @@ impl fmt::Display for SettingsError {
 
 impl std::error::Error for SettingsError {}
 
-/// The client file.
+/// The contents of the client configuration file.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Written {
@@ -122,10 +122,10 @@ struct Written {
 }
 
 impl Settings {
-    /// Gathers them. Reads the client file if one was named or there is one.
+    /// Resolves the settings, reading the client configuration file if one is given or the default one exists.
     ///
     /// # Errors
-    /// If that file can't be read, or something says what can't be.
+    /// Fails if the file cannot be read or a setting is invalid.
     pub fn gather(given: &Common, environment: &Environment) -> Result<Settings, SettingsError> {
         let usual = environment.config_home.as_ref().map(|home| home.join("syncnet/client.toml"));
         let file = given.config.as_ref().or(usual.as_ref());
@@ -136,10 +136,13 @@ impl Settings {
                     let text = text_of(bytes, path).map_err(|error| SettingsError(error.to_string()))?;
                     Some((path.as_path(), text))
                 }
-                // Nobody has asked for the usual one.
+                // The default file is optional.
                 Err(e) if given.config.is_none() && e.kind() == std::io::ErrorKind::NotFound => None,
                 Err(e) => {
-                    return Err(SettingsError(format!("{}: can't read the client file: {e}", path.display())));
+                    return Err(SettingsError(format!(
+                        "{}: cannot read the client configuration: {e}",
+                        path.display()
+                    )));
                 }
             },
         };
@@ -147,18 +150,18 @@ impl Settings {
         Settings::combine(given, environment, file)
     }
 
-    /// What connections are made with. Reads the certificates that it needs.
+    /// Builds the TLS configuration, loading the CA certificates that it needs.
     ///
     /// # Errors
-    /// If there are none.
+    /// Fails if no usable CA certificate is found.
     pub fn trust(&self) -> Result<Trust, SettingsError> {
         Trust::new(&self.tls).map_err(SettingsError)
     }
 
-    /// As [`Settings::gather`], with the client file's path and text.
+    /// Like [`Settings::gather`], but takes the path and contents of the client configuration file.
     ///
     /// # Errors
-    /// If something says what can't be.
+    /// Fails if a setting is invalid.
     pub fn combine(
         given: &Common,
         environment: &Environment,
@@ -196,8 +199,11 @@ impl Settings {
         let (is_local, servers) = (named.is_none(), named.unwrap_or(local));
         let named = given.user.clone().or_else(|| environment.user.clone()).or(written.user);
         let token = environment.token.as_ref().map(|token| {
-            let wrong =
-                || "SYNCNET_TOKEN isn't a token: `syncnet token new` prints them, beginning with syncnet_".to_string();
+            let wrong = || {
+                "SYNCNET_TOKEN is not a valid token: tokens start with syncnet_ and are created by `syncnet \
+                     token new`"
+                    .to_string()
+            };
             KeySecret::of_token(&token.0).ok_or_else(|| SettingsError(wrong()))
         });
         let state = environment.state_home.as_ref();
@@ -248,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn the_command_line_goes_before_the_environment_before_the_file_before_the_machine() {
+    fn precedence_is_command_line_environment_file_defaults() {
         let given = Common {
             servers: vec!["b:2".to_string(), "a:1".to_string()],
             user: Some("given".to_string()),
@@ -284,14 +290,14 @@ mod tests {
     }
 
     #[test]
-    fn the_local_servers_are_those_of_the_shipped_configuration() {
+    fn default_servers_match_the_shipped_configuration() {
         let shipped = config::parse(include_str!("../../conf/cluster.toml"), Path::new("cluster.toml")).unwrap();
         let addresses: Vec<String> = shipped.config.servers.iter().map(|s| s.address(s.client_port)).collect();
         assert_eq!(addresses, LOCAL_SERVERS);
     }
 
     #[test]
-    fn what_is_wrong_is_named_with_its_place() {
+    fn errors_name_the_source_of_the_setting() {
         let given = Common::default();
         let error = combine(&given, &environment(), Some("usr = \"x\"")).unwrap_err();
         assert!(error.starts_with("/c/syncnet/client.toml:1: ") && error.contains("did you mean `user`?"), "{error}");
@@ -304,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_file_that_was_named_must_be_there() {
+    fn only_an_explicit_configuration_file_must_exist() {
         let dir = tempfile::tempdir().unwrap();
         let environment = Environment { config_home: Some(dir.path().to_path_buf()), ..Environment::default() };
         let mut given = Common::default();

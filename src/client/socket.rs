@@ -1,4 +1,4 @@
-//! One connection at a time: resolving a name, connecting, and frames in both directions, all without blocking the thread.
+//! The client's single connection: name resolution, connecting and framing, all without blocking.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
@@ -16,31 +16,31 @@ use crate::tls::stream::Stream;
 use crate::tls::trust::Trust;
 use crate::wire::frame::{self, Split};
 
-/// The connection's token in the poll.
+/// The poll token of the connection.
 pub(super) const CONNECTION: Token = Token(1);
 
-/// What happened to the connection.
+/// A change in the state of the connection.
 #[derive(Debug)]
 pub(super) enum Happened {
-    /// It is there.
+    /// The connection was established.
     Connected,
-    /// It can't be had.
+    /// The connection attempt failed.
     Failed(String),
-    /// It broke.
+    /// An established connection was lost.
     Lost(String),
 }
 
 #[derive(Debug)]
 enum State {
     None,
-    /// The resolver works on the name.
+    /// Waiting for the resolver thread.
     Resolving,
-    /// To this address; those that are left are tried if it fails.
+    /// Connecting to the given address. The remaining addresses are tried if that fails.
     Connecting(TcpStream, SocketAddr, Vec<SocketAddr>),
     Open(Stream<TcpStream>),
 }
 
-/// A name for the resolver, and what it found.
+/// A host name and the result of resolving it.
 type Found = (String, Result<Vec<SocketAddr>, String>);
 
 /// The connection and its buffers.
@@ -48,24 +48,24 @@ pub(super) struct Socket {
     state: State,
     trust: Trust,
     address: String,
-    /// Of the protocol, as the server chose it.
+    /// The protocol version chosen by the server.
     version: u16,
     waker: Arc<Waker>,
-    /// The thread that resolves names, and its answers; started at the first name that isn't an address.
+    /// The channels to the resolver thread, which is spawned for the first host that is not an IP address.
     resolver: Option<(Sender<String>, Receiver<Found>)>,
-    /// What each name was last. A resolver may take longer than an attempt to connect lasts.
+    /// The last known addresses of each name. Resolving may take longer than a connection attempt is allowed to.
     known: BTreeMap<String, Vec<SocketAddr>>,
-    /// Addresses at which nobody answered in time, the last one last: they are tried after all others of their names.
+    /// Addresses that timed out, most recent last. They are tried after the other addresses of their host.
     silent: Vec<SocketAddr>,
     readable: bool,
     writable: bool,
     input: Vec<u8>,
-    /// Bytes at the beginning of `input` that are done with.
+    /// The number of bytes at the start of `input` that have been consumed.
     used: usize,
     output: Vec<u8>,
-    /// Bytes at the beginning of `output` that are sent.
+    /// The number of bytes at the start of `output` that have been sent.
     sent: usize,
-    /// The other side has closed, or reading failed; told once what came before it is used up.
+    /// Why reading has ended. Reported once the buffered input has been consumed.
     ended: Option<String>,
 }
 
@@ -90,35 +90,35 @@ impl Socket {
         }
     }
 
-    /// Makes the next turn come at once.
+    /// Wakes the client thread.
     pub(super) fn wake(&self) {
         let _ = self.waker.wake();
     }
 
-    /// What the poll said.
+    /// Records a readiness event.
     pub(super) fn mark(&mut self, readable: bool, writable: bool) {
         self.readable |= readable;
         self.writable |= writable;
     }
 
-    /// Whether something may be left to read although the poll won't say so again.
+    /// Returns whether the socket may have unread data for which no new event will arrive.
     pub(super) fn unread(&self) -> bool {
         matches!(self.state, State::Open(_)) && self.readable
     }
 
-    /// Begins to connect.
+    /// Starts connecting.
     pub(super) fn connect(&mut self, registry: &Registry, address: &str) -> Result<(), String> {
         self.close();
         self.address = address.to_string();
         if let Ok(at) = address.parse::<SocketAddr>() {
             return self.connect_to(registry, vec![at]);
         }
-        // A name may take the system many seconds; that is another thread's time.
+        // Resolving can take many seconds, so it runs on another thread.
         let waker = Arc::clone(&self.waker);
         let (names, _) = self.resolver.get_or_insert_with(|| resolver(waker));
         let asked = names.try_send(address.to_string());
         if let Some(known) = self.known.get(address).cloned() {
-            // If they are old, the answer is there for the next attempt.
+            // If the cached addresses are stale, the new result is ready for the next attempt.
             return self.connect_to(registry, known);
         }
         match asked {
@@ -126,14 +126,15 @@ impl Socket {
                 self.state = State::Resolving;
                 Ok(())
             }
-            Err(_) => Err("the system is still looking for another name".to_string()),
+            Err(_) => Err("a previous host name lookup is still in progress".to_string()),
         }
     }
 
     fn connect_to(&mut self, registry: &Registry, mut addresses: Vec<SocketAddr>) -> Result<(), String> {
-        // IPv4 first, where servers listen if their names have both: an address that is silent costs a whole attempt.
+        // Prefer IPv4, which servers bind if their host has both families. An unresponsive address costs a whole
+        // attempt.
         addresses.sort_by_key(|address| (self.silent.iter().position(|silent| silent == address), address.is_ipv6()));
-        let mut reason = "no address is known for it".to_string();
+        let mut reason = "the host has no addresses".to_string();
         while !addresses.is_empty() {
             let address = addresses.remove(0);
             let connecting = TcpStream::connect(address).and_then(|mut stream| {
@@ -154,7 +155,7 @@ impl Socket {
         Err(reason)
     }
 
-    /// Takes an attempt to connect further.
+    /// Advances a pending connection attempt.
     pub(super) fn progress(&mut self, registry: &Registry) -> Option<Happened> {
         while let Some((_, found)) = &self.resolver
             && let Ok((name, addresses)) = found.try_recv()
@@ -183,7 +184,7 @@ impl Socket {
         };
         match connected {
             Ok(()) => {
-                // Frames are small and somebody waits for each.
+                // Frames are small and latency-sensitive.
                 let _ = stream.set_nodelay(true);
                 match self.trust.connect(stream, &self.address) {
                     Ok(stream) => self.state = State::Open(stream),
@@ -202,7 +203,7 @@ impl Socket {
         }
     }
 
-    /// Reads what is there, a bounded amount. Whether bytes came.
+    /// Reads a bounded amount of input. Returns whether any bytes were received.
     pub(super) fn fill(&mut self) -> bool {
         let State::Open(stream) = &mut self.state else {
             return false;
@@ -222,7 +223,7 @@ impl Socket {
             match result {
                 Ok(0) => {
                     self.readable = false;
-                    self.ended = Some("the server has closed the connection".to_string());
+                    self.ended = Some("the server closed the connection".to_string());
                 }
                 Ok(_) => {}
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.readable = false,
@@ -236,17 +237,17 @@ impl Socket {
         came
     }
 
-    /// The next answer that has come whole; an error ends the connection. What a later program says beside them is passed over.
+    /// Returns the next complete response, skipping unknown ones from newer servers. An error ends the connection.
     pub(super) fn answer(&mut self) -> Result<Option<Answer>, String> {
         while matches!(self.state, State::Open(_)) {
             let bytes = self.input.get(self.used..).unwrap_or_default();
             let (body, consumed) = match frame::split(bytes, limits::CLIENT_FRAME_BYTES_MAX) {
                 Split::Complete { body, consumed } => (body, consumed),
                 Split::Incomplete => return self.ended.take().map_or(Ok(None), Err),
-                Split::TooLong(length) => return Err(format!("the server announces a frame of {length} bytes")),
+                Split::TooLong(length) => return Err(format!("the server sent an oversized frame ({length} bytes)")),
             };
-            let decoded =
-                decode_answer(self.version, body).map_err(|error| format!("the server's answer is {error}"))?;
+            let decoded = decode_answer(self.version, body)
+                .map_err(|error| format!("invalid response from the server: {error}"))?;
             self.used += consumed;
             match decoded {
                 Decoded::Welcome(version, answer) => {
@@ -260,14 +261,14 @@ impl Socket {
         Ok(None)
     }
 
-    /// Takes a request into the buffer. Bounded by what the core has on the way: commands, questions, subscriptions.
+    /// Buffers a request. The buffer is bounded by the core's limits on commands, queries and subscriptions in flight.
     pub(super) fn send(&mut self, ask: &Ask) {
         if matches!(self.state, State::Open(_)) {
             encode_ask(ask, &mut self.output);
         }
     }
 
-    /// Writes what can be written.
+    /// Writes as much as the socket accepts.
     pub(super) fn flush(&mut self) -> Option<Happened> {
         let State::Open(stream) = &mut self.state else {
             return None;
@@ -278,7 +279,7 @@ impl Socket {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.writable = false,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => {
-                    // What the server said before it went may be there to be read; reading finds the end, too.
+                    // The server's last responses may still be readable, and reading detects the close as well.
                     if self.readable || !self.input.is_empty() {
                         self.sent = self.output.len();
                         self.readable = true;
@@ -296,7 +297,7 @@ impl Socket {
         None
     }
 
-    /// Gives up the connection or the attempt.
+    /// Closes the connection or aborts the attempt.
     pub(super) fn close(&mut self) {
         if let State::Connecting(_, address, _) = self.state {
             self.silent.retain(|silent| *silent != address);
@@ -322,12 +323,12 @@ impl Socket {
 fn resolver(waker: Arc<Waker>) -> (Sender<String>, Receiver<Found>) {
     let (names, jobs) = bounded::<String>(1);
     let (answers, found) = bounded(1);
-    // Without the thread the channel is closed, and every name fails with a reason.
+    // If spawning fails, the channel is disconnected and every lookup fails with an error.
     let _ = std::thread::Builder::new().name("syncnet-names".to_string()).spawn(move || {
         for name in jobs {
             let addresses = match name.to_socket_addrs() {
                 Ok(addresses) => Ok(addresses.collect()),
-                Err(error) => Err(format!("the name can't be resolved: {error}")),
+                Err(error) => Err(format!("cannot resolve host name: {error}")),
             };
             if answers.send((name, addresses)).is_err() {
                 return;
@@ -338,7 +339,7 @@ fn resolver(waker: Arc<Waker>) -> (Sender<String>, Receiver<Found>) {
     (names, found)
 }
 
-/// What the system says, without its number.
+/// Describes an I/O error, omitting the OS error number for the common cases.
 fn words(error: &io::Error) -> String {
     match error.kind() {
         io::ErrorKind::ConnectionRefused => "connection refused".to_string(),
@@ -352,7 +353,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_that_is_found_too_late_is_known_at_the_next_attempt() {
+    fn late_lookup_result_is_used_for_the_next_attempt() {
         let poll = mio::Poll::new().unwrap();
         let waker = Arc::new(Waker::new(poll.registry(), mio::Token(0)).unwrap());
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
@@ -365,13 +366,13 @@ mod tests {
         let addresses = vec![listener.local_addr().unwrap()];
         answers.send(("server1:8000".to_string(), Ok(addresses))).unwrap();
         assert!(socket.progress(poll.registry()).is_none());
-        // The resolver is busy with another name, and it doesn't matter.
+        // The cached addresses are used even though the resolver is busy.
         socket.connect(poll.registry(), "server1:8000").unwrap();
         assert!(matches!(socket.state, State::Connecting(..)), "{:?}", socket.state);
     }
 
     #[test]
-    fn a_name_with_both_families_is_tried_where_servers_listen() {
+    fn prefers_ipv4_addresses() {
         let poll = mio::Poll::new().unwrap();
         let waker = Arc::new(Waker::new(poll.registry(), mio::Token(0)).unwrap());
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
@@ -384,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_at_which_nobody_answers_is_tried_last() {
+    fn unresponsive_address_is_tried_last() {
         let poll = mio::Poll::new().unwrap();
         let waker = Arc::new(Waker::new(poll.registry(), mio::Token(0)).unwrap());
         let listeners = [(); 2].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
@@ -397,7 +398,7 @@ mod tests {
                 "{:?}",
                 socket.state
             );
-            // The core gives up, since nothing has come of it in time.
+            // Simulates the core's connect timeout.
             socket.close();
         }
     }

@@ -39,7 +39,7 @@ pub(super) struct WrittenHttp {
     trust_loopback: Option<bool>,
 }
 
-/// A position in the file and an error message.
+/// A byte range in the file and an error message.
 type Invalid = (Range<usize>, String);
 
 impl WrittenHttp {
@@ -57,8 +57,7 @@ impl WrittenHttp {
 fn host_name(written: &Spanned<String>) -> Result<String, Invalid> {
     let name = written.get_ref();
     if name.is_empty() || name.contains(['/', ':', ' ', '*']) {
-        let text =
-            format!("names: {name:?} isn't a host name such as \"chat.example.org\", without http://, port and `*`");
+        let text = format!("names: {name:?} is not a host name such as \"chat.example.org\" (no http://, port or `*`)");
         return Err((written.span(), text));
     }
     Ok(name.to_lowercase())
@@ -69,7 +68,7 @@ fn proxy_range(written: &Spanned<String>) -> Result<IpNet, Invalid> {
     let range = text.parse().or_else(|_| text.parse().map(|address: IpAddr| IpNet::from(address.to_canonical())));
     let problem = match range {
         Ok(range) if range.prefix_len() > 0 => return Ok(range),
-        Ok(_) => "would let every client choose its address; list only the proxies",
+        Ok(_) => "would let every client spoof its address; list only the proxies",
         Err(_) => "is not an address or range such as \"10.0.0.5\" or \"10.0.0.0/24\"",
     };
     Err((written.span(), format!("trusted_proxies: {text:?} {problem}")))

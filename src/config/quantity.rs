@@ -1,4 +1,4 @@
-//! Durations and sizes as people write them: a whole number and a unit.
+//! Parsing and formatting of durations and sizes, written as an integer and a unit.
 
 use serde::de::{self, Deserialize, Deserializer, Visitor};
 use std::fmt;
@@ -25,26 +25,25 @@ const SIZE_UNITS: [(&str, u64); 8] = [
     ("MB", 1_000_000),
     ("GB", 1_000_000_000),
 ];
-const DURATION_FORM: &str =
-    "a duration with its unit in quotes, such as \"100ms\", \"3s\", \"10m\", \"24h\" or \"90d\"";
-const SIZE_FORM: &str = "a size with its unit in quotes, such as \"64KiB\", \"16MiB\" or \"20GiB\"";
+const DURATION_FORM: &str = "a quoted duration with a unit, such as \"100ms\", \"3s\", \"10m\", \"24h\" or \"90d\"";
+const SIZE_FORM: &str = "a quoted size with a unit, such as \"64KiB\", \"16MiB\" or \"20GiB\"";
 
-/// Reads a duration.
+/// Parses a duration.
 pub fn duration(text: &str) -> Result<Span, String> {
-    let ms = quantity(text, &DURATION_UNITS).ok_or_else(|| format!("{text:?} isn't {DURATION_FORM}"))?;
+    let ms = quantity(text, &DURATION_UNITS).ok_or_else(|| format!("{text:?} is not {DURATION_FORM}"))?;
     // A `Span` counts microseconds.
     match ms.checked_mul(1000) {
         Some(us) => Ok(Span(us)),
-        None => Err(format!("{text:?} is longer than this program can count")),
+        None => Err(format!("duration {text:?} is too large")),
     }
 }
 
-/// Reads a size.
+/// Parses a size.
 pub fn size(text: &str) -> Result<u64, String> {
-    quantity(text, &SIZE_UNITS).ok_or_else(|| format!("{text:?} isn't {SIZE_FORM}"))
+    quantity(text, &SIZE_UNITS).ok_or_else(|| format!("{text:?} is not {SIZE_FORM}"))
 }
 
-/// Writes a duration as [`duration`] reads it, in the largest unit that fits.
+/// Formats a duration in the largest unit that divides it. The inverse of [`duration`].
 pub fn show_duration(span: Span) -> String {
     let ms = span.as_ms();
     let (unit, factor) = DURATION_UNITS
@@ -56,7 +55,7 @@ pub fn show_duration(span: Span) -> String {
     format!("{}{unit}", ms / factor)
 }
 
-/// Writes a size as [`size`] reads it, in the largest binary unit that fits.
+/// Formats a size in the largest binary unit that divides it. The inverse of [`size`].
 pub fn show_size(bytes: u64) -> String {
     let (unit, factor) = SIZE_UNITS
         .into_iter()
@@ -109,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quantities_mean_what_they_say() {
+    fn parses_durations_and_sizes() {
         assert_eq!(duration("100ms"), Ok(Span::from_ms(100)));
         assert_eq!(duration("3 s"), Ok(Span::from_ms(3_000)));
         assert_eq!(duration("90d"), Ok(Span::from_ms(90 * 86_400_000)));
@@ -125,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shown_is_read_again() {
+    fn formatted_values_round_trip() {
         for text in ["100ms", "3s", "10m", "24h", "90d", "1500ms", "0ms"] {
             assert_eq!(duration(&show_duration(duration(text).unwrap())), duration(text), "{text}");
         }

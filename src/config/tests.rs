@@ -1,4 +1,4 @@
-//! What a configuration may say, and what is said of one that doesn't.
+//! Tests for configuration validation and its error messages.
 
 use super::*;
 use crate::limits;
@@ -9,22 +9,22 @@ fn checked(text: &str) -> Result<Config, String> {
     parse(text, Path::new("conf/cluster.toml")).map(|parsed| parsed.config).map_err(|e| e.to_string())
 }
 
-/// The shipped configuration with one thing changed: what is said of it.
+/// Returns the error for the shipped configuration with `old` replaced by `new`.
 fn refused(old: &str, new: &str) -> String {
     assert!(SHIPPED.contains(old), "{old}");
     match checked(&SHIPPED.replacen(old, new, 1)) {
-        Ok(_) => panic!("{new} is taken"),
+        Ok(_) => panic!("{new} was accepted"),
         Err(error) => error,
     }
 }
 
 fn accepted(old: &str, new: &str) -> Config {
     assert!(SHIPPED.contains(old), "{old}");
-    checked(&SHIPPED.replacen(old, new, 1)).unwrap_or_else(|e| panic!("{new} is refused: {e}"))
+    checked(&SHIPPED.replacen(old, new, 1)).unwrap_or_else(|e| panic!("{new} was rejected: {e}"))
 }
 
 #[test]
-fn the_shipped_file_says_the_defaults() {
+fn shipped_file_matches_the_defaults() {
     let mut least = "[cluster]\nname = 'syncnet'\n[heartbeat]\nmulticast = '239.255.83.78:8020'\n".to_string();
     for n in 0..3 {
         least += &format!(
@@ -48,7 +48,7 @@ fn the_shipped_file_says_the_defaults() {
 }
 
 #[test]
-fn a_misspelt_key_is_named_with_its_line_and_the_nearest() {
+fn misspelled_key_is_reported_with_its_line_and_a_suggestion() {
     let error = refused("heartbeat_interval", "hartbeat_intervall");
     let line = SHIPPED.lines().position(|l| l.starts_with("heartbeat_interval")).unwrap() + 1;
     assert!(error.starts_with(&format!("conf/cluster.toml:{line}: ")), "{error}");
@@ -60,7 +60,7 @@ fn a_misspelt_key_is_named_with_its_line_and_the_nearest() {
 }
 
 #[test]
-fn timeouts_below_two_heartbeats_are_refused_with_the_reason() {
+fn timeouts_below_two_heartbeats_are_rejected_with_the_reason() {
     for name in ["failure_timeout", "election_timeout"] {
         let error = refused(&format!("{name} = \"500ms\""), &format!("{name} = \"199ms\""));
         assert!(error.contains(name) && error.contains("two heartbeats") && error.contains("\"200ms\""), "{error}");
@@ -95,7 +95,7 @@ fn slow_timing_is_accepted() {
 }
 
 #[test]
-fn quantities_without_units_are_refused_with_the_form() {
+fn quantities_without_units_are_rejected_with_an_example() {
     assert!(refused("\"100ms\"", "100").contains("\"100ms\""));
     assert!(refused("\"64KiB\"", "65536").contains("\"64KiB\""));
     assert!(refused("\"24h\"", "\"soon\"").contains("\"24h\""));
@@ -124,7 +124,7 @@ fn bounds_are_exact() {
 }
 
 #[test]
-fn multicast_must_be_multicast() {
+fn multicast_group_must_be_a_multicast_address() {
     assert_eq!(accepted("multicast = \"239.255.83.78:8020\"", "").multicast, None);
     for bad in ["127.0.0.1:8020", "239.255.83.78", "239.255.83.78:0", "[ff02::1]:8020", "x"] {
         assert!(refused("239.255.83.78:8020", bad).contains("239.255.83.78:8020"));
@@ -133,7 +133,7 @@ fn multicast_must_be_multicast() {
 }
 
 #[test]
-fn servers_share_nothing() {
+fn rejects_duplicate_and_invalid_server_settings() {
     for (old, new, what) in [
         ("\"server2\"", "\"server1\"", "id"),
         ("ring_position = 1", "ring_position = 0", "ring_position"),
@@ -143,7 +143,7 @@ fn servers_share_nothing() {
         ("heartbeat_port = 8021", "heartbeat_port = 8020", "heartbeat_port"),
     ] {
         let error = refused(old, new);
-        assert!(error.contains(what) && error.contains("give each its own"), "{error}");
+        assert!(error.contains(what) && error.contains("they must differ"), "{error}");
         assert!(error.starts_with("conf/cluster.toml:"), "{error}");
     }
     for (old, new) in [
@@ -157,7 +157,7 @@ fn servers_share_nothing() {
     ] {
         refused(old, new);
     }
-    // UDP and TCP ports are different things.
+    // UDP and TCP ports do not conflict.
     accepted("heartbeat_port = 8021", "heartbeat_port = 8001");
 }
 
@@ -180,7 +180,7 @@ fn the_number_of_servers_is_bounded() {
 }
 
 #[test]
-fn without_a_secret_everything_is_loopback() {
+fn non_loopback_addresses_require_a_secret() {
     for (old, new) in [
         ("host = \"127.0.0.1\"", "host = \"10.0.0.5\""),
         ("host = \"127.0.0.1\"", "host = \"chat.example\""),
@@ -197,7 +197,7 @@ fn without_a_secret_everything_is_loopback() {
 }
 
 #[test]
-fn the_secret_is_found_beside_the_file() {
+fn secret_path_is_relative_to_the_configuration() {
     use std::os::unix::fs::PermissionsExt;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("cluster.toml");
@@ -209,12 +209,12 @@ fn the_secret_is_found_beside_the_file() {
     std::fs::set_permissions(&secret, std::fs::Permissions::from_mode(0o600)).unwrap();
     let config = load(&file).unwrap();
     assert_eq!(config.secrets, [Secret(vec![0xab; 32])]);
-    assert!(!format!("{config:?}").contains("171"), "a secret is never printed");
+    assert!(!format!("{config:?}").contains("171"), "secrets are redacted");
     assert!(load(&dir.path().join("none.toml")).unwrap_err().to_string().contains("--config"));
 }
 
 #[test]
-fn broken_toml_is_an_error_with_its_line() {
+fn invalid_toml_is_reported_with_its_line() {
     let error = checked("[cluster]\nname = \n").unwrap_err();
     assert!(error.starts_with("conf/cluster.toml:2: "), "{error}");
     assert!(checked("").unwrap_err().contains("`cluster`"));
@@ -222,7 +222,7 @@ fn broken_toml_is_an_error_with_its_line() {
 }
 
 #[test]
-fn what_was_saved_or_written_in_another_form_is_told_with_the_right_one() {
+fn encoding_and_type_errors_name_the_expected_format() {
     let file = Path::new("cluster.toml");
     let latin = text_of(b"# one\n# gr\xfc\xdfe\n".to_vec(), file).unwrap_err().to_string();
     assert!(latin.starts_with("cluster.toml:2: ") && latin.contains("save the file as UTF-8"), "{latin}");
@@ -231,7 +231,7 @@ fn what_was_saved_or_written_in_another_form_is_told_with_the_right_one() {
 }
 
 #[test]
-fn a_server_finds_itself() {
+fn determines_the_own_server_id_and_data_directory() {
     let config = checked(SHIPPED).unwrap();
     let id = ServerId::new("server2").unwrap();
     assert_eq!(own_server(&config, Some("server2"), "elsewhere"), Ok(id));

@@ -1,4 +1,4 @@
-//! The section `[tls]`: with which certificate the servers answer clients, and who may speak to them without TLS.
+//! The `[tls]` section: the server certificate, and which clients may connect without TLS.
 
 use std::net::IpAddr;
 use std::ops::Range;
@@ -12,24 +12,24 @@ use crate::talk::Auth;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TlsConfig {
-    /// `None`: the servers can't speak TLS.
+    /// `None` disables TLS.
     pub files: Option<TlsFiles>,
     pub plain: PlainFrom,
 }
 
-/// Where the servers' certificate is, and its private key, both in PEM.
+/// The paths of the server certificate and its private key, both in PEM format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TlsFiles {
     pub certificate: PathBuf,
     pub key: PathBuf,
 }
 
-/// From where clients may speak without TLS.
+/// Where plaintext connections are accepted from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum PlainFrom {
     Anywhere,
-    /// From the server's own machine.
+    /// Only the server's own machine.
     Loopback,
 }
 
@@ -40,7 +40,8 @@ impl PlainFrom {
     }
 }
 
-/// Who may speak without TLS if the configuration doesn't say: everybody, as before there was TLS, unless passwords and keys are asked for.
+/// Returns the default for `plain`. Open clusters accept plaintext from anywhere, as they did before TLS support.
+/// Clusters that use credentials accept it only from loopback.
 fn plain_by_default(auth: Auth) -> PlainFrom {
     if auth == Auth::Open { PlainFrom::Anywhere } else { PlainFrom::Loopback }
 }
@@ -54,7 +55,7 @@ pub(super) struct WrittenTls {
 }
 
 impl WrittenTls {
-    /// `beside` is where a path leads. An error names its place in the text.
+    /// Validates the section. `beside` resolves relative paths. An error includes its byte range in the file.
     pub(super) fn check(
         self,
         auth: Auth,
@@ -62,8 +63,8 @@ impl WrittenTls {
     ) -> Result<TlsConfig, (Range<usize>, String)> {
         let alone = |is: &str, file: &Spanned<PathBuf>, missing: &str| {
             let text = format!(
-                "{is} needs {missing}: a certificate and its private key belong together; make both with \
-                                `syncnetctl cert`"
+                "{is} requires {missing}: the certificate and its private key must be set together; create \
+                     both with `syncnetctl cert`"
             );
             Err((file.span(), text))
         };
@@ -86,7 +87,8 @@ impl Default for TlsConfig {
 }
 
 impl TlsConfig {
-    /// A warning where other machines reach the servers, and what is said can be read on the way, or nobody may say anything.
+    /// Returns a warning if a server is reachable from other machines without TLS, so that remote clients are either
+    /// unencrypted or locked out.
     #[must_use]
     pub fn warning(&self, servers: &[ServerConfig]) -> Option<String> {
         let address = |server: &ServerConfig| server.listen.clone().unwrap_or_else(|| server.host.clone());
@@ -95,11 +97,12 @@ impl TlsConfig {
             return None;
         }
         let text = match self.plain {
-            PlainFrom::Anywhere => "what clients say there can be read on the way",
-            PlainFrom::Loopback => "clients of other machines can't connect, unless plain = \"anywhere\"",
+            PlainFrom::Anywhere => "client traffic can be read in transit",
+            PlainFrom::Loopback => "remote clients cannot connect unless plain = \"anywhere\"",
         };
         Some(format!(
-            "{} is open to other machines at {} without TLS: {text}; make a certificate with `syncnetctl cert`, and name it in [tls]",
+            "{} is reachable from other machines at {} without TLS: {text}; create a certificate with \
+                 `syncnetctl cert` and configure it in [tls]",
             open.id,
             address(open)
         ))

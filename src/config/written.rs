@@ -1,4 +1,4 @@
-//! The syntax of the configuration file, and the checks that turn it into a [`Config`].
+//! The schema of the configuration file, and the validation that turns it into a [`Config`].
 
 use serde::Deserialize;
 use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
@@ -18,7 +18,7 @@ use crate::limits;
 use crate::talk::Auth;
 use crate::types::{RingPosition, ServerId, Span};
 
-/// A checked configuration whose secrets aren't read yet.
+/// A validated configuration whose secrets have not been loaded yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParsedConfig {
     pub config: Config,
@@ -26,10 +26,10 @@ pub struct ParsedConfig {
     pub token_file: Option<PathBuf>,
 }
 
-/// Reads and checks the text of a configuration. Errors name `file`, and the path of the secret is relative to it.
+/// Parses and validates a configuration. `file` is used in errors and as the base for relative paths.
 ///
 /// # Errors
-/// If the text is invalid.
+/// Fails if the configuration is invalid.
 pub fn parse(text: &str, file: &Path) -> Result<ParsedConfig, ConfigError> {
     let checker = Checker { text, file };
     let written: WrittenConfig = toml::from_str(text).map_err(|e| unreadable(text, file, &e))?;
@@ -135,7 +135,7 @@ struct WrittenServer {
     peer_port: u16,
 }
 
-/// A value and its place in the text; `None` for a default.
+/// A value and its byte range in the file. The range is `None` for a default value.
 type Located<T> = (T, Option<Range<usize>>);
 
 struct Checker<'a> {
@@ -153,7 +153,7 @@ impl Checker<'_> {
         let clean = !name.get_ref().trim().is_empty() && !name.get_ref().chars().any(char::is_control);
         if !clean || name.get_ref().len() > limits::CLUSTER_NAME_BYTES_MAX {
             let max = limits::CLUSTER_NAME_BYTES_MAX;
-            let text = format!("[cluster] name must have 1 to {max} bytes and no control characters");
+            let text = format!("[cluster] name must be 1 to {max} bytes long and contain no control characters");
             return self.error(Some(name.span()), text);
         }
         let servers = self.servers(written.server)?;
@@ -207,7 +207,8 @@ impl Checker<'_> {
             return self.error(
                 at,
                 format!(
-                    "heartbeat_interval = \"{}\" must be at least {min}: shorter ones cost more than they find out sooner",
+                    "heartbeat_interval = \"{}\" must be at least {min}: shorter intervals add load without \
+                         useful gains in failure detection",
                     show_duration(heartbeat_interval)
                 ),
             );
@@ -219,13 +220,14 @@ impl Checker<'_> {
             }
             let (shown, heartbeat, least) =
                 (show_duration(span), show_duration(heartbeat_interval), show_duration(least));
-            // Where only the heartbeat was written, that is the line to look at.
+            // If only the heartbeat interval was set, report that line.
             let at = at.or_else(|| written.heartbeat_interval.as_ref().map(Spanned::span));
             self.error(
                 at,
                 format!(
-                    "{name} = \"{shown}\" is less than two heartbeats (heartbeat_interval = \"{heartbeat}\"), so that one late \
-                     heartbeat would look like a dead server; set it to \"{least}\" or more"
+                    "{name} = \"{shown}\" is less than two heartbeats (heartbeat_interval = \
+                         \"{heartbeat}\"), so one late heartbeat would look like a server failure; set it to \
+                         \"{least}\" or more"
                 ),
             )
         };
@@ -250,8 +252,8 @@ impl Checker<'_> {
             _ => self.error(
                 Some(written.span()),
                 format!(
-                    "multicast = {text:?} isn't an IPv4 multicast address and port such as \"239.255.83.78:8020\"; \
-                     leave the line out for heartbeats by unicast"
+                    "multicast = {text:?} is not an IPv4 multicast address and port such as \
+                         \"239.255.83.78:8020\"; remove the setting to use unicast heartbeats"
                 ),
             ),
         }
@@ -266,7 +268,7 @@ impl Checker<'_> {
             Ok(address) => Ok(Some(address)),
             Err(_) => self.error(
                 Some(written.span()),
-                format!("interface = {text:?} isn't an IPv4 address of this machine, such as \"10.0.0.5\""),
+                format!("interface = {text:?} must be an IPv4 address of this machine, such as \"10.0.0.5\""),
             ),
         }
     }
@@ -292,7 +294,7 @@ impl Checker<'_> {
         }
         let (checkpoint_every, at) = or_default(written.checkpoint_every.as_ref(), |n: &u64| *n, 100_000);
         if checkpoint_every == 0 {
-            return self.error(at, "checkpoint_every = 0 must be 1 message at least, such as 100000".to_string());
+            return self.error(at, "checkpoint_every = 0 must be at least 1, for example 100000".to_string());
         }
         let retention = match &written.retention {
             None => Retention::Forever,
@@ -308,7 +310,7 @@ impl Checker<'_> {
             return Ok(Retention::Forever);
         }
         if let Ok(size) = quantity::size(text) {
-            // Retention removes whole segments and never the newest, so with fewer segments hardly anything would be kept.
+            // Retention removes whole segments and never the newest, so a smaller limit would retain almost nothing.
             let least = segment_size.saturating_mul(limits::RETENTION_SEGMENTS_MIN);
             if size < least {
                 let least = show_size(least);
@@ -352,7 +354,8 @@ impl Checker<'_> {
             return self.error(
                 at,
                 format!(
-                    "session_expiry = \"{shown}\" must be at least {min}, after which a silent client's name is free"
+                    "session_expiry = \"{shown}\" must be at least {min}, the time after which an inactive \
+                         client's name is released"
                 ),
             );
         }
@@ -367,17 +370,23 @@ impl Checker<'_> {
         })
     }
 
-    /// Sorted by id, each with its place in the text.
+    /// Validates the servers and returns them sorted by id.
     fn servers(&self, written: Vec<Spanned<WrittenServer>>) -> Result<Vec<Located<ServerConfig>>, ConfigError> {
         let max = limits::SERVERS_MAX;
         if written.is_empty() {
-            return self.error(None, "there is no [[server]]; a cluster has 1 or more, best 3 or 5".to_string());
+            return self.error(
+                None,
+                "no [[server]] is configured; a cluster needs at least 1, and 3 or 5 are recommended".to_string(),
+            );
         }
         if written.len() > max {
             let n = written.len();
             return self.error(
                 written.last().map(Spanned::span),
-                format!("there are {n} servers, and at most {max} can be: more make every message wait for more disks"),
+                format!(
+                    "{n} servers are configured, but the maximum is {max}: more servers make every message wait \
+                     for more disks"
+                ),
             );
         }
         let mut servers: Vec<Located<ServerConfig>> = Vec::new();
@@ -410,8 +419,8 @@ impl Checker<'_> {
             return self.error(
                 Some(written.host.span()),
                 format!(
-                    "host = {host:?} must be the address or name that others connect to, such as \"10.0.0.5\"; what is bound \
-                     can be told apart with listen"
+                    "host = {host:?} must be the address or name that others connect to, such as \
+                         \"10.0.0.5\"; use listen to bind a different address"
                 ),
             );
         }
@@ -421,7 +430,8 @@ impl Checker<'_> {
             return self.error(
                 Some(listen.span()),
                 format!(
-                    "listen = {:?} must be an address of the server, \"0.0.0.0\" for all of IPv4, or \"::\" for all",
+                    "listen = {:?} must be an IP address of the server, \"0.0.0.0\" for all IPv4 addresses, \
+                         or \"::\" for all addresses",
                     listen.get_ref()
                 ),
             );
@@ -439,12 +449,13 @@ impl Checker<'_> {
         let mut tcp = server.tcp_ports();
         let all = tcp.clone().chain([("heartbeat_port", server.heartbeat_port)]);
         if let Some((name, _)) = all.into_iter().find(|(_, port)| *port == 0) {
-            let text = format!("{name} = 0 of {id} must be 1 to 65535: others must know it");
+            let text =
+                format!("{name} = 0 of {id} must be between 1 and 65535: others need a fixed port to connect to");
             return self.error(Some(at.clone()), text);
         }
         while let Some((name, port)) = tcp.next() {
             if let Some((other, _)) = tcp.clone().find(|(_, other)| *other == port) {
-                let text = format!("{name} and {other} of {id} are both {port}; give each its own");
+                let text = format!("{name} and {other} of {id} are both {port}; they must differ");
                 return self.error(Some(at.clone()), text);
             }
         }
@@ -459,8 +470,9 @@ impl Checker<'_> {
                     return self.error(
                         at.clone(),
                         format!(
-                            "{name} = {address:?} of {} can be reached from other machines, but the cluster has no secret, so \
-                             anybody could join it. Set secret_file = \"cluster.secret\" in [cluster]; {HOW_TO_MAKE}",
+                            "{name} = {address:?} of {} is reachable from other machines, but the cluster \
+                                 has no secret, so anyone could join it. Set secret_file = \"cluster.secret\" \
+                                 in [cluster]; {HOW_TO_MAKE}",
                             server.id
                         ),
                     );
@@ -476,28 +488,28 @@ fn line(text: &str, span: Option<Range<usize>>) -> Option<usize> {
     Some(before.matches('\n').count() + 1)
 }
 
-/// The text of a file of ours, which an editor may have saved in another encoding.
+/// Decodes a configuration file as UTF-8, with a helpful error if it was saved in another encoding.
 pub(crate) fn text_of(bytes: Vec<u8>, file: &Path) -> Result<String, ConfigError> {
     let error = |line, text: &str| ConfigError { file: file.to_path_buf(), line, text: text.to_string() };
     if bytes.contains(&0) {
-        return Err(error(None, "the file has zero bytes, as UTF-16 has; save it as UTF-8"));
+        return Err(error(None, "the file contains NUL bytes and may be UTF-16; save it as UTF-8"));
     }
     String::from_utf8(bytes).map_err(|e| {
         let good = e.as_bytes().iter().take(e.utf8_error().valid_up_to());
         let line = good.filter(|byte| **byte == b'\n').count() + 1;
-        error(Some(line), "a character here isn't UTF-8; save the file as UTF-8")
+        error(Some(line), "invalid UTF-8 on this line; save the file as UTF-8")
     })
 }
 
-/// The error for a text that `toml` refuses, without the names of Rust's types, and with the nearest known word for a misspelt one.
+/// Converts a `toml` error, replacing Rust type names and suggesting the closest match for a misspelled word.
 pub(crate) fn unreadable(text: &str, file: &Path, error: &toml::de::Error) -> ConfigError {
     let mut message = error.message().trim().replace('\n', " ");
     for (type_name, form) in [
-        ("u16", "a whole number up to 65535, without quotes"),
-        ("u32", "a whole number, without quotes"),
+        ("u16", "an integer up to 65535, without quotes"),
+        ("u32", "an integer, without quotes"),
         ("a sequence", "a list such as [\"one\", \"two\"]"),
-        ("a string", "a text in quotes"),
-        ("path string", "a path in quotes"),
+        ("a string", "a quoted string"),
+        ("path string", "a quoted path"),
     ] {
         if let Some(found) = message.strip_suffix(&format!(", expected {type_name}")) {
             message = format!("{found}, expected {form}");
@@ -508,7 +520,7 @@ pub(crate) fn unreadable(text: &str, file: &Path, error: &toml::de::Error) -> Co
     ConfigError { file: file.to_path_buf(), line: line(text, error.span()), text: message + &hint.unwrap_or_default() }
 }
 
-/// The value of a key that may be left out.
+/// Returns the value of an optional key, or its default.
 fn or_default<W, T>(written: Option<&Spanned<W>>, value: impl Fn(&W) -> T, default: T) -> Located<T> {
     match written {
         Some(written) => (value(written.get_ref()), Some(written.span())),
@@ -516,20 +528,20 @@ fn or_default<W, T>(written: Option<&Spanned<W>>, value: impl Fn(&W) -> T, defau
     }
 }
 
-/// An error message, if two servers share something that they can't.
+/// Returns an error message if two servers have conflicting settings.
 fn collision(one: &ServerConfig, two: &ServerConfig) -> Option<String> {
     if one.id == two.id {
-        return Some(format!("two servers have the id \"{}\"; give each its own", one.id));
+        return Some(format!("two servers have the id \"{}\"; they must differ", one.id));
     }
     if one.ring == two.ring {
-        return Some(format!("{} and {} have the same ring_position {}; give each its own", one.id, two.id, one.ring));
+        return Some(format!("{} and {} have the same ring_position {}; they must differ", one.id, two.id, one.ring));
     }
     if !one.host.eq_ignore_ascii_case(&two.host) {
         return None;
     }
     let both = |(a, port): (&str, u16), (b, _)| {
         let (one, two, host) = (one.id, two.id, &one.host);
-        format!("{a} of {one} and {b} of {two} are both {port} on {host}; give each its own")
+        format!("{a} of {one} and {b} of {two} are both {port} on {host}; they must differ")
     };
     for a in one.tcp_ports() {
         if let Some(b) = two.tcp_ports().find(|b| a.1 == b.1) {
@@ -549,7 +561,8 @@ fn is_host(text: &str) -> bool {
     text.parse::<IpAddr>().is_ok() || is_name(text)
 }
 
-/// The nearest expected word in a message such as "unknown field `a`, expected one of `b`, `c`", if one is near.
+/// Returns the expected word closest to the unknown one in a message such as "unknown field `a`, expected one of `b`,
+/// `c`", if any is close enough.
 fn nearest(message: &str) -> Option<&str> {
     if !message.starts_with("unknown ") {
         return None;
@@ -560,7 +573,7 @@ fn nearest(message: &str) -> Option<&str> {
     (distance <= word.len() / 3 + 1).then_some(word)
 }
 
-/// The Levenshtein distance.
+/// Returns the Levenshtein distance between two strings.
 pub(crate) fn distance(one: &str, two: &str) -> usize {
     let two: Vec<char> = two.chars().take(100).collect();
     let mut row: Vec<usize> = (0..=two.len()).collect();

@@ -1,5 +1,4 @@
-//! A server's certificate and key: read from their files, checked against each other, and made into what every connection is answered
-//! with.
+//! A server's certificate and private key: loads them, checks that they match, and builds the TLS server configuration.
 
 use std::fmt;
 use std::path::Path;
@@ -17,30 +16,30 @@ use crate::config::{ConfigError, TlsFiles, load_secret};
 use crate::limits;
 
 const HOW_TO_MAKE: &str =
-    "it must be the private key of the servers' certificate, in PEM; `syncnetctl cert` makes both";
+    "it must contain the PEM private key of the server certificate; `syncnetctl cert` creates both";
 const DAY: i64 = 24 * 3600;
 
-/// What a server answers with.
+/// A server's TLS configuration and certificate metadata.
 #[derive(Clone, Debug)]
 pub struct Identity {
     pub config: Arc<ServerConfig>,
     pub pin: Pin,
-    /// When the certificate begins and ceases to be valid, in seconds since 1970.
+    /// The validity period (not before, not after), in seconds since the Unix epoch.
     valid: (i64, i64),
 }
 
 impl Identity {
-    /// Reads both files.
+    /// Loads the certificate and key files.
     ///
     /// # Errors
-    /// What is wrong with which of them. A certificate that has run out is none: see [`Identity::trouble`].
+    /// Returns an error that names the faulty file. An expired certificate is not an error: see [`Identity::trouble`].
     pub fn load(files: &TlsFiles) -> Result<Identity, ConfigError> {
         let error = |text: String| ConfigError { file: files.certificate.clone(), line: None, text };
         let chain = read(&files.certificate).and_then(|text| pem::certificates(&text)).map_err(error)?;
         let key = load_secret(&files.key, HOW_TO_MAKE, |text| {
             let key = pem::key(text.as_bytes())?;
             let usable = provider().key_provider.load_private_key(key);
-            usable.map_err(|error| format!("the private key can't be used: {error}; RSA, ECDSA and Ed25519 can"))
+            usable.map_err(|error| format!("unsupported private key: {error}; use RSA, ECDSA or Ed25519"))
         })?;
         let mut certified = CertifiedKey::new(chain, key);
         own_first(&mut certified);
@@ -48,27 +47,28 @@ impl Identity {
             Ok(()) | Err(Error::InconsistentKeys(InconsistentKeys::Unknown)) => {}
             Err(Error::InconsistentKeys(_)) => {
                 let key = files.key.display();
-                return Err(error(format!("the certificate isn't that of the key {key}; copy both files anew")));
+                return Err(error(format!("the certificate does not match the key {key}; copy both files again")));
             }
-            Err(broken) => return Err(error(format!("the certificate can't be read: {broken}"))),
+            Err(broken) => return Err(error(format!("cannot parse the certificate: {broken}"))),
         }
         let first = certified.cert.first();
         let (pin, valid) = first
             .and_then(|own| Pin::of(own).zip(validity(own)))
-            .ok_or_else(|| error("the certificate can't be read: its key or its dates are broken".to_string()))?;
+            .ok_or_else(|| error("cannot parse the certificate: invalid public key or validity period".to_string()))?;
         let builder = ServerConfig::builder_with_provider(provider()).with_protocol_versions(&[&version::TLS13]);
         let builder = builder.map_err(|broken| error(broken.to_string()))?;
         let resolver = Arc::new(SingleCertAndKey::from(certified));
         let mut config = builder.with_no_client_auth().with_cert_resolver(resolver);
-        // Chosen only where a client asks for a choice; native clients don't.
+        // Used only if the client offers ALPN, which native clients do not.
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
-        // Nobody resumes: a handshake costs a fraction of a millisecond, and tickets would cost every idle connection memory.
+        // Disable resumption: a handshake takes under a millisecond, and tickets would add memory to every idle
+        // connection.
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
         Ok(Identity { config: Arc::new(config), pin, valid })
     }
 
-    /// Why clients refuse the certificate at that time.
+    /// Returns the problem with the certificate's validity period at `now`, if any.
     #[must_use]
     pub fn trouble(&self, now: Timestamp) -> Option<Trouble> {
         let (from, until) = self.valid;
@@ -84,19 +84,19 @@ impl Identity {
     }
 }
 
-/// What is wrong with a certificate's time.
+/// A problem with a certificate's validity period.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Trouble {
-    /// It is over since that day.
+    /// The certificate expired on this date.
     Expired(String),
-    /// It begins on that day.
+    /// The certificate is not valid until this date.
     Early(String),
-    /// It is over on that day.
+    /// The certificate expires soon, on this date.
     Soon(String),
 }
 
 impl Trouble {
-    /// Whether clients refuse the certificate now.
+    /// Returns whether clients already reject the certificate.
     #[must_use]
     pub fn is_now(&self) -> bool {
         !matches!(self, Trouble::Soon(_))
@@ -106,11 +106,12 @@ impl Trouble {
 impl fmt::Display for Trouble {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Trouble::Expired(day) => write!(f, "the certificate has expired on {day}, and clients refuse it: renew it"),
+            Trouble::Expired(day) => write!(f, "the certificate expired on {day} and clients reject it: renew it"),
             Trouble::Early(day) => {
                 write!(
                     f,
-                    "the certificate is valid only from {day} on, and clients refuse it: is this machine's clock right?"
+                    "the certificate is not valid until {day} and clients reject it: check this machine's \
+                         clock"
                 )
             }
             Trouble::Soon(day) => write!(f, "the certificate expires on {day}: renew it"),
@@ -122,7 +123,7 @@ pub(super) fn day(second: i64) -> String {
     Timestamp::from_second(second).map_or_else(|_| second.to_string(), |time| time.strftime("%Y-%m-%d").to_string())
 }
 
-/// Some save a chain with the authority first; the server's own must be.
+/// Moves the leaf certificate to the front, as TLS requires. Some tools save the CA certificate first.
 fn own_first(certified: &mut CertifiedKey) {
     let key = certified.key.public_key();
     let is_own = |certificate: &CertificateDer<'_>| {
@@ -135,7 +136,7 @@ fn own_first(certified: &mut CertifiedKey) {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, String> {
-    pem::read(path).map_err(|error| format!("the certificate can't be read: {error}; `syncnetctl cert` makes one"))
+    pem::read(path).map_err(|error| format!("cannot read the certificate: {error}; `syncnetctl cert` creates one"))
 }
 
 pub(super) fn validity(certificate: &CertificateDer<'_>) -> Option<(i64, i64)> {

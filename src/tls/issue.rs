@@ -1,5 +1,5 @@
-//! A certificate authority of the cluster's own, and the certificate that all its servers share: for networks in which no public
-//! authority vouches for anybody. Made from the configuration, and renewed by doing the same again.
+//! Creates a private certificate authority (CA) and the certificate that all servers of a cluster share, for networks
+//! without a public CA. The names come from the configuration. Running it again renews the certificate.
 
 use std::fs::{self, DirBuilder, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -18,35 +18,35 @@ use super::identity::{day, validity};
 use super::pin::Pin;
 use crate::config::Config;
 
-/// Clocks differ.
+/// Certificates are backdated by this much to tolerate clock skew.
 const BEFORE: Duration = Duration::hours(24);
-/// Browsers take no certificate of a server that is valid for longer, whoever has signed it.
+/// The longest validity that browsers accept for a server certificate, regardless of the issuer.
 const SERVER: Duration = Duration::days(825);
-/// Every client must get a new one.
+/// Long, because replacing the CA means updating every client.
 const AUTHORITY: Duration = Duration::days(20 * 365);
 
-/// The files, in the folder that was named.
+/// File names within the output directory.
 pub const AUTHORITY_CERTIFICATE: &str = "ca.crt";
 pub const AUTHORITY_KEY: &str = "ca.key";
 pub const SERVER_CERTIFICATE: &str = "server.crt";
 pub const SERVER_KEY: &str = "server.key";
 
-/// What was made.
+/// The result of [`issue`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Issued {
     pub folder: PathBuf,
-    /// Names of the files that are new: the others were there.
+    /// The files that were written. The others already existed.
     pub files: Vec<&'static str>,
-    /// Hosts and addresses for which the servers' certificate is.
+    /// The host names and addresses that the server certificate covers.
     pub names: Vec<String>,
-    /// The last day on which it is valid.
+    /// The date on which the certificate expires.
     pub until: String,
-    /// Its key, which stays when it is renewed.
+    /// The fingerprint of the server key, which does not change on renewal.
     pub pin: Pin,
 }
 
 impl Issued {
-    /// What was made, and what goes where.
+    /// Returns a summary with installation instructions.
     #[must_use]
     pub fn text(&self) -> String {
         let Issued { folder, files, names, until, pin } = self;
@@ -54,18 +54,19 @@ impl Issued {
         let made = format!("{folder}: {files}\nThe certificate is valid until {until} for {names}.\n\n");
         if !self.files.contains(&AUTHORITY_KEY) {
             return made
-                + "Copy server.crt over the one on every server: it is used within seconds, without a restart.\n";
+                + "Copy server.crt to every server, replacing the old one. It takes effect within seconds, \
+                     without a restart.\n";
         }
         made + &format!(
-            "Every server: put server.crt and server.key beside its cluster.toml, and into that\n\n\
+            "On every server, put server.crt and server.key next to cluster.toml and add:\n\n\
              \x20 [tls]\n  certificate_file = \"server.crt\"\n  key_file = \"server.key\"\n\n\
-             Every client: give it ca.crt, and tell it --tls ca.crt, or SYNCNET_TLS=ca.crt, or tls = \"ca.crt\" in client.toml.\n\
-             Without the file it can trust the key: --tls {pin}\n\n\
-             Keep ca.key where no server is: who has it can pose as one. Renewing the certificate takes it, and this command again.\n"
+             On every client, install ca.crt and use --tls ca.crt, SYNCNET_TLS=ca.crt, or tls = \"ca.crt\" in client.toml.\n\
+             Without the file, a client can pin the server key instead: --tls {pin}\n\n\
+             Keep ca.key off the servers: anyone who has it can impersonate one. To renew, rerun this command with ca.key in place.\n"
         )
     }
 
-    /// The same for programs.
+    /// Returns the summary as JSON.
     #[must_use]
     pub fn json(&self) -> String {
         let Issued { folder, files, names, until, pin } = self;
@@ -75,12 +76,13 @@ impl Issued {
     }
 }
 
-/// Makes what is missing in the folder, and the servers' certificate anew. No key is ever replaced.
+/// Creates any missing files in `folder` and issues a new server certificate. Existing keys are never replaced.
 ///
 /// # Errors
-/// What can't be made, read or written, and what to do.
+/// Returns a message that describes the failure and how to fix it.
 pub fn issue(config: &Config, folder: &Path, now: Timestamp) -> Result<Issued, String> {
-    let now = OffsetDateTime::from_unix_timestamp(now.as_second()).map_err(|error| format!("the clock: {error}"))?;
+    let now = OffsetDateTime::from_unix_timestamp(now.as_second())
+        .map_err(|error| format!("invalid system time: {error}"))?;
     DirBuilder::new().recursive(true).mode(0o700).create(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
     let mut files = Vec::new();
     let (authority, authority_until) = authority(&config.name, folder, now, &mut files)?;
@@ -89,7 +91,7 @@ pub fn issue(config: &Config, folder: &Path, now: Timestamp) -> Result<Issued, S
         None => new_key(folder, SERVER_KEY, &mut files)?,
     };
     let names = names(config);
-    let broken = |error: rcgen::Error| format!("the certificate can't be made for {}: {error}", names.join(", "));
+    let broken = |error: rcgen::Error| format!("cannot create a certificate for {}: {error}", names.join(", "));
     let mut server = CertificateParams::new(names.clone()).map_err(broken)?;
     server.distinguished_name.push(DnType::CommonName, "SyncNet server");
     server.distinguished_name.push(DnType::OrganizationName, config.name.as_str());
@@ -105,7 +107,7 @@ pub fn issue(config: &Config, folder: &Path, now: Timestamp) -> Result<Issued, S
     Ok(Issued { folder: folder.to_path_buf(), files, names, until, pin: Pin::of_key(&key.subject_public_key_info()) })
 }
 
-/// All by which clients may call the servers.
+/// Returns every name and address that clients may use to reach the servers.
 fn names(config: &Config) -> Vec<String> {
     let is_address = |name: &&String| name.parse::<IpAddr>().is_ok_and(|ip| !ip.is_unspecified());
     let hosts = config.servers.iter().map(|server| &server.host);
@@ -120,7 +122,7 @@ fn names(config: &Config) -> Vec<String> {
     names
 }
 
-/// The authority that is there, or a new one, and until when it is valid.
+/// Loads or creates the CA, and returns it with its expiry time.
 fn authority(
     cluster: &str,
     folder: &Path,
@@ -139,56 +141,61 @@ fn authority(
             params.not_before = now - BEFORE;
             params.not_after = now + AUTHORITY;
             params.serial_number = Some(serial()?);
-            let made = params.self_signed(&key).map_err(|error| format!("the authority can't be made: {error}"))?;
+            let made =
+                params.self_signed(&key).map_err(|error| format!("cannot create the CA certificate: {error}"))?;
             write(folder, AUTHORITY_CERTIFICATE, &made.pem(), 0o644, files)?;
             (made.pem(), key)
         }
         (Some(certificate), Some(key)) => (certificate, stored_key(folder, AUTHORITY_KEY, &key)?),
         (Some(_), None) => {
             return Err(format!(
-                "{} is missing, with which certificates are signed: put it back for the renewal, or begin anew in another folder",
+                "{} is missing and is needed to sign certificates: restore it, or create a new CA in \
+                     another directory",
                 path(AUTHORITY_KEY)
             ));
         }
-        (None, Some(_)) => return Err(format!("{} is missing: put it back", path(AUTHORITY_CERTIFICATE))),
+        (None, Some(_)) => return Err(format!("{} is missing: restore it", path(AUTHORITY_CERTIFICATE))),
     };
     let broken = |text: &str| format!("{}: {text}", path(AUTHORITY_CERTIFICATE));
     let parsed = super::pem::certificates(certificate.as_bytes()).map_err(|error| broken(&error))?;
-    let own = parsed.first().ok_or_else(|| broken("there is no certificate in it"))?;
+    let own = parsed.first().ok_or_else(|| broken("the file contains no certificate"))?;
     if Pin::of(own) != Some(Pin::of_key(&key.subject_public_key_info())) {
-        return Err(broken("it isn't the certificate of ca.key; put back the one that belongs to it"));
+        return Err(broken("the certificate does not match ca.key; restore the matching certificate"));
     }
     let until = validity(own).and_then(|(_, until)| OffsetDateTime::from_unix_timestamp(until).ok());
-    let until = until.ok_or_else(|| broken("its dates can't be read"))?;
+    let until = until.ok_or_else(|| broken("cannot parse the validity period"))?;
     if until <= now {
-        return Err(broken("the authority has expired; begin anew in another folder, and give clients the new ca.crt"));
+        return Err(broken(
+            "the CA has expired; create a new one in another directory and give clients the new ca.crt",
+        ));
     }
     let issuer = Issuer::from_ca_cert_der(own, key).map_err(|error| broken(&error.to_string()))?;
     Ok((issuer, until))
 }
 
-/// Random: two certificates of an authority with the same number are refused by browsers.
+/// Returns a random serial number. Browsers reject two certificates from one CA with the same serial.
 fn serial() -> Result<SerialNumber, String> {
     let mut bytes = [0; 16];
-    getrandom::fill(&mut bytes).map_err(|error| format!("the system gives no random numbers: {error}"))?;
-    // Positive, and not 0.
+    getrandom::fill(&mut bytes).map_err(|error| format!("cannot generate random bytes: {error}"))?;
+    // Make it positive and nonzero.
     bytes[0] = bytes[0] & 0x7F | 0x40;
     Ok(SerialNumber::from_slice(&bytes))
 }
 
 fn new_key(folder: &Path, name: &'static str, files: &mut Vec<&'static str>) -> Result<KeyPair, String> {
-    // The server signs with it for every client that connects. The default, P-384, takes forty times as long.
-    let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| format!("no key can be made: {error}"))?;
+    // The server signs with this key for every connection. The default, P-384, is forty times slower.
+    let key =
+        KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| format!("cannot generate a key: {error}"))?;
     write(folder, name, &key.serialize_pem(), 0o600, files)?;
     Ok(key)
 }
 
 fn stored_key(folder: &Path, name: &str, text: &str) -> Result<KeyPair, String> {
     let place = folder.join(name);
-    KeyPair::from_pem(text).map_err(|error| format!("{}: the key can't be used: {error}", place.display()))
+    KeyPair::from_pem(text).map_err(|error| format!("{}: invalid key: {error}", place.display()))
 }
 
-/// A file's text; `None` if there is no such file.
+/// Returns a file's contents, or `None` if it does not exist.
 fn read(folder: &Path, name: &str) -> Result<Option<String>, String> {
     let path = folder.join(name);
     match fs::read_to_string(&path) {
@@ -198,7 +205,7 @@ fn read(folder: &Path, name: &str) -> Result<Option<String>, String> {
     }
 }
 
-/// Writes a file so that it is whole under its name, or not there: a server may read it at this moment.
+/// Writes a file atomically, because a running server may read it at any time.
 fn write(
     folder: &Path,
     name: &'static str,

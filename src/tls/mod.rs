@@ -1,8 +1,8 @@
-//! TLS 1.3 between clients and servers, with `rustls`: certificates and keys as people save them, whom a client trusts, and a
-//! connection that looks like its socket. No other room names `rustls`' connections. Calls the ground floor.
+//! TLS 1.3 between clients and servers, based on `rustls`. No other module uses `rustls` connections directly. Depends
+//! only on the configuration and basic utilities.
 //!
-//! [`stream`] is the connection of both sides. [`identity`] is what a server shows, read with [`pem`]; [`trust`] is what a client makes of
-//! it; [`pin`] names a key. [`issue`] makes certificates.
+//! [`stream`] wraps a socket on either side. [`identity`] loads the server's certificate, parsed by [`pem`]. [`trust`]
+//! verifies it on the client, and [`pin`] identifies a key by its fingerprint. [`issue`] creates certificates.
 
 mod error;
 pub mod identity;
@@ -19,12 +19,12 @@ use std::sync::Arc;
 
 use rustls::crypto::{CryptoProvider, ring};
 
-/// What encrypts: `ring`, which builds with a C compiler alone. It has no key exchange against quantum computers, for which `rustls` calls it
-/// deprecated; another provider is a feature in `Cargo.toml` and this line.
+/// Returns the crypto provider. `ring` needs only a C compiler to build. `rustls` deprecates it because it has no
+/// post-quantum key exchange. To switch providers, change the feature in `Cargo.toml` and this function.
 #[allow(deprecated)]
 fn provider() -> Arc<CryptoProvider> {
-    // The default prefers P-384, which costs both sides 2 ms a connection. Every client knows one of these, and nobody can make a server work
-    // with another.
+    // The default prefers P-384, which costs each side 2 ms per connection. Every client supports one of these groups,
+    // and none can force the server to use a slower one.
     let kx_groups = vec![ring::kx_group::X25519, ring::kx_group::SECP256R1];
     Arc::new(CryptoProvider { kx_groups, ..ring::default_provider() })
 }

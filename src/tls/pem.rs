@@ -1,5 +1,5 @@
-//! Certificates and private keys in PEM, as people and programs save them: with a byte-order mark, any ends of lines, and whatever text
-//! stands around the blocks. What is there instead is named, because the two files are easily mistaken for each other.
+//! Lenient PEM parsing for certificates and private keys. Accepts a byte-order mark, any line endings and text around
+//! the blocks. Errors say what the file contains instead, because the two files are easily swapped.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -12,20 +12,20 @@ use crate::limits;
 
 const SWAPPED: &str = "are certificate_file and key_file swapped?";
 
-/// A file with certificates, as far as one may be long.
+/// Reads a certificate file, up to the size limit.
 ///
 /// # Errors
-/// What the system says.
+/// Returns the I/O error.
 pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
     let mut text = Vec::new();
     File::open(file)?.take(limits::CERTIFICATE_FILE_BYTES_MAX).read_to_end(&mut text)?;
     Ok(text)
 }
 
-/// All certificates, in their order.
+/// Parses all certificates, in file order.
 ///
 /// # Errors
-/// What is there instead.
+/// Returns a description of the contents if there is no certificate.
 pub(super) fn certificates(text: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     let blocks = blocks(text)?;
     let is_key =
@@ -35,29 +35,29 @@ pub(super) fn certificates(text: &[u8]) -> Result<Vec<CertificateDer<'static>>, 
     let certificates: Vec<_> = certificates.map(|(_, der)| CertificateDer::from(der)).collect();
     match certificates.is_empty() {
         false => Ok(certificates),
-        true if has_key => Err(format!("there is a private key in it, and no certificate; {SWAPPED}")),
+        true if has_key => Err(format!("the file contains a private key but no certificate; {SWAPPED}")),
         true => {
-            Err("there is no certificate in it; it must be PEM, with a line -----BEGIN CERTIFICATE-----".to_string())
+            Err("the file contains no certificate; expected PEM with a -----BEGIN CERTIFICATE----- line".to_string())
         }
     }
 }
 
-/// The first private key.
+/// Parses the first private key.
 ///
 /// # Errors
-/// What is there instead.
+/// Returns a description of the contents if there is no usable key.
 pub(super) fn key(text: &[u8]) -> Result<PrivateKeyDer<'static>, String> {
     if is_encrypted(text) {
-        return Err("the key needs a passphrase, which nobody types when a server starts; save it without one: \
-                    openssl pkey -in OLD -out NEW"
+        return Err("the key is protected by a passphrase, which a server cannot prompt for; remove it with: openssl \
+             pkey -in OLD -out NEW"
             .to_string());
     }
     let blocks = blocks(text)?;
     let has_certificate = blocks.iter().any(|(kind, _)| *kind == SectionKind::Certificate);
     let key = blocks.into_iter().find_map(|(kind, der)| PrivateKeyDer::from_pem(kind, der));
     key.ok_or_else(|| match has_certificate {
-        true => format!("there is a certificate in it, and no private key; {SWAPPED}"),
-        false => "there is no private key in it; it must be PEM, with a line -----BEGIN PRIVATE KEY-----".to_string(),
+        true => format!("the file contains a certificate but no private key; {SWAPPED}"),
+        false => "the file contains no private key; expected PEM with a -----BEGIN PRIVATE KEY----- line".to_string(),
     })
 }
 
@@ -66,13 +66,13 @@ fn blocks(text: &[u8]) -> Result<Vec<(SectionKind, Vec<u8>)>, String> {
     let blocks: Result<Vec<_>, Error> = PemObject::pem_slice_iter(text).collect();
     blocks.map_err(|error| match error {
         Error::MissingSectionEnd { end_marker } => {
-            format!("its end is missing: there is no line {}", String::from_utf8_lossy(&end_marker).trim_end())
+            format!("the file is truncated: missing line {}", String::from_utf8_lossy(&end_marker).trim_end())
         }
-        error => format!("a block in it is broken: {error}"),
+        error => format!("invalid PEM block: {error}"),
     })
 }
 
-/// As PKCS#8 says it, or older files of OpenSSL.
+/// Detects both PKCS#8 and legacy OpenSSL key encryption.
 fn is_encrypted(text: &[u8]) -> bool {
     let text = String::from_utf8_lossy(text);
     text.contains("-----BEGIN ENCRYPTED PRIVATE KEY-----") || text.contains("Proc-Type: 4,ENCRYPTED")

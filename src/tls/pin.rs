@@ -1,4 +1,4 @@
-//! A key by its hash: what a client can be told to trust where there is no certificate authority.
+//! Public key pinning, which lets a client trust a server without a certificate authority.
 
 use std::fmt;
 
@@ -10,35 +10,39 @@ use crate::config::hex;
 
 const PREFIX: &str = "sha256:";
 
-/// The SHA-256 of a public key with its algorithm (SubjectPublicKeyInfo). It stays the same when the certificate is renewed with the key.
+/// The SHA-256 fingerprint of a public key's `SubjectPublicKeyInfo`. It does not change when the certificate is renewed
+/// with the same key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Pin([u8; 32]);
 
 impl Pin {
-    /// That of a certificate's key; `None` if the certificate can't be read.
+    /// Returns the fingerprint of a certificate's key, or `None` if the certificate cannot be parsed.
     #[must_use]
     pub fn of(certificate: &CertificateDer<'_>) -> Option<Pin> {
         let key = ParsedCertificate::try_from(certificate).ok()?.subject_public_key_info();
         Some(Pin::of_key(key.as_ref()))
     }
 
-    /// That of a public key with its algorithm, in DER.
+    /// Returns the fingerprint of a DER-encoded `SubjectPublicKeyInfo`.
     #[must_use]
     pub fn of_key(key: &[u8]) -> Pin {
         Pin(Sha256::digest(key).into())
     }
 
-    /// Reads `sha256:` and 64 hex digits of either case, also in groups as OpenSSL prints them; `None` if the text doesn't begin like that.
+    /// Parses `sha256:` followed by 64 hex digits in either case, optionally grouped as OpenSSL prints them. Returns
+    /// `None` if the prefix is missing.
     ///
     /// # Errors
-    /// What is wrong with the digits.
+    /// Returns a message if the digits are invalid.
     #[must_use]
     pub fn read(text: &str) -> Option<Result<Pin, String>> {
         let is_ours = text.get(..PREFIX.len()).is_some_and(|start| start.eq_ignore_ascii_case(PREFIX));
         let digits = text.get(PREFIX.len()..).filter(|_| is_ours)?;
         let digits: Vec<u8> = digits.bytes().filter(|byte| !matches!(byte, b':' | b'-' | b' ')).collect();
         let pin = hex(&digits).and_then(|bytes| bytes.try_into().ok()).map(Pin);
-        Some(pin.ok_or_else(|| format!("{text:?} must have 64 hex digits behind {PREFIX}, and has {}", digits.len())))
+        Some(pin.ok_or_else(|| {
+            format!("{text:?} must have 64 hex digits after {PREFIX} (found {} characters)", digits.len())
+        }))
     }
 }
 
@@ -54,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pin_is_read_as_people_write_it() {
+    fn parses_common_fingerprint_formats() {
         let digits = "00ff".repeat(16);
         let pin = Pin::read(&format!("sha256:{digits}")).unwrap().unwrap();
         assert_eq!(pin.to_string(), format!("sha256:{digits}"));

@@ -1,7 +1,7 @@
-//! A connection that is plain or TLS, and looks like its socket. It works with a socket that blocks and with one that doesn't.
+//! A plaintext or TLS connection with the interface of its socket, which may be blocking or non-blocking.
 //!
-//! TLS takes bytes that the socket may not take yet. It takes no others before those are gone, so a connection holds one record at most,
-//! and whoever has nothing more to write calls `flush` until nothing is held.
+//! The TLS layer may accept bytes that the socket cannot take yet. It accepts no more until those are sent, so at most
+//! one record is buffered. After its last write, the caller must call `flush` until nothing is buffered.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerCon
 use super::error::explain;
 use crate::limits;
 
-/// A socket, and what encrypts if anything does.
+/// A socket with an optional TLS session.
 #[derive(Debug)]
 pub struct Stream<S> {
     pub socket: S,
@@ -20,24 +20,24 @@ pub struct Stream<S> {
 }
 
 impl<S> Stream<S> {
-    /// One without TLS.
+    /// Creates a plaintext stream.
     pub fn plain(socket: S) -> Stream<S> {
         Stream { socket, tls: None }
     }
 
-    /// A client's side.
+    /// Creates a client-side TLS stream.
     ///
     /// # Errors
-    /// If the parameters don't fit together.
+    /// Fails if the TLS configuration is inconsistent.
     pub fn client(socket: S, config: Arc<ClientConfig>, name: ServerName<'static>) -> io::Result<Stream<S>> {
         let tls = ClientConnection::new(config, name).map_err(io::Error::other)?;
         Ok(Stream { socket, tls: Some(bounded(tls.into())) })
     }
 
-    /// Goes on with TLS, as a server.
+    /// Switches to TLS as the server.
     ///
     /// # Errors
-    /// If the parameters don't fit together.
+    /// Fails if the TLS configuration is inconsistent.
     pub fn begin(&mut self, config: Arc<ServerConfig>) -> io::Result<()> {
         let tls = ServerConnection::new(config).map_err(io::Error::other)?;
         self.tls = Some(bounded(tls.into()));
@@ -49,13 +49,13 @@ impl<S> Stream<S> {
         self.tls.is_some()
     }
 
-    /// Whether the sides haven't agreed on keys yet.
+    /// Returns whether the TLS handshake is still in progress.
     #[must_use]
     pub fn is_shaking(&self) -> bool {
         self.tls.as_ref().is_some_and(|tls| tls.is_handshaking())
     }
 
-    /// Whether bytes are held that the socket has not taken.
+    /// Returns whether output is buffered that the socket has not accepted yet.
     #[must_use]
     pub fn holds(&self) -> bool {
         self.tls.as_ref().is_some_and(|tls| tls.wants_write())
@@ -63,10 +63,11 @@ impl<S> Stream<S> {
 }
 
 impl<S: Read + Write> Stream<S> {
-    /// Takes bytes that somebody else has read from the socket. No more than the beginning of a handshake: there is no place for data.
+    /// Processes bytes that the caller has already read from the socket. They must be only the start of a handshake,
+    /// because there is no buffer for application data.
     ///
     /// # Errors
-    /// What is wrong with them.
+    /// Fails if the bytes are not valid TLS.
     pub fn feed(&mut self, mut bytes: &[u8]) -> io::Result<()> {
         let Some(tls) = &mut self.tls else { return Ok(()) };
         while !bytes.is_empty() {
@@ -76,24 +77,25 @@ impl<S: Read + Write> Stream<S> {
         Ok(())
     }
 
-    /// Says that nothing more will be written. The other side can then tell an end from a connection that was cut.
+    /// Sends `close_notify`, so that the peer can distinguish a clean close from a truncated connection.
     pub fn finish(&mut self) {
         if let Some(tls) = &mut self.tls {
             tls.send_close_notify();
-            // The socket has just taken everything before these few bytes; if it is broken, nobody misses them.
+            // The socket has just accepted all earlier output. If it has failed since, the alert does not matter.
             let _ = push(tls, &mut self.socket);
         }
     }
 }
 
 impl<S: Read + Write> Read for Stream<S> {
-    /// As the socket does it. [`ErrorKind::Interrupted`] says that bytes came which were none of the data: read again.
+    /// Reads like the socket. [`ErrorKind::Interrupted`] means that the received bytes were not application data, and
+    /// the caller should read again.
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let Some(tls) = &mut self.tls else { return self.socket.read(out) };
         if let Some(read) = decrypted(tls, out) {
             return read;
         }
-        // The other side may be waiting for what is held. Whether the socket is broken is found by reading.
+        // The peer may be waiting for the buffered output. A socket error shows up in the read below.
         let _ = push(tls, &mut self.socket);
         tls.read_tls(&mut self.socket)?;
         advance(tls, &mut self.socket)?;
@@ -102,15 +104,15 @@ impl<S: Read + Write> Read for Stream<S> {
 }
 
 impl<S: Read + Write> Write for Stream<S> {
-    /// As the socket does it. What is taken may be held: see [`Stream::holds`].
+    /// Writes like the socket. Accepted bytes may remain buffered: see [`Stream::holds`].
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let Some(tls) = &mut self.tls else { return self.socket.write(bytes) };
         push(tls, &mut self.socket)?;
         match tls.writer().write(bytes)? {
-            // Only before the handshake is done, and nobody has that much to say then.
+            // Happens only if the buffer fills during the handshake, when callers send very little.
             0 if !bytes.is_empty() => Err(ErrorKind::WouldBlock.into()),
             taken => {
-                // These bytes are taken, whatever becomes of them now; the next call tells.
+                // The bytes are accepted either way. The next call reports any socket error.
                 let _ = push(tls, &mut self.socket);
                 Ok(taken)
             }
@@ -130,17 +132,17 @@ fn bounded(mut tls: Connection) -> Box<Connection> {
     Box::new(tls)
 }
 
-/// What was decrypted and not read; `None` if there is nothing now.
+/// Reads buffered plaintext. Returns `None` if there is none.
 fn decrypted(tls: &mut Connection, out: &mut [u8]) -> Option<io::Result<usize>> {
     match tls.reader().read(out) {
         Err(error) if error.kind() == ErrorKind::WouldBlock => None,
-        // Cut off without a word. Frames and requests say by themselves whether they are whole.
+        // Closed without `close_notify`. This is safe because frames and requests are self-delimiting.
         Err(error) if error.kind() == ErrorKind::UnexpectedEof => Some(Ok(0)),
         read => Some(read),
     }
 }
 
-/// Makes what it can of the bytes that came, and sends what that asks for: also after an error, of which the other side is told.
+/// Processes received records and sends any resulting output, including the alert after an error.
 fn advance(tls: &mut Connection, socket: &mut impl Write) -> io::Result<()> {
     let advanced = tls.process_new_packets();
     let _ = push(tls, socket);

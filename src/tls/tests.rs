@@ -1,4 +1,4 @@
-//! Certificates as people have them, and what both sides make of them.
+//! Tests for loading, issuing and renewing certificates.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -22,7 +22,7 @@ fn files(folder: &Path) -> TlsFiles {
     TlsFiles { certificate: folder.join("server.crt"), key: folder.join("server.key") }
 }
 
-/// A folder with the certificates of a cluster on this machine, and where a server finds its own.
+/// Issues certificates for a local cluster in a temporary directory, and returns it with the server's file paths.
 pub(crate) fn issued() -> (TempDir, TlsFiles) {
     let folder = tempfile::tempdir().unwrap();
     issue(&config(""), folder.path(), Timestamp::now()).unwrap();
@@ -35,7 +35,7 @@ fn refusal(files: &TlsFiles) -> String {
 }
 
 #[test]
-fn files_are_read_as_editors_and_mail_programs_save_them() {
+fn accepts_bom_crlf_and_surrounding_text() {
     let (_folder, files) = issued();
     let pin = Identity::load(&files).unwrap().pin;
     for file in [&files.certificate, &files.key] {
@@ -46,7 +46,7 @@ fn files_are_read_as_editors_and_mail_programs_save_them() {
 }
 
 #[test]
-fn a_chain_may_begin_with_the_authority() {
+fn accepts_a_chain_with_the_ca_first() {
     let (folder, files) = issued();
     let pin = Identity::load(&files).unwrap().pin;
     let own = fs::read_to_string(&files.certificate).unwrap();
@@ -55,11 +55,12 @@ fn a_chain_may_begin_with_the_authority() {
 }
 
 #[test]
-fn what_is_wrong_with_a_file_is_named_with_the_cause() {
+fn errors_name_the_file_and_the_cause() {
     let (_folder, files) = issued();
     let swapped = TlsFiles { certificate: files.key.clone(), key: files.certificate.clone() };
     assert!(
-        refusal(&swapped).contains("server.key: there is a private key in it") && refusal(&swapped).contains("swapped")
+        refusal(&swapped).contains("server.key: the file contains a private key")
+            && refusal(&swapped).contains("swapped")
     );
     let key = fs::read_to_string(&files.key).unwrap();
     let with_key = |text: &str| {
@@ -67,25 +68,26 @@ fn what_is_wrong_with_a_file_is_named_with_the_cause() {
         refusal(&files)
     };
     assert!(
-        with_key(&fs::read_to_string(&files.certificate).unwrap()).contains("server.key: there is a certificate in it")
+        with_key(&fs::read_to_string(&files.certificate).unwrap())
+            .contains("server.key: the file contains a certificate")
     );
     assert!(with_key(&key.replace("PRIVATE", "ENCRYPTED PRIVATE")).contains("passphrase"));
-    assert!(with_key("none").contains("server.key: there is no private key in it"));
-    assert!(with_key(key.split("-----END").next().unwrap()).contains("its end is missing"));
+    assert!(with_key("none").contains("server.key: the file contains no private key"));
+    assert!(with_key(key.split("-----END").next().unwrap()).contains("the file is truncated"));
     let (_other, others) = issued();
     assert!(
         with_key(&fs::read_to_string(&others.key).unwrap())
-            .contains("server.crt: the certificate isn't that of the key")
+            .contains("server.crt: the certificate does not match the key")
     );
     fs::write(&files.key, &key).unwrap();
     fs::set_permissions(&files.key, fs::Permissions::from_mode(0o644)).unwrap();
     assert!(refusal(&files).contains("chmod 600"));
     fs::remove_file(&files.certificate).unwrap();
-    assert!(refusal(&files).contains("`syncnetctl cert` makes one"));
+    assert!(refusal(&files).contains("`syncnetctl cert` creates one"));
 }
 
 #[test]
-fn a_certificate_tells_when_its_time_is_over() {
+fn reports_validity_period_problems() {
     let folder = tempfile::tempdir().unwrap();
     let made = Timestamp::from_second(1_800_000_000).unwrap();
     let issued = issue(&config(""), folder.path(), made).unwrap();
@@ -97,13 +99,13 @@ fn a_certificate_tells_when_its_time_is_over() {
 }
 
 #[test]
-fn certificates_are_renewed_with_the_keys_that_are_there() {
+fn renewal_reuses_the_existing_keys() {
     let folder = tempfile::tempdir().unwrap();
     let config = config("\n[http]\nnames = [\"chat.example.org\", \"LOCALHOST\"]\n");
     let first = issue(&config, folder.path(), Timestamp::now()).unwrap();
     assert_eq!(first.files, ["ca.key", "ca.crt", "server.key", "server.crt"]);
     let key = rcgen::KeyPair::from_pem(&fs::read_to_string(folder.path().join("server.key")).unwrap()).unwrap();
-    assert_eq!(key.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256, "others hold up the server");
+    assert_eq!(key.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256, "other algorithms are too slow for the event loop");
     assert_eq!(first.names, ["127.0.0.1", "chat.example.org", "localhost", "::1"]);
     for (name, mode) in [("ca.key", 0o600), ("server.key", 0o600)] {
         assert_eq!(fs::metadata(folder.path().join(name)).unwrap().permissions().mode() & 0o777, mode, "{name}");
@@ -116,8 +118,8 @@ fn certificates_are_renewed_with_the_keys_that_are_there() {
     let number = serial();
     let second = issue(&config, folder.path(), Timestamp::now()).unwrap();
     assert_eq!((second.files, second.pin), (vec!["server.crt"], first.pin));
-    assert_ne!(serial(), number, "browsers refuse the same number twice");
-    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 4, "nothing else is left behind");
+    assert_ne!(serial(), number, "browsers reject a repeated serial number");
+    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 4, "no temporary files remain");
 
     let moved: PathBuf = folder.path().join("ca.key");
     fs::rename(&moved, folder.path().join("away")).unwrap();
@@ -125,5 +127,5 @@ fn certificates_are_renewed_with_the_keys_that_are_there() {
     let other = tempfile::tempdir().unwrap();
     issue(&config, other.path(), Timestamp::now()).unwrap();
     fs::copy(other.path().join("ca.key"), &moved).unwrap();
-    assert!(issue(&config, folder.path(), Timestamp::now()).unwrap_err().contains("isn't the certificate of ca.key"));
+    assert!(issue(&config, folder.path(), Timestamp::now()).unwrap_err().contains("does not match ca.key"));
 }

@@ -1,4 +1,5 @@
-//! Which servers a client trusts, and what it says of those that it doesn't. With TLS asked for there is no way back to plain connections.
+//! Client-side verification of server certificates, with actionable errors. A client configured for TLS never falls
+//! back to plaintext.
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -19,62 +20,62 @@ use super::pin::Pin;
 use super::stream::Stream;
 use super::{pem, provider};
 
-/// How a client verifies servers, as people write it.
+/// The user's setting for how to verify servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Verify {
-    /// Not at all: without TLS.
+    /// Do not use TLS.
     #[default]
     Off,
-    /// By the authorities that the system trusts.
+    /// Trust the system's certificate authorities.
     System,
-    /// By the authorities in a file.
+    /// Trust the certificate authorities in a file.
     Authorities(PathBuf),
-    /// By its key.
+    /// Trust a pinned public key.
     Key(Pin),
 }
 
 impl Verify {
-    /// Reads `off`, `system`, `sha256:HEX`, or else the path of a file.
+    /// Parses `off`, `system` or `sha256:HEX`. Anything else is a file path.
     ///
     /// # Errors
-    /// If a key is no key.
+    /// Fails if the text is empty or the fingerprint is malformed.
     pub fn read(text: &str) -> Result<Verify, String> {
         match text {
             "off" => Ok(Verify::Off),
             "system" => Ok(Verify::System),
             "" => {
-                Err("it is empty; give system, the FILE of an authority's certificate, sha256:HEX or off".to_string())
+                Err("the value is empty; expected system, the FILE of a CA certificate, sha256:HEX or off".to_string())
             }
             text => Pin::read(text).map_or_else(|| Ok(Verify::Authorities(text.into())), |pin| pin.map(Verify::Key)),
         }
     }
 
-    /// By the key in a server's own certificate, for whoever can read that.
+    /// Pins the key of a server certificate file, for callers that can read it.
     ///
     /// # Errors
-    /// If it can't be read.
+    /// Fails if the certificate cannot be read or parsed.
     pub fn like(certificate: &Path) -> Result<Verify, String> {
         let read = read(certificate).and_then(|text| pem::certificates(&text));
-        let pin = read.and_then(|found| found.first().and_then(Pin::of).ok_or("the certificate is broken".to_string()));
+        let pin = read.and_then(|found| found.first().and_then(Pin::of).ok_or("invalid certificate".to_string()));
         pin.map(Verify::Key).map_err(|error| format!("{}: {error}", certificate.display()))
     }
 }
 
-/// What connections to servers are made with.
+/// The TLS configuration for connections to servers.
 #[derive(Clone, Debug, Default)]
 pub struct Trust(Option<Arc<ClientConfig>>);
 
 impl Trust {
-    /// None: without TLS.
+    /// Returns the configuration for plaintext connections.
     #[must_use]
     pub fn off() -> Trust {
         Trust(None)
     }
 
-    /// Reads the certificates that are needed to verify servers like this.
+    /// Builds the configuration, loading the CA certificates that `verify` requires.
     ///
     /// # Errors
-    /// If there are none.
+    /// Fails if no usable CA certificate is found.
     pub fn new(verify: &Verify) -> Result<Trust, String> {
         let (roots, key) = match verify {
             Verify::Off => return Ok(Trust::off()),
@@ -85,7 +86,7 @@ impl Trust {
             Verify::Key(pin) => (None, Some(*pin)),
         };
         let roots = roots.map(|roots| WebPkiServerVerifier::builder_with_provider(roots.into(), provider()).build());
-        let roots = roots.transpose().map_err(|error| format!("no server can be verified: {error}"))?;
+        let roots = roots.transpose().map_err(|error| format!("cannot build the certificate verifier: {error}"))?;
         let builder = ClientConfig::builder_with_provider(provider()).with_protocol_versions(&[&version::TLS13]);
         let builder = builder.map_err(|error| error.to_string())?;
         let verifier = Arc::new(Verifier { roots, key });
@@ -94,16 +95,17 @@ impl Trust {
         Ok(Trust(Some(Arc::new(config))))
     }
 
-    /// Makes of a socket that was connected to `host:port` what is to be spoken through.
+    /// Wraps a socket connected to `address` (`host:port`), in TLS if it is enabled.
     ///
     /// # Errors
-    /// If no certificate can have that name.
+    /// Fails if the host is not a valid TLS server name.
     pub fn connect<S>(&self, socket: S, address: &str) -> io::Result<Stream<S>> {
         let Some(config) = &self.0 else { return Ok(Stream::plain(socket)) };
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
         let name = ServerName::try_from(host.to_string());
-        let name =
-            name.map_err(|_| io::Error::new(io::ErrorKind::InvalidData, format!("{WHY_TLS}{host:?} is no host name")))?;
+        let name = name.map_err(|_| {
+            io::Error::new(io::ErrorKind::InvalidData, format!("{WHY_TLS}{host:?} is not a valid host name"))
+        })?;
         Stream::client(socket, Arc::clone(config), name)
     }
 }
@@ -116,11 +118,11 @@ fn system() -> Result<RootCertStore, String> {
         return Ok(roots);
     }
     let why = found.errors.first().map_or_else(String::new, |error| format!(" ({error})"));
-    Err(format!("this system trusts no certificate authority{why}; install ca-certificates, or name a file"))
+    Err(format!("no system CA certificates found{why}; install ca-certificates, or specify a CA file"))
 }
 
 fn read(file: &Path) -> Result<Vec<u8>, String> {
-    pem::read(file).map_err(|error| format!("can't read the certificates to trust: {error}"))
+    pem::read(file).map_err(|error| format!("cannot read the CA certificates: {error}"))
 }
 
 fn authorities(file: &Path) -> Result<RootCertStore, String> {
@@ -128,12 +130,12 @@ fn authorities(file: &Path) -> Result<RootCertStore, String> {
     let mut roots = RootCertStore::empty();
     let (_, unusable) = roots.add_parsable_certificates(pem::certificates(&text)?);
     match (roots.is_empty(), unusable) {
-        (true, _) => Err("no certificate in it can be used".to_string()),
+        (true, _) => Err("the file contains no usable certificate".to_string()),
         (false, _) => Ok(roots),
     }
 }
 
-/// Verifies by authorities or by a key, and says what the server showed.
+/// Verifies a server against CAs or a pinned key. Errors include the fingerprint of the presented key.
 #[derive(Debug)]
 struct Verifier {
     roots: Option<Arc<WebPkiServerVerifier>>,
@@ -156,9 +158,10 @@ impl ServerCertVerifier for Verifier {
                 Err(error) => refusal(&error, name),
             },
             None if shown.is_some() && shown == self.key => return Ok(ServerCertVerified::assertion()),
-            None => "the server has another key than the pinned one".to_string(),
+            None => "the server's key does not match the pinned key".to_string(),
         };
-        let pin = shown.map_or_else(String::new, |pin| format!("; if this is its key, --tls {pin} trusts it"));
+        let pin =
+            shown.map_or_else(String::new, |pin| format!("; if this is the expected key, trust it with --tls {pin}"));
         Err(Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(Distrust(why + &pin))))))
     }
 
@@ -185,7 +188,7 @@ impl ServerCertVerifier for Verifier {
     }
 }
 
-/// Why a server isn't trusted, and what to do.
+/// Why a server is not trusted and how to fix it.
 #[derive(Debug)]
 struct Distrust(String);
 
@@ -200,29 +203,32 @@ impl StdError for Distrust {}
 fn refusal(error: &Error, name: &ServerName<'_>) -> String {
     let name = name.to_str();
     match error {
-        // Another authority of the same name has another key, and so "signs" badly.
+        // A different CA with the same name has a different key, which shows up as a bad signature.
         Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
-            "no authority that is trusted here has signed the server's certificate; --tls FILE names the right one (ca.crt)"
+            "the server's certificate is not signed by a trusted CA; specify the CA with --tls FILE (ca.crt)"
                 .to_string()
         }
         Error::InvalidCertificate(CertificateError::Expired | CertificateError::ExpiredContext { .. }) => {
             "the server's certificate has expired, or this machine's clock is wrong".to_string()
         }
         Error::InvalidCertificate(CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. }) => {
-            "the server's certificate isn't valid yet, or this machine's clock is wrong".to_string()
+            "the server's certificate is not valid yet, or this machine's clock is wrong".to_string()
         }
         Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. }) => {
             let names: Vec<String> = presented.iter().map(|name| bare(name)).collect();
-            format!("the server's certificate isn't for {name}, only for {}; connect to one of these", names.join(", "))
+            format!(
+                "the server's certificate is not valid for {name}, only for {}; connect to one of these",
+                names.join(", ")
+            )
         }
         Error::InvalidCertificate(CertificateError::NotValidForName) => {
-            format!("the server's certificate isn't for {name}")
+            format!("the server's certificate is not valid for {name}")
         }
-        error => format!("the server's certificate is refused: {error}"),
+        error => format!("the server's certificate was rejected: {error}"),
     }
 }
 
-/// `DnsName("chat")` without what stands around the name.
+/// Extracts `chat` from `DnsName("chat")`.
 fn bare(presented: &str) -> String {
     let inner = presented.split_once('(').and_then(|(_, rest)| rest.strip_suffix(')'));
     inner.unwrap_or(presented).trim_matches('"').to_string()
