@@ -1,4 +1,4 @@
-//! `syncnetd`: one server of a SyncNet cluster. Arguments, wiring and exit codes; the rest is in the library.
+//! `syncnetd`, a server of a SyncNet cluster. This file handles arguments, wiring and exit codes.
 
 use std::io::{ErrorKind, Write};
 use std::path::Path;
@@ -37,7 +37,8 @@ fn ended(result: Result<(), Failure>) -> ExitCode {
     }
 }
 
-/// `eprintln!` panics where nobody reads stderr, and systemd goes by the exit code.
+/// Prints an error without panicking. `eprintln!` panics if stderr is closed, which would change the exit code that
+/// systemd relies on.
 fn complain(text: &str) {
     let _ = writeln!(std::io::stderr(), "syncnetd: {text}");
 }
@@ -46,8 +47,8 @@ fn run(args: &syncnetd::Args) -> Result<(), Failure> {
     let path = config::find_config(args.config.as_deref());
     if args.config.is_none() && !path.exists() {
         return Err(Failure::Misconfigured(format!(
-            "there is neither {} here nor {}: name a configuration with --config FILE, or try three servers on this machine with \
-             `syncnetctl demo`",
+            "no configuration found at {} or {}: specify one with --config FILE, or run `syncnetctl demo` \
+                 to try a local three-server cluster",
             config::LOCAL_CONFIG,
             path.display()
         )));
@@ -60,10 +61,10 @@ fn run(args: &syncnetd::Args) -> Result<(), Failure> {
         let which = match me {
             Ok(me) => {
                 start::check(&config, me)?;
-                format!("this is {me}")
+                format!("this server: {me}")
             }
             Err(text) if args.server_id.is_some() => return Err(Failure::Misconfigured(text)),
-            // Nothing is wrong with the file; but a start on this machine needs more.
+            // The file is valid, but starting on this machine would require --server-id.
             Err(text) => text,
         };
         return print(&format!("{text}{which}\n"));
@@ -72,7 +73,7 @@ fn run(args: &syncnetd::Args) -> Result<(), Failure> {
     let data = config::data_dir(&path, args.data_dir.as_deref(), me);
     let logging = Logging::start(args.log_level, args.log_file.as_deref()).map_err(|error| {
         let file = args.log_file.as_deref().unwrap_or(Path::new("standard error"));
-        Failure::Taken(format!("the log can't be written to {}: {error}", file.display()))
+        Failure::Taken(format!("cannot write the log to {}: {error}", file.display()))
     })?;
     let result = serve(config, me, &path, &data, logging.clone());
     if let (Err(failure), true) = (&result, args.log_file.is_some()) {
@@ -82,12 +83,12 @@ fn run(args: &syncnetd::Args) -> Result<(), Failure> {
     result
 }
 
-/// To standard output. That nobody reads it (any more) is no failure.
+/// Writes to standard output. A closed pipe is not an error.
 fn print(text: &str) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
-            Err(Failure::Taken(format!("standard output can't be written: {error}")))
+            Err(Failure::Taken(format!("cannot write to standard output: {error}")))
         }
         _ => Ok(()),
     }
@@ -96,12 +97,12 @@ fn print(text: &str) -> Result<(), Failure> {
 fn serve(mut config: Config, me: ServerId, path: &Path, data: &Path, logging: Logging) -> Result<(), Failure> {
     let version = env!("CARGO_PKG_VERSION");
     config.warnings().iter().for_each(|warning| log::warn!("{warning}"));
-    log::info!("syncnetd {version} starts as {me}: configuration {}, data {}", path.display(), data.display());
+    log::info!("syncnetd {version} starting as {me}: configuration {}, data {}", path.display(), data.display());
     let mut renounced = None;
     loop {
         let start = Server::start(config.clone(), me, (path, data), renounced.as_deref(), logging.clone())?;
         let Some(server) = start else { break };
-        // Without systemd there is nobody to tell.
+        // Does nothing when not running under systemd.
         let _ = sd_notify::notify(&[sd_notify::NotifyState::Ready]);
         match server.run()? {
             Ending::Stopped => break,
@@ -116,16 +117,16 @@ fn serve(mut config: Config, me: ServerId, path: &Path, data: &Path, logging: Lo
             }
         }
     }
-    log::info!("{me} has stopped");
+    log::info!("{me} stopped");
     Ok(())
 }
 
-/// What was understood of a configuration, for `--check-config`.
+/// Returns the configuration summary for `--check-config`.
 fn understood(config: &Config, warnings: impl Iterator<Item = String>) -> String {
-    let mut text = format!("configuration is fine: {} servers in cluster \"{}\"\n", config.servers.len(), config.name);
+    let mut text = format!("configuration is valid: {} servers in cluster \"{}\"\n", config.servers.len(), config.name);
     for server in &config.servers {
         text += &format!(
-            "  {}  ring {}  clients {}  HTTP {}  servers {}  heartbeats {}\n",
+            "  {}  ring {}  clients {}  HTTP {}  peers {}  heartbeats {}\n",
             server.id,
             server.ring,
             server.address(server.client_port),
@@ -138,9 +139,9 @@ fn understood(config: &Config, warnings: impl Iterator<Item = String>) -> String
         text += &format!("  warning: {warning}\n");
     }
     let secret = match config.secrets.len() {
-        0 => "without a secret",
-        1 => "links sealed with the cluster secret",
-        _ => "links sealed with the cluster secret or the next",
+        0 => "no cluster secret",
+        1 => "peer links encrypted with the cluster secret",
+        _ => "peer links encrypted with the current or next cluster secret",
     };
     text + &format!(
         "  {secret}; election {:?}, leader {:?}, routing {:?}\n",

@@ -1,26 +1,27 @@
-//! A byte queue: bytes go in at the end and are taken from the front. It grows with the bytes that really came, never by a
-//! length that somebody announced, and gives its memory back when it is empty: most connections are idle most of the time. One that is
-//! used again and again keeps a little, since growing anew each turn costs more than what goes through.
+//! A FIFO byte buffer. It grows only with bytes actually received, never by a length that a peer announced. It frees
+//! its memory when drained, because most connections are idle most of the time. A frequently used buffer retains a
+//! small allocation, since reallocating in every loop iteration would cost more than the I/O itself.
 
-/// Memory that an empty buffer may keep.
+/// Default capacity that an empty buffer may retain.
 const KEPT_BYTES: u32 = 4096;
-/// So often it was emptied before it keeps any: a client that has said who it is and what it wants to read is idle from then on.
+/// Number of times a buffer is drained before it starts to retain memory. A typical client logs in, subscribes and then
+/// goes idle before reaching this count.
 const USES_BEFORE: u8 = 16;
 
-/// Bytes on their way in or out.
+/// A queue of bytes to be parsed or sent.
 #[derive(Debug)]
 pub struct Buffer {
-    /// `None` while it is empty, unless it is busy.
+    /// `None` while the buffer is empty, unless it is used frequently.
     memory: Option<Box<Memory>>,
     kept: u32,
-    /// How often it was emptied; no more than [`USES_BEFORE`] is counted.
+    /// Number of times the buffer was drained, saturating at [`USES_BEFORE`].
     uses: u8,
 }
 
 #[derive(Debug, Default)]
 struct Memory {
     bytes: Vec<u8>,
-    /// So many of these are taken.
+    /// Offset of the first unconsumed byte.
     start: usize,
 }
 
@@ -31,42 +32,42 @@ impl Default for Buffer {
 }
 
 impl Buffer {
-    /// An empty buffer that keeps so much of its memory when it is empty again.
+    /// Creates an empty buffer that retains up to `kept` bytes of capacity when drained.
     #[must_use]
     pub fn keeping(kept: u32) -> Buffer {
         Buffer { memory: None, kept, uses: 0 }
     }
 
-    /// Bytes that wait.
+    /// Returns the number of unconsumed bytes.
     #[must_use]
     pub fn len(&self) -> usize {
         self.pending().len()
     }
 
-    /// Whether none wait.
+    /// Returns whether all bytes have been consumed.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The bytes that wait.
+    /// Returns the unconsumed bytes.
     #[must_use]
     pub fn pending(&self) -> &[u8] {
         let memory = self.memory.as_ref();
         memory.and_then(|memory| memory.bytes.get(memory.start..)).unwrap_or_default()
     }
 
-    /// Adds bytes at the end.
+    /// Appends bytes.
     pub fn extend(&mut self, bytes: &[u8]) {
         if !bytes.is_empty() {
             self.end().extend_from_slice(bytes);
         }
     }
 
-    /// The vector to append to; what stands in it must stay.
+    /// Returns the underlying vector for appending. The caller must not modify its existing contents.
     pub fn end(&mut self) -> &mut Vec<u8> {
         let Memory { bytes, start } = &mut **self.memory.get_or_insert_default();
-        // Moving the rest to the front costs as much as it has bytes, so it is done only when at least as many were taken.
+        // Compacting is linear in the remaining bytes, so do it only once at least as many have been consumed.
         if *start > 0 && *start >= bytes.len() - *start {
             bytes.drain(..*start);
             *start = 0;
@@ -74,7 +75,7 @@ impl Buffer {
         bytes
     }
 
-    /// Takes `n` bytes from the front.
+    /// Removes `n` bytes from the front.
     pub fn consume(&mut self, n: usize) {
         let Some(memory) = &mut self.memory else { return };
         memory.start = (memory.start + n).min(memory.bytes.len());
@@ -97,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_come_out_as_they_went_in() {
+    fn preserves_byte_order() {
         let mut buffer = Buffer::default();
         let mut out = Vec::new();
         let all: Vec<u8> = (0..=255).cycle().take(10_000).collect();
@@ -112,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_buffer_gives_its_memory_back() {
+    fn drained_buffer_frees_its_memory() {
         let mut buffer = Buffer::default();
         buffer.extend(&[0; 1 << 20]);
         buffer.consume(1 << 20);

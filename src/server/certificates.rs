@@ -1,5 +1,6 @@
-//! The servers' certificate. It is read before the server listens, and again by a thread when its files change or somebody asks for it: a
-//! renewed one then counts for new connections. One that is broken or has expired is refused, and the one from before stays.
+//! Loads and reloads the server's TLS certificate. It is loaded before the server starts listening. A background thread
+//! reloads it on request or when its files change, and the new certificate applies to new connections. An invalid or
+//! expired replacement is rejected and the current certificate stays in use.
 
 use std::fs;
 use std::io;
@@ -16,22 +17,22 @@ use super::stream::Encryption;
 use crate::config::{TlsConfig, TlsFiles};
 use crate::tls::identity::Identity;
 
-/// Between two looks at the files.
+/// Interval between checks for changed files.
 const AGAIN: Duration = Duration::from_secs(1);
 
-/// How clients are answered, kept up to date.
+/// The TLS settings for client connections, kept up to date by a background thread.
 #[derive(Debug)]
 pub struct Certificates {
     encryption: Encryption,
-    /// Asks for a look at once, and what was found since; `None` without TLS.
+    /// Channels for reload requests and reloaded certificates. `None` without TLS.
     watch: Option<(Sender<()>, Receiver<Identity>)>,
 }
 
 impl Certificates {
-    /// Reads the certificate, if there is one, and begins to watch it.
+    /// Loads the certificate, if one is configured, and starts watching its files.
     ///
     /// # Errors
-    /// [`Failure::Misconfigured`] if it can't be used.
+    /// Returns [`Failure::Misconfigured`] if the certificate is unusable.
     pub fn load(config: &TlsConfig) -> Result<Certificates, Failure> {
         let Some(files) = config.files.clone() else {
             return Ok(Certificates { encryption: Encryption { identity: None, plain: config.plain }, watch: None });
@@ -41,7 +42,7 @@ impl Certificates {
         let encryption = Encryption { identity: Some(identity.config.clone()), plain: config.plain };
         let (wishes, asked) = bounded(1);
         let (news, renewed) = bounded(1);
-        log::info!("clients may use TLS; the certificate's key is {}", identity.pin);
+        log::info!("TLS enabled; certificate key fingerprint {}", identity.pin);
         let mut watched = Watched { files, identity, tried: before, last: before, warned: None };
         thread::Builder::new()
             .name("certificates".to_owned())
@@ -50,7 +51,7 @@ impl Certificates {
                     let is_asked = match asked.recv_timeout(AGAIN) {
                         Ok(()) => true,
                         Err(RecvTimeoutError::Timeout) => false,
-                        // The server is gone.
+                        // The server has shut down.
                         Err(RecvTimeoutError::Disconnected) => return,
                     };
                     if let Some(identity) = watched.look(is_asked, Timestamp::now())
@@ -60,11 +61,11 @@ impl Certificates {
                     }
                 }
             })
-            .map_err(|error| Failure::Failed(format!("no thread for the certificate: {error}")))?;
+            .map_err(|error| Failure::Failed(format!("cannot spawn certificate reload thread: {error}")))?;
         Ok(Certificates { encryption, watch: Some((wishes, renewed)) })
     }
 
-    /// How the next client is answered.
+    /// Returns the TLS settings for the next client connection.
     pub fn encryption(&mut self) -> &Encryption {
         while let Some(identity) = self.watch.as_ref().and_then(|(_, renewed)| renewed.try_recv().ok()) {
             self.encryption.identity = Some(identity.config);
@@ -72,19 +73,19 @@ impl Certificates {
         &self.encryption
     }
 
-    /// Has the files read again now.
+    /// Requests an immediate reload.
     pub fn look(&self) {
         if let Some((wishes, _)) = &self.watch {
-            // A wish that is there already is as good.
+            // A full channel means that a reload is already pending.
             let _ = wishes.try_send(());
         }
     }
 }
 
-/// What there is to say of a certificate before a server starts.
+/// Validates the certificate without starting a server. Returns a warning about its validity period, if any.
 ///
 /// # Errors
-/// [`Failure::Misconfigured`] if it can't be used.
+/// Returns [`Failure::Misconfigured`] if the certificate is unusable.
 pub fn check(config: &TlsConfig) -> Result<Option<String>, Failure> {
     let Some(files) = &config.files else { return Ok(None) };
     let identity = Identity::load(files).map_err(|error| Failure::Misconfigured(error.to_string()))?;
@@ -92,7 +93,7 @@ pub fn check(config: &TlsConfig) -> Result<Option<String>, Failure> {
     Ok(trouble.map(|trouble| format!("{}: {trouble}", files.certificate.display())))
 }
 
-/// What tells that a file was written or replaced: its number, size and time.
+/// Inode, size and modification time of a file, used to detect that it was written or replaced.
 type Stamp = Option<(u64, u64, i64, i64)>;
 
 fn stamps(files: &TlsFiles) -> [Stamp; 2] {
@@ -103,22 +104,22 @@ fn stamps(files: &TlsFiles) -> [Stamp; 2] {
     [&files.certificate, &files.key].map(|path| stamp(path).ok())
 }
 
-/// What the thread knows.
+/// State of the reload thread.
 struct Watched {
     files: TlsFiles,
-    /// What counts now.
+    /// The certificate in use.
     identity: Identity,
-    /// How the files were when they were read, or found broken.
+    /// File stamps at the last load attempt, successful or not.
     tried: [Stamp; 2],
-    /// How they were at the last look.
+    /// File stamps at the last check.
     last: [Stamp; 2],
-    /// When it was said that the certificate expires.
+    /// When the last expiry warning was logged.
     warned: Option<Timestamp>,
 }
 
 impl Watched {
-    /// Looks once: a new identity, if there is one. Files that change are read when they have been the same for two looks, since certificate and
-    /// key are replaced one after the other.
+    /// Checks the files once and returns the new identity, if any. Changed files are loaded only when they are the same
+    /// in two consecutive checks, because the certificate and key are replaced one after the other.
     fn look(&mut self, is_asked: bool, now: Timestamp) -> Option<Identity> {
         let stamps = stamps(&self.files);
         let is_settled = std::mem::replace(&mut self.last, stamps) == stamps;
@@ -141,15 +142,15 @@ impl Watched {
         let identity = match Identity::load(&self.files) {
             Ok(identity) => identity,
             Err(error) => {
-                log::error!("{error}; the certificate from before stays");
+                log::error!("{error}; keeping the current certificate");
                 return None;
             }
         };
         if let Some(trouble) = identity.trouble(now).filter(|trouble| trouble.is_now()) {
-            log::error!("{file}: {trouble}; the certificate from before stays");
+            log::error!("{file}: {trouble}; keeping the current certificate");
             return None;
         }
-        log::info!("{file} was read again: it counts for new connections; its key is {}", identity.pin);
+        log::info!("reloaded {file} for new connections; key fingerprint {}", identity.pin);
         self.warned = None;
         self.identity = identity.clone();
         Some(identity)
@@ -162,7 +163,7 @@ mod tests {
     use crate::tls::tests::issued;
 
     #[test]
-    fn a_renewed_certificate_is_taken_and_a_broken_one_is_not() {
+    fn loads_renewed_certificate_and_rejects_invalid_one() {
         let (_folder, files) = issued();
         let (_other, others) = issued();
         let now = Timestamp::now();
@@ -176,7 +177,7 @@ mod tests {
         };
         assert_eq!(pins(&mut watched), [None; 3]);
 
-        // Between the two copies the files don't belong together.
+        // Between the two copies, the certificate does not match the key.
         fs::copy(&others.certificate, &watched.files.certificate).unwrap();
         assert!(watched.look(false, now).is_none());
         fs::copy(&others.key, &watched.files.key).unwrap();
@@ -187,6 +188,6 @@ mod tests {
         assert_eq!(pins(&mut watched), [None; 3]);
         assert!(watched.look(true, now).is_none() && watched.identity.pin == second && second != first);
         fs::copy(&others.certificate, &watched.files.certificate).unwrap();
-        assert!(watched.look(true, now).is_some(), "at once if somebody asks");
+        assert!(watched.look(true, now).is_some(), "a requested reload is immediate");
     }
 }

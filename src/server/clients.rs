@@ -1,5 +1,6 @@
-//! The connections of clients: accepted up to a cap, read in turns, each a bounded amount, and sent what is theirs. A client that
-//! doesn't take its answers, or whose commands the node can't take now, is left unread; the system's buffers then hold it back.
+//! Client connections: admission up to a limit, round-robin reads with a budget per connection, and sending. The server
+//! stops reading from a client that does not consume its responses or whose commands the node cannot accept yet, so the
+//! kernel's socket buffers apply backpressure.
 
 mod allowance;
 mod hearing;
@@ -34,57 +35,57 @@ use hearing::{Next, next};
 use pacing::Pacing;
 use proxied::{Proxied, RequestGate};
 
-/// A client that says nothing is asked by the system after a minute, and given up two minutes later.
+/// TCP keepalive: probes an idle client after one minute and drops it two minutes later.
 const KEEPALIVE: TcpKeepalive =
     TcpKeepalive::new().with_time(Duration::from_secs(60)).with_interval(Duration::from_secs(20)).with_retries(6);
 
-/// For so long a native client may take nothing of what is sent to it. One that has vanished from a busy room would else keep its name for a quarter of
-/// an hour; one that was only stopped comes back, and reads on where it was.
+/// `TCP_USER_TIMEOUT` for native clients. Without it, a client that vanished from a busy room would hold its name for
+/// about 15 minutes. A client that was merely suspended reconnects and resumes where it left off.
 const UNTAKEN: Duration = Duration::from_secs(120);
 
-/// What the system is to do for a client's socket. Where it can't, the client is served all the same.
+/// Sets the options of a client socket. Failures are ignored, since the client can be served without them.
 fn set_options(socket: &SockRef, is_native: bool) {
     let _ = socket.set_tcp_user_timeout(is_native.then_some(UNTAKEN));
-    // Frames are written whole and at once; waiting for more to go with them would only delay them.
+    // Frames are written whole, so Nagle's algorithm would only delay them.
     let _ = socket.set_tcp_nodelay(true);
-    // A client whose machine is gone must not hold its place for ever. One that only reads slowly answers and stays.
+    // Frees the slot of a client whose machine is gone. A slow reader still acknowledges the probes.
     let _ = socket.set_tcp_keepalive(&KEEPALIVE);
     let _ = socket.set_send_buffer_size(limits::CLIENT_SOCKET_BYTES);
     let _ = socket.set_recv_buffer_size(limits::CLIENT_SOCKET_BYTES);
 }
 
-/// All connections of clients.
+/// The table of client connections.
 #[derive(Debug)]
 pub struct Clients {
     table: OrderedTable<ConnId, Connection<TcpStream>>,
     census: Census,
-    /// What they are answered with in TLS.
+    /// TLS settings for new connections.
     pub certificates: Certificates,
     unread: Ready,
-    /// Left unread because others had used up the turn: first in the next.
+    /// Connections skipped because the iteration's budget ran out. They go first in the next iteration.
     waiting: Ready,
     unsent: Ready,
-    /// Left unread because the node takes no more now; asked again when something else has happened.
+    /// Connections whose commands the node cannot accept yet. They are retried in the next iteration.
     held: Ready,
     pacing: Pacing,
     proxied: Proxied,
-    /// Bytes of answers that wait for all together.
+    /// Total bytes of responses queued for all clients.
     output: usize,
-    /// Bytes that came from all together and can't be used yet.
+    /// Total bytes received from all clients and not yet consumed.
     input: usize,
-    /// Up to so many of these nobody is looked for who holds them up.
+    /// `input` must exceed this before the next scan for stalled connections.
     input_looked: usize,
     complaints: Complaints,
-    /// What clients want of the server itself, and not of the node.
+    /// Pending requests that the server handles itself instead of passing them to the node.
     pub errands: Vec<(ConnId, Errand)>,
 }
 
-/// Something that a client wants of the server itself.
+/// A client request that the server handles itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Errand {
-    /// That its agent posts a message.
+    /// Post a message through a proxy session.
     Post(Box<Posting>),
-    /// The figures for monitoring.
+    /// Render the Prometheus metrics.
     Figures,
 }
 
@@ -99,7 +100,7 @@ impl Source for Node {
 }
 
 impl Clients {
-    /// None yet, and never more than `max`. Those of one network write no faster than that.
+    /// Creates an empty table for at most `max` connections, with a write rate limit per network.
     #[must_use]
     pub fn new(max: usize, messages_per_second: u32, certificates: Certificates) -> Clients {
         Clients {
@@ -120,29 +121,30 @@ impl Clients {
         }
     }
 
-    /// Whether there are bytes left to be read that the next turn must not wait for.
+    /// Returns whether input is pending, in which case the next poll must not block.
     #[must_use]
     pub fn has_unread(&self, node: &Node) -> bool {
-        // The system doesn't tell again of commands that came before the node had room for them.
+        // Readiness is edge-triggered: there is no new event for commands that arrived before the node had room.
         let most = Allowance::of(self.output).commands;
         let has_room = |id| node.accepts_commands(id, most);
         !self.unread.is_empty() || !self.waiting.is_empty() || self.held.iter().any(has_room)
     }
 
-    /// Whether there are bytes left to be sent that the next turn must not wait for.
+    /// Returns whether output is pending, in which case the next poll must not block.
     #[must_use]
     pub fn has_unsent(&self) -> bool {
         !self.unsent.is_empty()
     }
 
-    /// Whether all answers have been handed to the system; or, if nobody `waits`, all that it takes now.
+    /// Returns whether all responses have been written to their sockets. If `waits` is false, connections with a full
+    /// socket buffer are ignored.
     #[must_use]
     pub fn is_flushed(&self, waits: bool) -> bool {
         let is_flushed = |conn: &Connection<_>| conn.is_flushed() || !(waits || conn.can_send());
         self.table.values().all(is_flushed)
     }
 
-    /// A client has connected.
+    /// Registers a newly accepted connection, or rejects it.
     pub fn accept(
         &mut self,
         mut stream: TcpStream,
@@ -152,17 +154,17 @@ impl Clients {
         context: &mut Context<'_>,
     ) {
         if let Err(text) = self.admit((address.ip(), origin), node, context.now.tick) {
-            log::debug!("a client from {address} is refused: {text}");
+            log::debug!("rejected client {address}: {text}");
             let mut frame = Vec::new();
             conversation.answer(&Answer::Fatal { text }, &mut frame);
-            // One try: a socket that was just accepted has room for a line.
+            // One attempt is enough: a new socket has buffer space for a short message.
             let _ = std::io::Write::write(&mut stream, &frame);
             return;
         }
         let id = context.ids.fresh();
         let token = Token(usize::try_from(id.0).unwrap_or(usize::MAX));
         if let Err(error) = context.registry.register(&mut stream, token, Interest::READABLE | Interest::WRITABLE) {
-            log::error!("a client from {address} can't be watched: {error}");
+            log::error!("cannot register the socket of client {address}: {error}");
             self.census.leave(address.ip());
             return;
         }
@@ -173,7 +175,7 @@ impl Clients {
         self.table.insert(id, conn);
     }
 
-    /// Whether one more may come from there; why not, in words for the client.
+    /// Applies bans and connection limits to a new connection. The error is sent to the client.
     fn admit(&mut self, (address, origin): (IpAddr, Origin), node: &Node, now: Tick) -> Result<(), String> {
         if node.keeps_out(origin) {
             return Err(KEPT_OUT.to_owned());
@@ -182,7 +184,7 @@ impl Clients {
         self.census.enter(address)
     }
 
-    /// The system tells of a socket. False if it isn't one of ours.
+    /// Records a readiness event. Returns false if `id` is not a client connection.
     pub fn ready(&mut self, id: ConnId, readable: bool, writable: bool) -> bool {
         let Some(conn) = self.table.get_mut(&id) else {
             return false;
@@ -200,13 +202,13 @@ impl Clients {
         true
     }
 
-    /// Reads what is there and hands it to the node: a bounded amount from each, and from all together.
+    /// Reads requests and passes them to the node, within a budget per connection and an overall budget.
     pub fn read(&mut self, node: &mut Node, scratch: &mut [u8], context: &mut Context<'_>) {
         while let Some(id) = self.held.pop() {
             self.unread.push(id);
         }
         let mut budget = Budget::default();
-        // Those whose turn it would have been go before those who had theirs. What comes back during the turn waits for the next.
+        // Connections skipped in the last iteration go first. Those requeued during this one wait for the next.
         let (waiting, unread) = (self.waiting.len(), self.unread.len());
         for n in 0..waiting + unread {
             let list = if n < waiting { &mut self.waiting } else { &mut self.unread };
@@ -264,7 +266,7 @@ impl Clients {
                 }
                 Next::Held => return self.held.push(id),
                 Next::Paced(at) => {
-                    let text = format!("{} writes more than messages_per_second, and waits", conn.address);
+                    let text = format!("throttling {}: messages_per_second exceeded", conn.address);
                     self.complaints.warn(context.now.tick, &text);
                     if !context.timers.is_set(Alarm::Pace) {
                         context.timers.set(Alarm::Pace, at);
@@ -316,17 +318,18 @@ impl Clients {
         }
     }
 
-    /// Those that wrote too fast may go on, if it is time.
+    /// Requeues the rate-limited connections so that their limits are checked again.
     pub fn go_on(&mut self) {
         while let Some(id) = self.pacing.waiting.pop() {
             self.unread.push(id);
         }
     }
 
-    /// Makes room where clients have sent much of a message, but not all, or ask and take no answers: the older half of them is sent away. Who
-    /// sends in earnest is soon done, or comes again. Where others wait for room in the log, these few are not to blame.
+    /// Frees input buffers by disconnecting the older half (by bytes) of the stalled clients: those that have sent a
+    /// large partial message or do not read their responses. A legitimate sender finishes quickly or reconnects. Does
+    /// nothing if stalled clients hold only a small share, as when most input is waiting for room in the log.
     fn make_room(&mut self, context: &mut Context<'_>) {
-        // What comes until the next look pays for looking at every connection.
+        // Require more input before the next scan, to amortize the cost of visiting every connection.
         self.input_looked = self.input + limits::CLIENTS_INPUT_BYTES_MAX / 16;
         let holds_up = |conn: &Connection<_>| {
             let pending = conn.input.pending();
@@ -346,28 +349,28 @@ impl Clients {
                 break;
             }
             freed += bytes_of;
-            let text = "too many clients have begun a message and not ended it: connect and send it again".to_owned();
+            let text = "too many clients have incomplete messages pending; reconnect and resend the message".to_owned();
             self.end(id, text, context);
         }
-        let text = "clients held up messages that they had begun; the oldest of them were sent away";
+        let text = "input buffers are full of incomplete messages; disconnected the oldest stalled clients";
         self.complaints.warn(context.now.tick, text);
     }
 
-    /// Tells a client why its connection ends, and ends it.
+    /// Sends a fatal error to a client and closes its connection.
     fn end(&mut self, id: ConnId, text: String, context: &mut Context<'_>) {
         if let Some(conn) = self.table.get_mut(&id) {
-            log::debug!("a client from {} is told: {text}", conn.address);
+            log::debug!("closing connection from {}: {text}", conn.address);
             conn.last_words = Some(Box::new(Answer::Fatal { text }));
             self.closing(id, context);
         }
     }
 
-    /// An answer for a client.
+    /// Queues a response for a client.
     pub fn reply(&mut self, id: ConnId, answer: &Answer) {
         self.tell(id, |conn| conn.answer(answer));
     }
 
-    /// The figures that a client has asked for.
+    /// Queues the rendered metrics for the client that requested them.
     pub fn show(&mut self, id: ConnId, figures: &str) {
         self.tell(id, |conn| conn.show(figures));
     }
@@ -384,14 +387,14 @@ impl Clients {
         }
     }
 
-    /// How many connections came through each door.
+    /// Returns the number of connections per protocol.
     pub fn by_door(&self) -> [(&'static str, usize); 2] {
         let over_http = |conn: &&Connection<_>| matches!(conn.conversation, Conversation::Web(_));
         let http = self.table.values().filter(over_http).count();
         [("native", self.table.len() - http), ("http", http)]
     }
 
-    /// What fills up, and how far, as parts of one.
+    /// Returns the utilization of each bounded resource, from 0 to 1.
     pub fn fullness(&self) -> [(&'static str, f64); 3] {
         [
             ("connections", self.census.fullness()),
@@ -400,7 +403,7 @@ impl Clients {
         ]
     }
 
-    /// Looks after those who follow rooms over HTTP.
+    /// Runs the periodic keepalive of every HTTP connection.
     pub fn pulse(&mut self, now: Now) {
         let followers = self.table.iter().filter(|(_, conn)| matches!(conn.conversation, Conversation::Web(_)));
         for id in followers.map(|(id, _)| *id).collect::<Vec<_>>() {
@@ -408,7 +411,7 @@ impl Clients {
         }
     }
 
-    /// Closes proxied connections that a ban has come to cover.
+    /// Closes proxied connections that are covered by a new ban.
     pub(super) fn close_banned(&mut self, node: &Node, context: &mut Context<'_>) {
         for id in self.proxied.banned(node) {
             self.end(id, KEPT_OUT.to_string(), context);
@@ -426,7 +429,7 @@ impl Clients {
         }
     }
 
-    /// A client's subscriptions may have something.
+    /// Notes that a client's subscriptions may have new events.
     pub fn deliver(&mut self, id: ConnId) {
         if let Some(conn) = self.table.get_mut(&id) {
             conn.delivering = true;
@@ -436,7 +439,7 @@ impl Clients {
         }
     }
 
-    /// Closes a connection once its answers are sent.
+    /// Closes a connection once its pending responses are sent.
     pub fn closing(&mut self, id: ConnId, context: &mut Context<'_>) {
         if let Some(conn) = self.table.get_mut(&id)
             && matches!(conn.state, State::New | State::Open)
@@ -451,7 +454,7 @@ impl Clients {
         }
     }
 
-    /// A client has not said in time what it must.
+    /// Handles a client that has not completed its hello or request in time.
     pub fn hello_timeout(&mut self, id: ConnId, context: &mut Context<'_>) {
         let Some(conn) = self.table.get_mut(&id) else { return };
         conn.is_timed = false;
@@ -463,8 +466,8 @@ impl Clients {
         }
     }
 
-    /// Sends what waits: to each client its answers, and then a slice of the rooms that it follows. `budget` is what may still be
-    /// sent in this turn; those for whom nothing is left of it are the first in the next.
+    /// Sends each client its responses, followed by events from its subscribed rooms. `budget` is what remains for this
+    /// iteration. Clients that it does not cover go first in the next one.
     pub fn flush(&mut self, node: &mut Node, budget: &mut SendBudget, context: &mut Context<'_>) {
         for _ in 0..self.unsent.len() {
             if budget.bytes == 0 || budget.connections == 0 {
@@ -486,14 +489,14 @@ impl Clients {
                 }
                 Sent::More => self.unsent.push(id),
                 Sent::All if conn.state == State::Closing || conn.conversation.is_over() => {
-                    // Our end is announced, and the socket lives on for a moment: to close it with bytes unread would make the
-                    // system throw away what was said last.
+                    // Shut down the write side and linger: closing a socket with unread input makes the kernel discard
+                    // the data sent last.
                     conn.state = State::Lingering;
                     conn.stream.finish();
                     let _ = conn.stream.socket().shutdown(Shutdown::Write);
                     context.timers.set(Alarm::Linger(id), context.now.tick.after(limits::LINGER_TIMEOUT));
                 }
-                // The next request may come.
+                // Start the timeout for the next request.
                 Sent::All if !conn.is_timed => time(id, conn, context),
                 Sent::All | Sent::Blocked => {}
             }
@@ -504,7 +507,7 @@ impl Clients {
         }
     }
 
-    /// Takes a connection away, and tells the node.
+    /// Removes a connection and notifies the node.
     pub fn gone(&mut self, id: ConnId, node: &mut Node, context: &mut Context<'_>) {
         let Some(mut conn) = self.table.remove(&id) else { return };
         self.output -= conn.waiting();
@@ -520,7 +523,7 @@ impl Clients {
     }
 }
 
-/// Has a timer run for what a client must say, if there is anything.
+/// Sets or cancels the timeout for the client's hello or next request.
 fn time(id: ConnId, conn: &mut Connection<TcpStream>, context: &mut Context<'_>) {
     let patience = conn.conversation.patience();
     if let Some(patience) = patience {

@@ -1,24 +1,24 @@
-//! The only place that reads clocks. They are read once a turn (once more after a long catching up) and handed down, so that
-//! all decisions of a turn agree on the time.
+//! The server's only source of time. The clocks are read once per loop iteration (and again when catching up after a
+//! stall) and passed down, so that all decisions in an iteration agree on the time.
 
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use crate::types::{Now, Tick};
 
-/// The clocks of this process: ticks count from when it was made.
+/// The monotonic and wall clocks. Ticks count from the creation of this value.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     start: Instant,
 }
 
 impl Clock {
-    /// A clock that starts now.
+    /// Creates a clock whose tick 0 is now.
     #[must_use]
     pub fn start() -> Clock {
         Clock { start: Instant::now() }
     }
 
-    /// What the clocks say.
+    /// Reads both clocks.
     #[must_use]
     pub fn now(&self) -> Now {
         let elapsed = self.start.elapsed().as_micros();

@@ -1,14 +1,15 @@
-//! Complaints that strangers can cause, in the log: the same one at most once in a while, and with how often it came meanwhile.
+//! Rate-limited logging for warnings that untrusted clients can trigger. Each distinct warning is logged at most once
+//! per interval, with the number of suppressed repeats.
 
 use std::collections::BTreeMap;
 
 use crate::limits;
 use crate::types::Tick;
 
-/// Different complaints that are remembered; more than that in one interval are counted together.
+/// Maximum number of distinct warnings tracked. Further ones in the same interval share one counter.
 const KINDS_MAX: usize = 64;
 
-/// What was complained of, when last, and how often since.
+/// Tracks when each warning was last logged and how often it has occurred since.
 #[derive(Debug, Default)]
 pub struct Complaints {
     seen: BTreeMap<String, (Tick, u64)>,
@@ -16,14 +17,14 @@ pub struct Complaints {
 }
 
 impl Complaints {
-    /// Logs a warning, unless the same was logged a short while ago.
+    /// Logs a warning unless the same one was logged recently.
     pub fn warn(&mut self, now: Tick, text: &str) {
         if let Some(line) = self.line(now, text) {
             log::warn!("{line}");
         }
     }
 
-    /// The line to be logged, if it is time for one.
+    /// Returns the line to log, or `None` if the warning is suppressed.
     fn line(&mut self, now: Tick, text: &str) -> Option<String> {
         let quiet = |last: Tick| now.since(last) < limits::COMPLAINT_INTERVAL;
         if let Some((last, times)) = self.seen.get_mut(text) {
@@ -31,7 +32,7 @@ impl Complaints {
                 *times += 1;
                 return None;
             }
-            let line = if *times > 0 { format!("{text} ({times} more of these in between)") } else { text.to_owned() };
+            let line = if *times > 0 { format!("{text} (repeated {times} more times)") } else { text.to_owned() };
             (*last, *times) = (now, 0);
             return Some(line);
         }
@@ -44,7 +45,7 @@ impl Complaints {
         }
         self.seen.insert(text.to_owned(), (now, 0));
         let others = std::mem::take(&mut self.uncounted);
-        Some(if others > 0 { format!("{text} ({others} other complaints were left out)") } else { text.to_owned() })
+        Some(if others > 0 { format!("{text} ({others} other warnings suppressed)") } else { text.to_owned() })
     }
 }
 
@@ -53,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_complaint_is_not_repeated_at_once_but_counted() {
+    fn repeated_warning_is_suppressed_and_counted() {
         let mut complaints = Complaints::default();
         assert_eq!(complaints.line(Tick(0), "a").as_deref(), Some("a"));
         assert_eq!(complaints.line(Tick(1), "a"), None);
@@ -63,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_of_different_complaints_is_bounded() {
+    fn number_of_distinct_warnings_is_bounded() {
         let mut complaints = Complaints::default();
         let logged = (0..1000).filter(|n| complaints.line(Tick(1), &n.to_string()).is_some()).count();
         assert_eq!(logged, KINDS_MAX);

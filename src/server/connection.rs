@@ -1,6 +1,6 @@
-//! One connection of a client: what came in and isn't a whole frame yet, what must go out to this client alone, and what the
-//! system last said about the socket. Items of rooms aren't copied here: they are sent straight from the shared tails, and only
-//! the rest of an item that a short write cut into is kept, so that it goes out before anything else.
+//! A single client connection: its unparsed input, its private output and its socket readiness. Room events are not
+//! copied here but sent directly from the shared room tails. Only the remainder of an event split by a short write is
+//! buffered, so that it is sent before anything else.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::IpAddr;
@@ -13,88 +13,88 @@ use crate::limits;
 use crate::talk::Answer;
 use crate::types::{ConnId, Now, Origin};
 
-/// Where the items of a connection's subscriptions come from.
+/// Supplies the encoded room events for a connection's subscriptions.
 pub trait Source {
-    /// The next whole items for the connection, or nothing now.
+    /// Returns the next complete events for the connection, if there are any.
     fn pump(&mut self, conn: ConnId) -> Option<&[u8]>;
-    /// So many bytes of that were sent. Gives what is left of the item that was cut into.
+    /// Records that `n` of those bytes were sent. Returns the remainder of the partially sent event.
     fn taken(&mut self, conn: ConnId, n: usize) -> &[u8];
 }
 
-/// How far a connection is.
+/// The lifecycle state of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// Has not said hello.
+    /// The client has not sent its hello yet.
     New,
-    /// Is served.
+    /// Requests are being served.
     Open,
-    /// Is sent what waits for it, and closed then. Nothing is read for use any more.
+    /// Pending output is being sent before closing. Input is discarded.
     Closing,
-    /// Everything was sent and the end announced; only its own end is waited for.
+    /// All output is sent and the write side is shut down. Waiting for the client to close.
     Lingering,
 }
 
-/// What reading came to.
+/// The result of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Got {
-    /// So many bytes; there may be more.
+    /// This many bytes were read. More may be available.
     Bytes(usize),
-    /// There is nothing more now; the system will tell.
+    /// No more data until the next readiness event.
     Drained,
-    /// The other side has closed, or the connection is broken.
+    /// The peer closed the connection, or it failed.
     End,
 }
 
-/// The client speaks without TLS, and must not.
+/// The client used plaintext where TLS is required.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Barred;
 
-/// What sending came to.
+/// The result of sending.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sent {
-    /// All that there was.
+    /// All pending output was sent.
     All,
-    /// The socket takes no more now; the system will tell.
+    /// The socket buffer is full until the next readiness event.
     Blocked,
-    /// The turn's share is used up.
+    /// Output remains, but this iteration's budget is exhausted.
     More,
-    /// The connection is broken.
+    /// The connection failed.
     Broken,
 }
 
-/// A connection of a client. There are thousands that are idle, so every byte counts.
+/// A client connection. A server holds thousands of idle ones, so this struct must stay small.
 #[derive(Debug)]
 pub struct Connection<S> {
-    /// From where it came.
+    /// The client's IP address.
     pub address: IpAddr,
-    /// As what that counts.
+    /// The network that the address counts toward for rate limits and bans.
     pub origin: Origin,
-    /// Its socket, plain or with TLS.
+    /// The plaintext or TLS socket.
     pub stream: Stream<S>,
-    /// How far it is.
+    /// The lifecycle state.
     pub state: State,
-    /// Bytes that came and aren't whole frames yet.
+    /// Received bytes that have not been consumed yet.
     pub input: Buffer,
-    /// Whether the socket may have bytes: the system told, and it has not been drained since.
+    /// Whether the socket was reported readable and has not been drained since.
     pub readable: bool,
-    /// Whether the other side has said that it sends no more.
+    /// Whether the client has closed its write side.
     pub ended: bool,
-    /// Whether its subscriptions may have something.
+    /// Whether the subscriptions may have events to send.
     pub delivering: bool,
-    /// Whether it was left unread because its answers pile up, or must be given first.
+    /// Whether reading is paused until pending responses are sent.
     pub choked: bool,
-    /// Whether a timer runs for what it must say.
+    /// Whether the hello or request timeout is set.
     pub is_timed: bool,
-    /// What it is told at the end, behind the answers to what it asked before.
+    /// The final error, sent after the responses to earlier requests.
     pub last_words: Option<Box<Answer>>,
-    /// How it is talked to.
+    /// The protocol state.
     pub conversation: Conversation,
     output: Buffer,
     writable: bool,
 }
 
 impl<S: Read + Write> Connection<S> {
-    /// A connection that has just come.
+    /// Wraps a newly accepted socket.
     pub fn new((address, origin): (IpAddr, Origin), stream: Stream<S>, conversation: Conversation) -> Connection<S> {
         Connection {
             address,
@@ -114,31 +114,31 @@ impl<S: Read + Write> Connection<S> {
         }
     }
 
-    /// The system says that the socket takes bytes again.
+    /// Records that the socket is writable again.
     pub fn set_writable(&mut self) {
         self.writable = true;
     }
 
-    /// Puts an answer into the output.
+    /// Queues a response.
     pub fn answer(&mut self, answer: &Answer) {
         if self.state != State::Lingering {
             self.conversation.answer(answer, self.output.end());
         }
     }
 
-    /// Puts the server's figures into the output.
+    /// Queues the rendered metrics.
     pub fn show(&mut self, figures: &str) {
         if self.state != State::Lingering {
             self.conversation.show(figures, self.output.end());
         }
     }
 
-    /// Says in the client's own protocol that it must use TLS.
+    /// Queues a "TLS required" error in the client's protocol.
     pub fn bar(&mut self) {
         self.conversation.bar(self.output.end());
     }
 
-    /// Lets the door look at what came and isn't taken yet.
+    /// Passes the unconsumed input to the protocol parser.
     pub fn hear(&mut self, now: Now) -> Next<'_> {
         let mut told = Vec::new();
         let next = self.conversation.next(self.input.pending(), now.wall_ms, &mut told);
@@ -146,7 +146,7 @@ impl<S: Read + Write> Connection<S> {
         next
     }
 
-    /// Like [`Connection::hear`], but HTTP requests have to pass the gate.
+    /// Like [`Connection::hear`], but HTTP requests must be admitted by `gate`.
     pub(super) fn hear_gated(&mut self, now: Now, gate: &mut dyn Gate) -> Next<'_> {
         let Conversation::Web(http) = &mut self.conversation else { return self.hear(now) };
         let mut response = Vec::new();
@@ -155,38 +155,38 @@ impl<S: Read + Write> Connection<S> {
         next
     }
 
-    /// Some seconds have passed.
+    /// Runs the protocol's periodic keepalive.
     pub fn pulse(&mut self, now: Now) {
         let mut told = Vec::new();
         self.conversation.pulse(now.wall_ms, &mut told);
-        // Who doesn't take what there is needs no sign of life.
+        // A client with unsent output needs no keepalive.
         if self.output.is_empty() {
             self.output.extend(&told);
         }
     }
 
-    /// Bytes for this client alone that wait to be sent.
+    /// Returns the number of queued output bytes, excluding shared room events.
     #[must_use]
     pub fn waiting(&self) -> usize {
         self.output.len()
     }
 
-    /// Whether answers pile up beyond `most` bytes: such a client isn't read from until it has taken them.
+    /// Returns whether more than `most` bytes are queued. Such a client is not read until it catches up.
     #[must_use]
     pub fn is_full(&self, most: usize) -> bool {
         self.waiting() > most
     }
 
-    /// Whether there is something to send, and the socket takes it.
+    /// Returns whether there is output to send and the socket is writable.
     #[must_use]
     pub fn can_send(&self) -> bool {
         self.writable && (!self.is_flushed() || (self.delivering && self.state == State::Open))
     }
 
-    /// Reads once, into the input (or to nowhere, if nothing is read for use any more).
+    /// Reads once into the input buffer. The data is discarded if the connection is closing.
     ///
     /// # Errors
-    /// [`Barred`].
+    /// Returns [`Barred`] if the client must use TLS and does not.
     pub fn read(&mut self, scratch: &mut [u8]) -> Result<Got, Barred> {
         Ok(match self.stream.read(scratch) {
             Ok(0) => self.end(),
@@ -203,7 +203,7 @@ impl<S: Read + Write> Connection<S> {
             }
             Err(error) if error.kind() == ErrorKind::PermissionDenied => return Err(Barred),
             Err(error) => {
-                log::debug!("a client from {} is gone: {error}", self.address);
+                log::debug!("client {} disconnected: {error}", self.address);
                 self.end()
             }
         })
@@ -215,8 +215,8 @@ impl<S: Read + Write> Connection<S> {
         Got::End
     }
 
-    /// Sends: first what is for this client alone, then slices of the shared tails. `id` is the connection's own; what is sent is taken off
-    /// `all`, the share of all connections.
+    /// Sends the connection's own output, then events from the shared room tails. `id` identifies this connection. The
+    /// bytes sent are subtracted from `all`, the budget shared by all connections.
     pub fn send(&mut self, id: ConnId, source: &mut impl Source, all: &mut usize) -> Sent {
         let mut budget = limits::SEND_BYTES_PER_TURN;
         while self.writable {
@@ -235,7 +235,8 @@ impl<S: Read + Write> Connection<S> {
                 }
                 continue;
             }
-            // What a door has to ask comes first: it may subscribe to more rooms, which are read as one.
+            // Requests generated by the protocol layer go first: they may subscribe to more rooms, which are read as
+            // one stream.
             if !self.delivering || self.state != State::Open || self.conversation.has_wishes() {
                 return Sent::All;
             }
@@ -265,14 +266,14 @@ impl<S: Read + Write> Connection<S> {
         sent
     }
 
-    /// Whether everything for this client alone is sent, and nothing that was taken is held.
+    /// Returns whether all queued output, including any buffered TLS record, has been written to the socket.
     #[must_use]
     pub fn is_flushed(&self) -> bool {
         self.output.is_empty() && !self.stream.holds()
     }
 }
 
-/// Writes once. A short write proves nothing: the caller tries again until the socket says that it takes no more.
+/// Writes once. A short write does not mean that the socket is full: the caller retries until it would block.
 pub fn write(stream: &mut impl Write, bytes: &[u8]) -> Result<usize, Sent> {
     loop {
         match stream.write(bytes) {
@@ -284,7 +285,7 @@ pub fn write(stream: &mut impl Write, bytes: &[u8]) -> Result<usize, Sent> {
     }
 }
 
-/// Sends what was taken before and is held.
+/// Writes the data buffered in the TLS layer.
 fn flush(stream: &mut impl Write) -> Result<(), Sent> {
     stream.flush().map_err(|error| unsent(&error))
 }
@@ -301,7 +302,7 @@ mod tests {
     use std::io;
     use std::net::Ipv4Addr;
 
-    /// A socket that takes `room` bytes, at most `step` at once.
+    /// A mock socket that accepts `room` bytes in total and at most `step` per write.
     #[derive(Default)]
     struct Socket {
         room: usize,
@@ -338,7 +339,7 @@ mod tests {
         }
     }
 
-    /// Items of ten bytes each.
+    /// Events of ten bytes each.
     struct Items {
         bytes: Vec<u8>,
         at: usize,
@@ -374,14 +375,14 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_never_lands_inside_an_item() {
+    fn response_is_never_sent_inside_an_event() {
         let bytes: Vec<u8> = (0..100).map(|n| b'a' + (n / 10) as u8).collect();
         let mut items = Items { bytes: bytes.clone(), at: 0 };
         let mut conn = connection(Socket { room: 25, step: 25, ..Socket::default() });
         conn.delivering = true;
         assert_eq!(send(&mut conn, &mut items), Sent::Blocked);
         conn.answer(&Answer::Pong { id: 7 });
-        assert!(!conn.can_send(), "the socket has not said that it takes more");
+        assert!(!conn.can_send(), "the socket has not become writable again");
         conn.stream.socket().room = 1000;
         conn.stream.socket().step = 3;
         conn.set_writable();
@@ -396,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn one_connection_has_only_its_share_of_a_turn() {
+    fn connection_sends_only_its_budget_per_iteration() {
         let mut items = Items { bytes: vec![b'x'; 10 * limits::SEND_BYTES_PER_TURN], at: 0 };
         let mut conn = connection(Socket { room: usize::MAX, step: 4096, ..Socket::default() });
         conn.delivering = true;
@@ -406,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_that_takes_no_answers_is_full() {
+    fn client_that_never_reads_becomes_full() {
         let mut items = Items { bytes: Vec::new(), at: 0 };
         let mut conn = connection(Socket::default());
         let text = "x".repeat(1000);
@@ -423,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn the_end_is_seen_after_the_last_bytes() {
+    fn eof_is_reported_after_the_last_bytes() {
         let mut conn = connection(Socket { incoming: b"abc".to_vec(), closed: true, ..Socket::default() });
         conn.readable = true;
         let mut scratch = [0; 2];
@@ -435,7 +436,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_after_the_end_was_told_is_dropped() {
+    fn input_is_discarded_while_closing() {
         let mut conn = connection(Socket { incoming: vec![0; 100], ..Socket::default() });
         conn.state = State::Closing;
         assert_eq!(conn.read(&mut [0; 64]), Ok(Got::Bytes(64)));

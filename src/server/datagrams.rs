@@ -1,6 +1,7 @@
-//! The UDP socket of heartbeats and elections: multicast, or unicast to every server. A datagram is a hint, and its loss or
-//! forgery must cost nothing but time: what isn't of this cluster, not authentic or a repetition is counted, complained of once
-//! in a while, and dropped; no error of this socket ends anything.
+//! The UDP socket for heartbeats and election messages, sent by multicast or by unicast to each server. Datagrams are
+//! only hints: losing or forging one must cost nothing but time. Datagrams that are from another cluster,
+//! unauthenticated or replayed are dropped, the first two with a rate-limited warning. Errors on this socket are never
+//! fatal.
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -19,30 +20,30 @@ use crate::limits;
 use crate::types::{Boot, DirectoryId, ServerId, Tick};
 use crate::wire::datagram::{Sealed, open, seal};
 
-/// Where datagrams go.
+/// How datagrams are addressed.
 #[derive(Clone, Debug)]
 pub enum Route {
-    /// To a group, over the interface of this address.
+    /// To a multicast group, through the interface with the given address.
     Multicast(SocketAddrV4, Ipv4Addr),
-    /// From this address to each server's own; those whose host is not known yet are missing.
+    /// From the given local address to each server. Servers whose hosts are not resolved yet are absent.
     Unicast(SocketAddr, BTreeMap<ServerId, SocketAddr>),
 }
 
-/// A datagram that has come.
+/// A received datagram.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Heard {
-    /// The node may have it.
+    /// A valid datagram for the node.
     Datagram(ServerId, DirectoryId, Datagram),
-    /// It is authentic, but no link has introduced the start of the server that it is from: only a hint that it is there.
+    /// An authentic datagram from a server boot that no peer link has confirmed. It only hints that the server is up.
     Unknown(ServerId),
 }
 
-/// The socket, and what is known of those who send.
+/// The heartbeat socket and the replay state of each sender.
 #[derive(Debug)]
 pub struct Datagrams {
     socket: UdpSocket,
     route: Route,
-    /// Whether datagrams may be waiting.
+    /// Whether the socket may have datagrams to read.
     pub ready: bool,
     gate: Gate,
     sequence: u64,
@@ -50,10 +51,10 @@ pub struct Datagrams {
 }
 
 impl Datagrams {
-    /// Opens the socket, and tells of datagrams under `token`.
+    /// Opens the socket and registers it under `token`.
     ///
     /// # Errors
-    /// What the system says: an address in use, an interface that isn't there.
+    /// Returns the OS error, for example if the address is in use or the interface does not exist.
     pub fn open(
         route: Route,
         secrets: Vec<Secret>,
@@ -64,9 +65,9 @@ impl Datagrams {
         let socket = match &route {
             Route::Multicast(group, interface) => {
                 let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
-                // All servers of one machine share the port; each gets every datagram of the group.
+                // Servers on the same machine share the port, and each receives every datagram sent to the group.
                 socket.set_reuse_address(true)?;
-                // Bound to the group, not to any address: unicast datagrams to the port stay out.
+                // Binding to the group address instead of the wildcard keeps out unicast datagrams to this port.
                 socket.bind(&SocketAddr::V4(*group).into())?;
                 socket.join_multicast_v4(group.ip(), interface)?;
                 socket.set_multicast_if_v4(interface)?;
@@ -92,7 +93,7 @@ impl Datagrams {
         })
     }
 
-    /// The host of a server has become known, or has moved.
+    /// Updates a server's address after its host was resolved or has changed.
     pub fn locate(&mut self, server: ServerId, addresses: &[SocketAddr]) {
         if let Route::Unicast(own, targets) = &mut self.route
             && let Some(address) = reachable(own, addresses)
@@ -101,17 +102,17 @@ impl Datagrams {
         }
     }
 
-    /// Other secrets count from now on.
+    /// Replaces the cluster secrets.
     pub fn renew(&mut self, secrets: Vec<Secret>) {
         self.gate.secrets = secrets;
     }
 
-    /// A link has made known which start of which directory a server is.
+    /// Records a server's data directory and boot, as confirmed by a peer link.
     pub fn introduce(&mut self, server: ServerId, directory: DirectoryId, boot: Boot) {
         self.gate.introduce(server, directory, boot);
     }
 
-    /// Sends a datagram to everybody, or to the one server that it is for.
+    /// Sends a datagram to all servers, or only to its addressee.
     pub fn send(&mut self, datagram: Datagram, sender: SenderIdentity, now: Tick) {
         self.sequence += 1;
         let to = match &datagram {
@@ -119,8 +120,8 @@ impl Datagrams {
             Datagram::Token { to, .. } => Some(*to),
         };
         let sealed = Sealed { sender, sequence: self.sequence, datagram };
-        // While the secret is exchanged, some servers know only the old one and some only the next: each takes the copy that it can open,
-        // and who knows both takes the first.
+        // During secret rotation, some servers have only the old secret and some only the new one. Send one copy per
+        // secret: each server accepts the first copy that it can authenticate.
         let copies = match &self.gate.secrets[..] {
             [] => vec![seal(&sealed, None)],
             secrets => secrets.iter().map(|secret| seal(&sealed, Some(secret))).collect(),
@@ -129,7 +130,7 @@ impl Datagrams {
             match &self.route {
                 Route::Multicast(group, _) => {
                     let sent = self.socket.send_to(bytes, SocketAddr::V4(*group));
-                    complain(&mut self.complaints, sent, "the group", now);
+                    complain(&mut self.complaints, sent, "the multicast group", now);
                 }
                 Route::Unicast(_, targets) => {
                     for (server, address) in targets.iter().filter(|(server, _)| to.is_none_or(|to| to == **server)) {
@@ -141,10 +142,10 @@ impl Datagrams {
         }
     }
 
-    /// Reads what is there, a bounded number.
+    /// Reads a bounded number of pending datagrams.
     pub fn read(&mut self, ours: &SenderIdentity, now: Tick) -> Vec<Heard> {
         let mut heard = Vec::new();
-        // One byte more than allowed, so that what was cut is seen to be too long.
+        // The extra byte reveals a truncated datagram as too long.
         let mut bytes = [0; limits::DATAGRAM_BYTES_MAX + 1];
         for _ in 0..limits::DATAGRAMS_PER_TURN {
             if !self.ready {
@@ -153,19 +154,19 @@ impl Datagrams {
             match self.socket.recv_from(&mut bytes) {
                 Ok((n, from)) => match self.gate.admit(bytes.get(..n).unwrap_or_default(), ours) {
                     Ok(one) => heard.extend(one),
-                    Err(why) => self.complaints.warn(now, &format!("a datagram from {} is dropped: {why}", from.ip())),
+                    Err(why) => self.complaints.warn(now, &format!("dropped datagram from {}: {why}", from.ip())),
                 },
                 Err(error) if error.kind() == ErrorKind::WouldBlock => self.ready = false,
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) => self.complaints.warn(now, &format!("datagrams can't be read: {error}")),
+                Err(error) => self.complaints.warn(now, &format!("cannot receive datagrams: {error}")),
             }
         }
         heard
     }
 }
 
-/// Of a server's addresses the one that a socket at `own` can send to: it must be of the same family, or `own` all addresses (`::`), which
-/// reaches IPv4 by mapped ones.
+/// Returns the first of a server's addresses that a socket bound to `own` can send to. The families must match, except
+/// that `::` reaches IPv4 through mapped addresses.
 #[must_use]
 pub fn reachable(own: &SocketAddr, addresses: &[SocketAddr]) -> Option<SocketAddr> {
     let same = addresses.iter().find(|address| address.is_ipv4() == own.is_ipv4()).copied();
@@ -180,13 +181,13 @@ pub fn reachable(own: &SocketAddr, addresses: &[SocketAddr]) -> Option<SocketAdd
 fn complain(complaints: &mut Complaints, sent: io::Result<usize>, to: &str, now: Tick) {
     match sent {
         Ok(_) => {}
-        // A full buffer: heartbeats come again.
+        // The send buffer is full. The next heartbeat makes up for this one.
         Err(error) if error.kind() == ErrorKind::WouldBlock => {}
-        Err(error) => complaints.warn(now, &format!("heartbeats can't be sent to {to}: {error}")),
+        Err(error) => complaints.warn(now, &format!("cannot send heartbeat to {to}: {error}")),
     }
 }
 
-/// Decides which datagrams get in.
+/// Authenticates incoming datagrams and filters out replays.
 #[derive(Debug)]
 struct Gate {
     secrets: Vec<Secret>,
@@ -196,30 +197,30 @@ struct Gate {
 
 impl Gate {
     fn introduce(&mut self, server: ServerId, directory: DirectoryId, boot: Boot) {
-        // The same start over a new link keeps its window: what it sent before doesn't count again.
+        // A new link to the same boot keeps the window, so that earlier datagrams cannot be replayed.
         if self.windows.get(&server).is_none_or(|window| window.of != (directory, boot)) {
             self.windows.insert(server, Window::new(directory, boot));
         }
     }
 
-    /// `Ok(None)`: nothing wrong with it, and nothing to do.
+    /// Returns `Ok(None)` for a datagram that is silently ignored.
     fn admit(&mut self, bytes: &[u8], ours: &SenderIdentity) -> Result<Option<Heard>, String> {
         let Sealed { sender, sequence, datagram } = open(bytes, &self.secrets).map_err(|error| error.to_string())?;
         let SenderIdentity { server, directory, boot, .. } = sender;
         if server == ours.server {
             if (directory, boot) != (ours.directory, ours.boot) {
-                return Err(format!("another process says that it is {server}"));
+                return Err(format!("another process claims to be {server}"));
             }
             return Ok(None);
         }
         if !self.servers.contains(&server) {
-            return Err(format!("{server} is not among the configured servers"));
+            return Err(format!("{server} is not a configured server"));
         }
         agree(ours, &sender)?;
         let known = self.windows.get(&server).map(|window| window.of);
         if known != Some((directory, boot)) {
-            // With a secret only an authenticated link introduces a start: a recorded datagram of an earlier one is
-            // authentic too. Without one anybody can say anything; then the latest start counts.
+            // With a secret, only an authenticated link can confirm a boot, because a recorded datagram from an earlier
+            // boot is authentic too. Without a secret nothing can be verified, so the latest boot wins.
             let older = known.is_some_and(|(known, last)| known == directory && boot < last);
             if !self.secrets.is_empty() || older {
                 return Ok(Some(Heard::Unknown(server)));
@@ -263,26 +264,29 @@ mod tests {
     }
 
     #[test]
-    fn a_recorded_heartbeat_does_not_make_a_dead_server_live() {
+    fn replayed_heartbeat_does_not_revive_a_dead_server() {
         let secret = Secret(vec![7; 32]);
         let mut gate = gate(&[&secret]);
         let ours = sender(1, 1);
         let bytes = sealed(sender(2, 4), 10, Some(&secret));
-        assert_eq!(gate.admit(&bytes, &ours), Ok(Some(Heard::Unknown(id(2)))), "no link has introduced it");
+        assert_eq!(gate.admit(&bytes, &ours), Ok(Some(Heard::Unknown(id(2)))), "no link has confirmed this boot");
         gate.introduce(id(2), DirectoryId(2), Boot(4));
         assert!(matches!(gate.admit(&bytes, &ours), Ok(Some(Heard::Datagram(..)))));
-        assert_eq!(gate.admit(&bytes, &ours), Ok(None), "a repetition");
+        assert_eq!(gate.admit(&bytes, &ours), Ok(None), "a replay");
         gate.introduce(id(2), DirectoryId(2), Boot(4));
-        assert_eq!(gate.admit(&bytes, &ours), Ok(None), "a new link doesn't open the window again");
+        assert_eq!(gate.admit(&bytes, &ours), Ok(None), "a new link does not reset the window");
         gate.introduce(id(2), DirectoryId(2), Boot(5));
         let next = sealed(sender(2, 4), 11, Some(&secret));
-        assert_eq!(gate.admit(&next, &ours), Ok(Some(Heard::Unknown(id(2)))), "of the start before");
+        assert_eq!(gate.admit(&next, &ours), Ok(Some(Heard::Unknown(id(2)))), "from the previous boot");
         let first = sealed(sender(2, 5), 1, Some(&secret));
-        assert!(matches!(gate.admit(&first, &ours), Ok(Some(Heard::Datagram(..)))), "the new start counts from 1");
+        assert!(
+            matches!(gate.admit(&first, &ours), Ok(Some(Heard::Datagram(..)))),
+            "the new boot starts at sequence 1"
+        );
     }
 
     #[test]
-    fn datagrams_are_heard_in_every_state_of_an_exchange_of_the_secret() {
+    fn datagrams_are_accepted_in_every_phase_of_secret_rotation() {
         let [old, next] = [7, 8].map(|byte| Secret(vec![byte; 32]));
         let (only_old, both, only_next) = (vec![&old], vec![&old, &next], vec![&next]);
         for (speaker, hearer) in
@@ -298,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_lost_its_disk_is_heard_again() {
+    fn server_with_a_new_data_directory_is_accepted() {
         let mut gate = gate(&[]);
         let ours = sender(1, 1);
         assert!(matches!(gate.admit(&sealed(sender(2, 9), 100, None), &ours), Ok(Some(Heard::Datagram(..)))));
@@ -307,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn a_socket_at_all_addresses_sends_to_both_families() {
+    fn ipv6_wildcard_socket_reaches_both_families() {
         let end = |text: &str| -> SocketAddr { text.parse().unwrap() };
         let hosts = [end("10.0.0.2:8020")];
         assert_eq!(reachable(&end("[::]:8020"), &hosts), Some(end("[::ffff:10.0.0.2]:8020")));
@@ -316,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn strangers_and_twins_are_dropped() {
+    fn drops_untrusted_datagrams_and_duplicate_ids() {
         let secret = Secret(vec![7; 32]);
         let mut gate = gate(&[&secret]);
         let ours = sender(1, 1);
@@ -325,7 +329,7 @@ mod tests {
         assert!(gate.admit(&sealed(sender(4, 1), 1, Some(&secret)), &ours).is_err());
         let other = SenderIdentity { members: 8, ..sender(2, 1) };
         assert!(gate.admit(&sealed(other, 1, Some(&secret)), &ours).is_err());
-        assert_eq!(gate.admit(&sealed(ours, 1, Some(&secret)), &ours), Ok(None), "our own, come back");
+        assert_eq!(gate.admit(&sealed(ours, 1, Some(&secret)), &ours), Ok(None), "our own datagram, looped back");
         let twin = SenderIdentity { directory: DirectoryId(99), ..ours };
         assert!(gate.admit(&sealed(twin, 1, Some(&secret)), &ours).unwrap_err().contains("another process"));
     }

@@ -1,5 +1,5 @@
-//! The loop's side of the worker threads of the log: what the node wants written and read is handed over, never waited for, and what
-//! the threads answer is taken each turn.
+//! The event loop's interface to the storage worker threads. Jobs are submitted without blocking, and results are
+//! collected in each iteration.
 
 use std::collections::VecDeque;
 use std::sync::mpsc;
@@ -15,24 +15,25 @@ use crate::log::{Append, ItemRef, ReadAnswer, ReadRequest};
 use crate::mailbox::TrySendError;
 use crate::types::{AppendId, LogIndex, Position, RoomId, Seq, Tick};
 
-/// What one of the threads has to say.
+/// A result from a storage worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Told {
     /// All appends up to this one are durable.
     Persisted(AppendId),
-    /// The answer to a question.
+    /// The result of a read request.
     Read(ReadAnswer),
-    /// From the housekeeper.
+    /// A result from the maintenance worker.
     Kept(Kept),
-    /// The disk failed. The process must end.
+    /// The disk failed. The process must exit.
     Failed {
-        /// What happened.
+        /// The error message.
         what: String,
     },
 }
 
-/// The worker threads, and what doesn't fit into their channels yet. The node bounds what it leaves unpersisted by less than a
-/// channel holds; the queues here are for the turn in which that isn't enough, and while they hold anything no client is read.
+/// The storage workers and the jobs that do not fit into their channels yet. The node keeps its unpersisted appends
+/// below the channel capacity, so these queues only absorb an occasional burst. Clients are not read while the workers
+/// are behind.
 #[derive(Debug)]
 pub struct LogWorkers {
     workers: LogThreads,
@@ -40,19 +41,19 @@ pub struct LogWorkers {
     appends: VecDeque<Append>,
     reads: ReaderQueue,
     jobs: VecDeque<KeepJob>,
-    /// The last append that somebody waits for.
+    /// The latest append that requested a sync.
     wanted: AppendId,
-    /// The last that is durable.
+    /// The latest durable append.
     durable: AppendId,
-    /// The append whose way to the disk is being timed, and since when: one at a time.
+    /// The append whose sync latency is being sampled, and its start time. One is sampled at a time.
     timed: Option<(AppendId, Tick)>,
     syncs: Times,
-    /// Whether a thread was found gone.
+    /// Whether a worker's channel was found disconnected.
     lost: bool,
 }
 
 impl LogWorkers {
-    /// With these threads.
+    /// Wraps the running worker threads.
     #[must_use]
     pub fn new(workers: LogThreads, keeper: KeepWorker) -> LogWorkers {
         LogWorkers {
@@ -69,7 +70,7 @@ impl LogWorkers {
         }
     }
 
-    /// To be written.
+    /// Queues an append.
     pub fn append(&mut self, append: Append, now: Tick) {
         if append.sync {
             self.wanted = append.id;
@@ -78,32 +79,32 @@ impl LogWorkers {
         self.appends.push_back(append);
     }
 
-    /// To be remembered before the next question is answered.
+    /// Queues events to be indexed before the next read is served.
     pub fn index(&mut self, items: Vec<ItemRef>) {
         self.reads.push(ReaderJob::Index(items));
     }
 
-    /// The rooms begin anew.
+    /// Queues a reset of the reader's room index to the given positions.
     pub fn seed(&mut self, rooms: Vec<(RoomId, Position, Seq)>) {
         self.reads.push(ReaderJob::Seed(rooms));
     }
 
-    /// What stands in entries up to this one isn't shown any more.
+    /// Queues a trim, which hides the contents of entries up to `index` from reads.
     pub fn trim(&mut self, index: LogIndex) {
         self.reads.push(ReaderJob::Trim(index));
     }
 
-    /// For the housekeeper.
+    /// Queues a job for the maintenance worker.
     pub fn keep(&mut self, job: KeepJob) {
         self.jobs.push_back(job);
     }
 
-    /// To be answered.
+    /// Queues a read request.
     pub fn read(&mut self, request: ReadRequest) {
         self.reads.push(ReaderJob::Read(request));
     }
 
-    /// Hands over what fits.
+    /// Moves as many queued jobs to the workers as their channels accept.
     pub fn push(&mut self) {
         let (workers, keeper) = (&self.workers, &self.keeper);
         if let Err(left) = hand_over(|| self.appends.pop_front(), |append| workers.appends.try_send(append)) {
@@ -120,36 +121,37 @@ impl LogWorkers {
         }
     }
 
-    /// Whether more was wanted than the threads have room for.
+    /// Returns whether jobs are waiting for room in the workers' channels.
     #[must_use]
     pub fn is_behind(&self) -> bool {
         !self.appends.is_empty() || self.reads.is_due()
     }
 
-    /// The last append that somebody waits for.
+    /// Returns the latest append that requested a sync.
     #[must_use]
     pub fn wanted(&self) -> AppendId {
         self.wanted
     }
 
-    /// Whether all appends up to this one are durable.
+    /// Returns whether all appends up to `last` are durable.
     #[must_use]
     pub fn is_durable(&self, last: AppendId) -> bool {
         self.durable >= last
     }
 
-    /// The next answer. A thread that is gone without a word has failed too.
+    /// Returns the next worker result. A worker that exited silently is reported as a failure.
     pub fn answer(&mut self, now: Tick) -> Option<Told> {
         loop {
             return Some(match self.workers.answers.try_recv() {
                 Ok(LogAnswer::Full { what }) => {
                     log::error!(
-                        "{what}: nothing new is acknowledged here until there is space; what there is can be read"
+                        "{what}: this server acknowledges no writes until disk space is freed; reads still \
+                             work"
                     );
                     continue;
                 }
                 Ok(LogAnswer::FullNoMore) => {
-                    log::info!("the disk has space again: writing goes on");
+                    log::info!("disk space is available again; resuming writes");
                     continue;
                 }
                 Ok(LogAnswer::Persisted(id)) => {
@@ -164,21 +166,23 @@ impl LogWorkers {
                 Err(_) => match self.keeper.answers.try_recv() {
                     Ok(Ok(kept)) => Told::Kept(kept),
                     Ok(Err(what)) => Told::Failed { what },
-                    Err(_) if self.lost => Told::Failed { what: "a thread of the log has ended".to_owned() },
+                    Err(_) if self.lost => {
+                        Told::Failed { what: "a storage worker thread exited unexpectedly".to_owned() }
+                    }
                     Err(_) => return None,
                 },
             });
         }
     }
 
-    /// Writes what is known here.
+    /// Adds the storage metrics to `page`.
     pub fn figures(&self, page: &mut Page) {
-        let help = "From the poll loop to the disk and back, sampled.";
+        let help = "Sampled latency from submitting a log append until it is durable.";
         page.times("syncnet_log_sync_seconds", help, &self.syncs);
     }
 
-    /// Ends the threads in good order, but waits no longer than `limit`: a disk that hangs must not keep a process that was told to
-    /// stop. Gives what failed, if anything did.
+    /// Stops the workers, waiting at most `limit` so that a hung disk cannot block shutdown. Returns the error message
+    /// if a worker failed.
     #[must_use]
     pub fn stop(self, limit: Duration) -> Option<String> {
         let (done, wait) = mpsc::channel();
@@ -194,14 +198,14 @@ impl LogWorkers {
                 LogAnswer::Persisted(_) | LogAnswer::Read(_) | LogAnswer::Full { .. } | LogAnswer::FullNoMore => None,
             }),
             Err(_) => {
-                log::warn!("the disk is still busy; what it holds already is safe");
+                log::warn!("timed out waiting for the disk; data that was already synced is safe");
                 None
             }
         }
     }
 }
 
-/// Sends one after the other as long as there is room. Gives back the first for which there was none.
+/// Sends jobs until the channel is full. The error contains the first job that did not fit.
 fn hand_over<T>(
     mut next: impl FnMut() -> Option<T>,
     send: impl Fn(T) -> Result<(), TrySendError<T>>,

@@ -1,19 +1,19 @@
-//! The handshake of a link between servers, without its socket: frames in, frames out, and at the end who the other is.
+//! The sans-IO handshake of a peer link. It consumes and produces frames, and yields the peer's identity.
 //!
-//! 1. The caller sends its hello, which names whom it believes to call.
-//! 2. The called answers with its own hello.
-//! 3. The caller, having both hellos, begins a Noise handshake by the cluster's secret.
-//! 4. The called answers it. From then on all is sealed.
+//! 1. The initiator sends its hello, which names the server that it expects to reach.
+//! 2. The responder replies with its own hello.
+//! 3. The initiator, now holding both hellos, starts a Noise handshake keyed by the cluster secret.
+//! 4. The responder completes it. All further traffic is encrypted.
 //!
-//! The called side proves nothing to one who hasn't proved the secret, and computes nothing costly for it. The caller waits for a second
-//! round trip instead, once a link.
+//! The responder sends no proof and does no expensive computation until the initiator has proved that it knows the
+//! secret. This costs one extra round trip per link.
 //!
-//! Without a secret, and with an older program, each side sends a proof as soon as it has the other's hello, and the link isn't sealed. A
-//! proof is a MAC by the secret over a label of the side and both hellos; without a secret it is empty, and both sides must agree on that.
-//! Either way both hellos, each with a fresh nonce, are part of what is proved: nothing can be used on another link, and nobody
-//! can make two servers believe that the other is older than it is.
+//! Without a secret, or with an older release, each side sends a proof as soon as it has the other's hello, and the
+//! link is not encrypted. The proof is a MAC, keyed by the secret, over a side label and both hellos. Without a secret
+//! it is empty, and both sides must agree on that. In both variants the proof covers both hellos, each with a fresh
+//! nonce, which prevents replay on another link and version downgrade attacks.
 //!
-//! While one secret is exchanged for another, a server has both. Links need one that both sides have.
+//! During secret rotation a server holds two secrets. A link needs one that both sides share.
 
 use crate::cluster::message::SenderIdentity;
 use crate::config::Secret;
@@ -25,60 +25,60 @@ use crate::wire::{Error, common_version};
 
 use super::sealing::{Offers, Seal, accept};
 
-/// What this server says of itself and expects of others.
+/// This server's identity and what it requires of its peers.
 #[derive(Clone, Debug)]
 pub struct Identity<'a> {
-    /// The peer protocol's versions that it speaks: (lowest, highest).
+    /// The supported peer protocol versions: (lowest, highest).
     pub versions: (u16, u16),
-    /// The cluster's name.
+    /// The cluster name, which must match on both sides.
     pub cluster_name: &'a str,
-    /// The cluster's secrets. To an older program the first is proved.
+    /// The cluster secrets. Only the first is used in proofs sent to older releases.
     pub secrets: &'a [Secret],
-    /// Who this server is.
+    /// This server's identity.
     pub sender: SenderIdentity,
-    /// All servers that may call.
+    /// The servers that are allowed to connect.
     pub servers: &'a [ServerId],
 }
 
-/// A handshake that isn't done.
+/// A handshake in progress.
 #[derive(Debug)]
 pub struct Shake {
     side: Side,
-    /// Whom this side has called.
+    /// The server that was dialed, if this side is the initiator.
     called: Option<ServerId>,
     nonce: [u8; 16],
     /// The body of our hello.
     ours: Vec<u8>,
-    /// The body of theirs, and what it says.
+    /// The body of the peer's hello and the identity that it claims.
     theirs: Option<(Vec<u8>, SenderIdentity)>,
-    /// The highest version that both speak; 0 before their hello.
+    /// The highest common protocol version, or 0 until the peer's hello arrives.
     version: u16,
-    /// Of the caller, until they are answered.
+    /// The initiator's Noise handshakes, until the responder replies.
     offers: Option<Offers>,
 }
 
-/// What a handshake has come to.
+/// The result of a successful handshake.
 #[derive(Debug)]
 pub struct Linked {
-    /// The other side.
+    /// The peer's identity.
     pub sender: SenderIdentity,
-    /// The highest version that both speak.
+    /// The highest common protocol version.
     pub version: u16,
-    /// Seals all that follows, if anything does.
+    /// The cipher for all further traffic, if the link is encrypted.
     pub seal: Option<Seal>,
 }
 
-/// Why a link can't be.
+/// The reason why a handshake failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// In words.
+    /// A human-readable message.
     pub text: String,
-    /// Whether the other should be told; not if it was the other that refused.
+    /// Whether to send the message to the peer. False if the rejection came from the peer.
     pub tell: bool,
 }
 
 impl Shake {
-    /// The caller's side; its hello goes to `out`.
+    /// Starts a handshake as the initiator and appends its hello to `out`.
     #[must_use]
     pub fn call(identity: &Identity<'_>, called: ServerId, nonce: [u8; 16], out: &mut Vec<u8>) -> Shake {
         let mut shake = Shake { called: Some(called), side: Side::Caller, ..Shake::answer(nonce) };
@@ -86,16 +86,16 @@ impl Shake {
         shake
     }
 
-    /// The side that was called: it waits for the caller's hello.
+    /// Starts a handshake as the responder, which waits for the initiator's hello.
     #[must_use]
     pub fn answer(nonce: [u8; 16]) -> Shake {
         Shake { side: Side::Called, called: None, nonce, ours: Vec::new(), theirs: None, version: 0, offers: None }
     }
 
-    /// A frame of the other side. Gives what the link is when it works; until then nothing.
+    /// Processes a frame from the peer. Returns the result once the handshake is complete.
     ///
     /// # Errors
-    /// Why the link can't be.
+    /// Returns the reason if either side rejects the link.
     pub fn take(&mut self, identity: &Identity<'_>, body: &[u8], out: &mut Vec<u8>) -> Result<Option<Linked>, Refusal> {
         let is_sealed = self.version >= SEALED && !identity.secrets.is_empty();
         let seal = match (decode_handshake(body), self.theirs()) {
@@ -117,7 +117,7 @@ impl Shake {
             }
             // Only one side has a secret.
             (Ok(Handshake::Proof { .. } | Handshake::Noise { .. }), Some(_)) => None,
-            (Ok(_), _) => return Err(refuse("a frame of the handshake came out of turn".to_owned())),
+            (Ok(_), _) => return Err(refuse("unexpected handshake frame".to_owned())),
             (Err(error), _) => return Err(refuse(error.to_string())),
         };
         match (seal, self.theirs()) {
@@ -126,13 +126,13 @@ impl Shake {
         }
     }
 
-    /// Who the other says it is; not to be believed before the handshake is done.
+    /// Returns the identity that the peer claims. It is unverified until the handshake completes.
     #[must_use]
     pub fn theirs(&self) -> Option<SenderIdentity> {
         self.theirs.as_ref().map(|(_, sender)| *sender)
     }
 
-    /// The bodies of the caller's hello and of the other's.
+    /// Returns the bodies of the initiator's and the responder's hellos.
     fn hellos(&self) -> (&[u8], &[u8]) {
         let theirs = self.theirs.as_ref().map_or(&[][..], |(body, _)| body);
         match self.side {
@@ -141,7 +141,7 @@ impl Shake {
         }
     }
 
-    /// Says what follows the hellos: both are there.
+    /// Sends this side's proof or first Noise message, once both hellos are known.
     fn prove(&mut self, identity: &Identity<'_>, out: &mut Vec<u8>) {
         let (caller, called) = self.hellos();
         let proof = match (identity.secrets, self.side) {
@@ -169,7 +169,7 @@ impl Shake {
         if secrets.is_empty() { mac.is_empty() } else { secrets.iter().any(is_right) }
     }
 
-    /// The seal, if the other side has one of the secrets.
+    /// Completes the Noise handshake. Returns `None` if the peer has none of the secrets.
     fn seal(&mut self, secrets: &[Secret], messages: &[Vec<u8>], out: &mut Vec<u8>) -> Option<Seal> {
         if self.side == Side::Caller {
             return self.offers.take()?.take_answer(messages.first()?);
@@ -196,7 +196,7 @@ impl Shake {
 
     fn check_hello(&mut self, identity: &Identity<'_>, hello: Handshake) -> Result<SenderIdentity, Refusal> {
         let Handshake::Hello { magic, versions, cluster_name, sender, to, .. } = hello else {
-            return Err(refuse("not a hello".to_owned()));
+            return Err(refuse("expected a hello frame".to_owned()));
         };
         let ours = identity.sender.server;
         if magic != MAGIC {
@@ -206,7 +206,7 @@ impl Shake {
         if cluster_name != identity.cluster_name {
             let theirs = clean(&cluster_name);
             return Err(refuse(format!(
-                "the cluster of {ours} is named \"{}\", that of {} \"{theirs}\"",
+                "cluster name mismatch: {ours} has \"{}\" but {} has \"{theirs}\"",
                 identity.cluster_name, sender.server
             )));
         }
@@ -214,39 +214,42 @@ impl Shake {
             && to != ours
         {
             return Err(refuse(format!(
-                "this is {ours}, but {to} was called: check hosts and peer ports in the configuration"
+                "expected {to} but reached {ours}: check the hosts and peer ports in the configuration"
             )));
         }
         if sender.server == ours {
-            return Err(refuse(format!("this is {ours}: another process has the same id")));
+            return Err(refuse(format!("another process uses the same id as this server ({ours})")));
         }
         if !identity.servers.contains(&sender.server) {
-            return Err(refuse(format!("{} is not among the servers in the configuration of {ours}", sender.server)));
+            return Err(refuse(format!("{} is not listed in the configuration of {ours}", sender.server)));
         }
         if let Some(called) = self.called
             && sender.server != called
         {
-            return Err(refuse(format!("{called} was called and {} has answered", sender.server)));
+            return Err(refuse(format!("expected {called} but reached {}", sender.server)));
         }
         agree(&identity.sender, &sender).map_err(refuse)?;
         Ok(sender)
     }
 }
 
-/// Whether two servers may talk at all.
+/// Checks that two servers belong to the same cluster and agree on its members.
 ///
 /// # Errors
-/// Why not.
+/// Returns a description of the mismatch.
 pub fn agree(ours: &SenderIdentity, theirs: &SenderIdentity) -> Result<(), String> {
     let (us, them) = (ours.server, theirs.server);
     if ours.cluster.0 != 0 && theirs.cluster.0 != 0 && ours.cluster != theirs.cluster {
         return Err(format!(
-            "{us} belongs to cluster {:016x} and {them} to {:016x}: one of them has a data directory of another cluster",
+            "{us} belongs to cluster {:016x} but {them} to {:016x}: one of them uses a data directory from \
+                 another cluster",
             ours.cluster.0, theirs.cluster.0
         ));
     }
     if ours.members != theirs.members {
-        return Err(format!("{us} and {them} have different sets of servers: their configurations must name the same"));
+        return Err(format!(
+            "{us} and {them} have different sets of servers: their configurations must list the same servers"
+        ));
     }
     Ok(())
 }
@@ -255,7 +258,7 @@ fn refuse(text: String) -> Refusal {
     Refusal { text, tell: true }
 }
 
-/// A stranger's text, fit for a line of the log.
+/// Makes untrusted text safe to log.
 fn clean(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(300).collect()
 }
@@ -312,10 +315,10 @@ mod tests {
         known.iter().map(|byte| Secret(vec![*byte; 32])).collect()
     }
 
-    /// The versions of the first release, and those of a program that knows notices but no seals.
+    /// The version ranges of the first release and of a release with notices but no link encryption.
     const OLD: [(u16, u16); 2] = [(3, 3), (3, 4)];
 
-    /// Takes the first frame off a stream.
+    /// Removes the first frame from a stream.
     fn next(stream: &mut Vec<u8>) -> Option<Vec<u8>> {
         let Split::Complete { body, consumed } = split(stream, limits::HANDSHAKE_BYTES_MAX) else { return None };
         let body = body.to_vec();
@@ -323,7 +326,8 @@ mod tests {
         Some(body)
     }
 
-    /// Walks both sides until both are done or one refuses. `spoil` may change each frame: whether it is the caller's, and its body.
+    /// Runs both sides until they finish or one rejects. `spoil` may modify each frame, and is passed whether the
+    /// initiator sent it and its body.
     fn shake_through(a: &House, b: &House, mut spoil: impl FnMut(bool, &mut Vec<u8>)) -> Result<[Linked; 2], Refusal> {
         let (mut to_b, mut to_a) = (Vec::new(), Vec::new());
         let mut caller = Shake::call(&a.identity(), id(2), [1; 16], &mut to_b);
@@ -339,14 +343,14 @@ mod tests {
                 ends.0 = caller.take(&a.identity(), &body, &mut to_b)?.or(ends.0);
             }
         }
-        Ok([ends.0.expect("the caller is done"), ends.1.expect("the called is done")])
+        Ok([ends.0.expect("the initiator finished"), ends.1.expect("the responder finished")])
     }
 
     fn shake(a: &House, b: &House) -> Result<[Linked; 2], Refusal> {
         shake_through(a, b, |_, _| {})
     }
 
-    /// Whether a link comes up, and whether it is sealed then, with seals that fit.
+    /// Runs a handshake and returns whether the link is encrypted. If so, checks that the ciphers match.
     fn is_sealed(a: &House, b: &House) -> Result<bool, String> {
         let [caller, called] = shake(a, b).map_err(|refusal| refusal.text)?;
         assert_eq!((caller.sender, called.sender), (b.sender, a.sender));
@@ -365,7 +369,7 @@ mod tests {
     const NOT_AUTHENTIC: &str = "the proof of the cluster secret is wrong or missing";
 
     #[test]
-    fn servers_with_a_secret_seal_their_link_as_soon_as_both_can() {
+    fn link_is_encrypted_when_both_sides_have_the_secret_and_support_it() {
         for a in [OLD[0], OLD[1], VERSIONS] {
             for b in [OLD[0], OLD[1], VERSIONS] {
                 let sealed = is_sealed(&House::with(1, a, &[7]), &House::with(2, b, &[7]));
@@ -380,8 +384,8 @@ mod tests {
     }
 
     #[test]
-    fn all_links_come_up_in_every_state_of_an_exchange_of_the_secret() {
-        // One server after the other learns the next secret, and then one after the other forgets the old one.
+    fn links_come_up_in_every_phase_of_secret_rotation() {
+        // The servers add the new secret one by one, then remove the old one one by one.
         let (old, both, next) = (&[7][..], &[7, 8][..], &[8][..]);
         for pair in [[old, old], [old, both], [both, both], [both, next], [next, next]] {
             for [a, b] in [pair, [pair[1], pair[0]]] {
@@ -389,7 +393,7 @@ mod tests {
                 assert_eq!(sealed, Ok(true), "{a:?} calls {b:?}");
             }
         }
-        // Older programs know only one secret: links to them stay up until the old one is forgotten.
+        // Older releases hold only one secret, so links to them work until the old secret is removed.
         for version in OLD {
             for [a, b] in [[(version, old), (VERSIONS, both)], [(VERSIONS, both), (version, old)]] {
                 assert_eq!(is_sealed(&House::with(1, a.0, a.1), &House::with(2, b.0, b.1)), Ok(false));
@@ -398,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_changed_in_a_handshake_ends_it() {
+    fn any_modified_byte_fails_the_handshake() {
         for version in [OLD[1], VERSIONS] {
             let (a, b) = (House::with(1, version, &[7]), House::with(2, version, &[7]));
             let mut frames = Vec::new();
@@ -420,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_in_between_can_make_servers_believe_that_the_other_is_older() {
+    fn version_downgrade_is_detected() {
         let hello = |versions: (u16, u16), body: &mut Vec<u8>| {
             if let Ok(Handshake::Hello { magic, cluster_name, sender, to, nonce, .. }) = decode_handshake(body) {
                 let mut out = Vec::new();
@@ -439,7 +443,7 @@ mod tests {
     }
 
     #[test]
-    fn the_called_side_proves_nothing_to_a_stranger() {
+    fn responder_sends_no_proof_to_an_unauthenticated_peer() {
         let (mut hello, mut answer) = (Vec::new(), Vec::new());
         let _ = Shake::call(&House::with(1, VERSIONS, &[9]).identity(), id(2), [1; 16], &mut hello);
         let mut called = Shake::answer([2; 16]);
@@ -449,7 +453,7 @@ mod tests {
     }
 
     #[test]
-    fn a_handshake_that_was_recorded_is_of_no_use() {
+    fn replayed_handshake_is_rejected() {
         let (a, b) = (House::new(1), House::new(2));
         let mut said = Vec::new();
         shake_through(&a, &b, |from_caller, body| {
@@ -464,7 +468,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proof_cannot_be_sent_back() {
+    fn reflected_proof_is_rejected() {
         let (a, b) = (House::with(1, OLD[1], &[7]), House::new(2));
         let (mut hello, mut answer) = (Vec::new(), Vec::new());
         let _ = Shake::call(&a.identity(), id(2), [1; 16], &mut hello);
@@ -476,7 +480,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_belong_together_is_told_so() {
+    fn configuration_mismatches_are_reported() {
         let refusal = |change: &dyn Fn(&mut House)| {
             let mut b = House::new(2);
             change(&mut b);
@@ -484,20 +488,20 @@ mod tests {
         };
         assert!(refusal(&|b| b.name = "other".to_owned()).contains("\"other\""));
         assert!(refusal(&|b| b.sender.members = 8).contains("different sets of servers"));
-        assert!(refusal(&|b| b.sender.server = id(3)).contains("server2 was called"));
-        assert!(refusal(&|b| b.sender.server = id(1)).contains("was called"));
-        assert!(refusal(&|b| b.servers = vec![id(2), id(3)]).contains("not among the servers"));
+        assert!(refusal(&|b| b.sender.server = id(3)).contains("expected server2"));
+        assert!(refusal(&|b| b.sender.server = id(1)).contains("but reached"));
+        assert!(refusal(&|b| b.servers = vec![id(2), id(3)]).contains("is not listed"));
         let mut a = House::new(1);
         a.sender.cluster = ClusterId(5);
         let mut b = House::new(2);
         b.sender.cluster = ClusterId(6);
         assert!(shake(&a, &b).unwrap_err().text.contains("another cluster"));
         b.sender.cluster = ClusterId(0);
-        assert!(shake(&a, &b).is_ok(), "one that has not heard of the formation may talk");
+        assert!(shake(&a, &b).is_ok(), "a server that does not know the cluster id yet may connect");
     }
 
     #[test]
-    fn a_second_process_of_our_id_is_refused() {
+    fn rejects_a_second_process_with_the_same_id() {
         let mut twin = House::new(2);
         twin.sender.directory = DirectoryId(99);
         let refusal = shake(&twin, &House::new(2)).unwrap_err();
@@ -505,7 +509,7 @@ mod tests {
     }
 
     #[test]
-    fn frames_out_of_turn_and_garbage_are_refused() {
+    fn rejects_unexpected_and_malformed_frames() {
         let house = House::new(2);
         let mut callee = Shake::answer([2; 16]);
         let mut proof = Vec::new();

@@ -1,4 +1,5 @@
-//! A thread that hashes passwords, one at a time: each costs some 40 ms and 34 MiB, by which a stolen hash is hard to guess from.
+//! The password hashing thread. It hashes one password at a time, since each hash takes about 40 ms and 34 MiB by
+//! design, to slow down brute-force attacks on stolen hashes.
 
 use std::io;
 use std::sync::Arc;
@@ -12,10 +13,11 @@ use crate::chat::command::PasswordHash;
 use crate::limits;
 use crate::node::{HashJob, Hashed};
 
-/// Memory for a hash. Above 32 MiB the system gets it back each time; of smaller blocks the allocator keeps a dozen for ever.
+/// Memory per hash. The allocator returns blocks above 32 MiB to the OS, but would cache about a dozen smaller ones
+/// forever.
 const MEMORY_KIB: u32 = 34 * 1024;
 
-/// The thread, as the loop knows it.
+/// The event loop's handle to the hashing thread.
 #[derive(Debug)]
 pub struct Hashing {
     jobs: Sender<(u64, HashJob)>,
@@ -23,16 +25,16 @@ pub struct Hashing {
 }
 
 impl Hashing {
-    /// Starts it. `notify` is called when something is done.
+    /// Spawns the thread. It calls `notify` whenever a result is ready.
     ///
     /// # Errors
-    /// What the system says if it has no thread left.
+    /// Returns the OS error if the thread cannot be spawned.
     pub fn spawn(notify: impl Fn() + Send + 'static) -> io::Result<Hashing> {
-        // The node hands out no more than these at a time, but for those that are asked again.
+        // The node submits at most `HASHES_MAX` jobs at a time. The extra capacity is for retried requests.
         let (jobs, jobs_in) = bounded::<(u64, HashJob)>(4 * limits::HASHES_MAX);
         let (done_out, done) = bounded(4 * limits::HASHES_MAX);
         std::thread::Builder::new().name("hashing".to_string()).spawn(move || {
-            // What no password has, for accounts that aren't there.
+            // A dummy hash, so that checking a nonexistent account takes as long as checking a real one.
             let mut nobody = None;
             for (ticket, job) in jobs_in {
                 let nobody = nobody.get_or_insert_with(|| make("nobody's password"));
@@ -46,11 +48,11 @@ impl Hashing {
     }
 
     pub fn push(&self, ticket: u64, job: HashJob) {
-        // It fails only if the thread is gone: the client asks again, and is told that there is no answer.
+        // If the job cannot be queued, the client retries and eventually times out.
         let _ = self.jobs.try_send((ticket, job));
     }
 
-    /// What is done.
+    /// Returns the next finished job, if any.
     pub fn take(&self) -> Option<(u64, Hashed)> {
         self.done.try_recv().ok()
     }
@@ -71,7 +73,7 @@ fn make(password: &str) -> Option<PasswordHash> {
     match Argon2::new(Algorithm::Argon2id, Version::V0x13, params).hash_password(password.as_bytes()) {
         Ok(hash) => Some(PasswordHash(Arc::from(hash.to_string()))),
         Err(error) => {
-            log::error!("a password can't be hashed: {error}");
+            log::error!("cannot hash password: {error}");
             None
         }
     }
@@ -88,7 +90,7 @@ mod tests {
     use crate::talk::Hidden;
 
     #[test]
-    fn a_password_is_right_for_its_own_hash_only() {
+    fn password_matches_only_its_own_hash() {
         let hidden = |text: &str| Hidden(text.to_string());
         let nobody = make("nobody's password");
         let made = run(HashJob { check: None, make: Some(hidden("correct horse")) }, None);
@@ -101,6 +103,6 @@ mod tests {
         };
         assert!(check("correct horse", &hash).is_right && check("correct horse", &hash).made.is_some());
         assert_eq!(check("correct horsf", &hash), Hashed::default());
-        assert_eq!(check("nobody's password", &None), Hashed::default(), "an account that isn't there has none");
+        assert_eq!(check("nobody's password", &None), Hashed::default(), "no password matches a nonexistent account");
     }
 }

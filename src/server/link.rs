@@ -1,4 +1,4 @@
-//! One TCP connection to another server: its socket, its buffers, and how far it is.
+//! A TCP connection to another server: its socket, buffers and state.
 
 use std::io::{ErrorKind, Read};
 use std::net::SocketAddr;
@@ -12,54 +12,54 @@ use super::sealing::Seal;
 use crate::limits;
 use crate::types::{Boot, ConnId, DirectoryId, ServerId, Tick};
 
-/// How far a link is.
+/// The state of a link.
 #[derive(Debug)]
 pub enum Phase {
-    /// The system is connecting to the server.
+    /// The TCP connection to this server is being established.
     Connecting(ServerId),
-    /// The servers tell each other who they are; with the server that was dialled, if it was.
+    /// The handshake is in progress. Holds the dialed server if this side initiated the link.
     Shaking(Option<ServerId>, Shake),
-    /// The link works.
+    /// The link is established.
     Up {
-        /// The other server.
+        /// The peer.
         server: ServerId,
-        /// Its data directory.
+        /// The peer's data directory.
         directory: DirectoryId,
-        /// How often that has been started.
+        /// The boot count of that directory.
         boot: Boot,
     },
-    /// The refusal is being sent.
+    /// A rejection is being sent.
     Closing,
 }
 
 /// A connection to another server.
 #[derive(Debug)]
 pub struct Link {
-    /// Its name in this process.
+    /// The connection id, unique within this process.
     pub id: ConnId,
-    /// Its socket.
+    /// The socket.
     pub stream: TcpStream,
-    /// The other end.
+    /// The remote address.
     pub address: SocketAddr,
-    /// How far it is.
+    /// The state of the link.
     pub phase: Phase,
-    /// Bytes that came and aren't whole frames yet.
+    /// Received bytes that do not form a complete frame yet.
     pub input: Buffer,
-    /// Frames that wait to be sent.
+    /// Frames waiting to be sent.
     pub output: Buffer,
-    /// Of a sealed link: its seal, and the record that is being sent. The next is made when the socket has taken it, so a burst is in memory
-    /// only once.
+    /// For an encrypted link, the cipher and the record being sent. The next record is encrypted only once the socket
+    /// has accepted this one, so a burst is held in memory only once.
     seal: Option<(Seal, Buffer)>,
-    /// Whether the socket may have bytes.
+    /// Whether the socket may be readable.
     pub readable: bool,
-    /// Whether the socket may take bytes.
+    /// Whether the socket may be writable.
     pub writable: bool,
-    /// When bytes last came.
+    /// When data was last received.
     pub heard: Tick,
 }
 
 impl Link {
-    /// A link that has just begun.
+    /// Wraps a new connection.
     #[must_use]
     pub fn new(id: ConnId, stream: TcpStream, address: SocketAddr, phase: Phase, now: Tick) -> Link {
         let writable = !matches!(phase, Phase::Connecting(_));
@@ -77,7 +77,7 @@ impl Link {
         }
     }
 
-    /// The server that was dialled and isn't linked yet.
+    /// Returns the dialed server while an outgoing link is being established.
     #[must_use]
     pub fn dialled(&self) -> Option<ServerId> {
         match self.phase {
@@ -87,7 +87,7 @@ impl Link {
         }
     }
 
-    /// The server at the other end, if the link works.
+    /// Returns the peer if the link is established.
     #[must_use]
     pub fn server(&self) -> Option<ServerId> {
         match self.phase {
@@ -96,13 +96,13 @@ impl Link {
         }
     }
 
-    /// Seals all that is sent from now on, and opens what comes: the rest of the input, too.
+    /// Enables encryption for all further output and input, including input that is already buffered.
     ///
     /// # Errors
-    /// Why the link must end.
+    /// Returns the reason if the link must be closed.
     pub fn seal(&mut self, seal: Seal) -> Result<(), String> {
         let mut plain = Buffer::keeping(limits::LINK_BYTES_KEPT);
-        // The end of the handshake.
+        // The final handshake frames are still sent in plaintext.
         plain.extend(self.output.pending());
         self.output.consume(plain.len());
         self.seal = Some((seal, plain));
@@ -111,10 +111,10 @@ impl Link {
         self.take(&rest)
     }
 
-    /// Takes bytes that came.
+    /// Appends received bytes to the input, decrypting them if necessary.
     ///
     /// # Errors
-    /// Why the link must end.
+    /// Returns the reason if the link must be closed.
     pub fn take(&mut self, bytes: &[u8]) -> Result<(), String> {
         match &mut self.seal {
             _ if matches!(self.phase, Phase::Closing) => {}
@@ -124,13 +124,14 @@ impl Link {
         Ok(())
     }
 
-    /// Reads once, into `scratch`.
+    /// Reads once into `scratch`.
     pub fn read(&mut self, scratch: &mut [u8], now: Tick) -> Got {
         loop {
             match self.stream.read(scratch) {
                 Ok(0) => return Got::End,
                 Ok(n) => {
-                    // Part of a record is a sign of life as well: on a slow link a whole one may take longer than a time-out.
+                    // A partial record also proves liveness: on a slow link, a whole one may take longer than the
+                    // timeout.
                     self.heard = now;
                     return Got::Bytes(n);
                 }
@@ -144,7 +145,7 @@ impl Link {
         }
     }
 
-    /// Sends all that the socket takes.
+    /// Writes as much as the socket accepts.
     pub fn send(&mut self) -> Sent {
         while self.writable && !self.is_flushed() {
             let ready = match &mut self.seal {
@@ -166,16 +167,16 @@ impl Link {
         if self.is_flushed() { Sent::All } else { Sent::Blocked }
     }
 
-    /// Whether everything has been handed to the system.
+    /// Returns whether all output has been written to the socket.
     #[must_use]
     pub fn is_flushed(&self) -> bool {
         self.output.is_empty() && self.seal.as_ref().is_none_or(|(_, record)| record.is_empty())
     }
 
-    /// Whether the system has connected. An error means that it won't.
+    /// Returns whether the non-blocking connect has completed.
     ///
     /// # Errors
-    /// Why the server can't be reached.
+    /// Returns the OS error if it failed.
     pub fn connected(&self) -> std::io::Result<bool> {
         if let Some(error) = self.stream.take_error()? {
             return Err(error);
@@ -185,7 +186,7 @@ impl Link {
             Err(error) if error.kind() == ErrorKind::NotConnected => return Ok(false),
             Err(error) => return Err(error),
         };
-        // The system may pick the very port that is being dialled for our end; the socket is then connected to itself.
+        // The kernel may choose the dialed port as the local port, which connects the socket to itself.
         if self.stream.local_addr()? == other {
             return Err(ErrorKind::ConnectionRefused.into());
         }

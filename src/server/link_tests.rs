@@ -1,4 +1,4 @@
-//! Links over real sockets on loopback: two servers' peers, each with a poll of its own, walked in turns by one thread.
+//! Tests of peer links over loopback sockets. Each server has its own poll, and one thread drives them alternately.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -21,7 +21,7 @@ use crate::node::Input;
 use crate::types::{Blob, Boot, ClusterId, ConnId, DirectoryId, GroupId, ServerId, Span, Term};
 use crate::wire::peer::PeerMessage;
 
-/// Far more than anything here takes.
+/// A generous timeout that no passing test reaches.
 const LIMIT: Duration = Duration::from_secs(20);
 
 fn id(n: u64) -> ServerId {
@@ -32,7 +32,7 @@ fn sender(n: u64) -> SenderIdentity {
     SenderIdentity { cluster: ClusterId(0), members: 9, server: id(n), directory: DirectoryId(n), boot: Boot(1) }
 }
 
-/// One server, as far as links go.
+/// The peer-facing part of a server.
 struct Side {
     poll: Poll,
     door: Listener,
@@ -119,12 +119,12 @@ impl Side {
 fn until(sides: &mut [&mut Side], mut done: impl FnMut(&[&mut Side]) -> bool) {
     let end = Instant::now() + LIMIT;
     while !done(sides) {
-        assert!(Instant::now() < end, "it never came");
+        assert!(Instant::now() < end, "timed out waiting for the condition");
         sides.iter_mut().for_each(|side| side.turn());
     }
 }
 
-/// A server that is called, and one that calls it.
+/// Returns an initiator and the responder that it dials.
 fn pair() -> (Side, Side) {
     let called = Side::new(sender(2), id(1), None, b"secret");
     let caller = Side::new(sender(1), id(2), Some(called.door.address().unwrap()), b"secret");
@@ -132,7 +132,7 @@ fn pair() -> (Side, Side) {
 }
 
 #[test]
-fn a_link_comes_up_on_both_sides_and_carries_frames() {
+fn link_comes_up_on_both_sides_and_carries_frames() {
     let (mut a, mut b) = pair();
     a.with(|peers, context| peers.dial_all(context));
     until(&mut [&mut a, &mut b], |sides| sides.iter().all(|side| side.ups() == 1));
@@ -145,7 +145,7 @@ fn a_link_comes_up_on_both_sides_and_carries_frames() {
 }
 
 #[test]
-fn a_large_frame_is_a_sign_of_life_before_it_is_whole() {
+fn partial_frame_counts_as_liveness() {
     let (mut a, mut b) = pair();
     a.with(|peers, context| peers.dial_all(context));
     until(&mut [&mut a, &mut b], |sides| sides.iter().all(|side| side.ups() == 1));
@@ -159,10 +159,10 @@ fn a_large_frame_is_a_sign_of_life_before_it_is_whole() {
     until(&mut [&mut a, &mut b], |sides| sides[1].inputs.contains(&whole));
     let heard = b.inputs.iter().position(|input| *input == Input::Heard(id(1)));
     let came = b.inputs.iter().position(|input| *input == whole);
-    assert!(heard.is_some() && heard < came, "it came in one turn");
+    assert!(heard.is_some() && heard < came, "the frame arrived within one iteration");
 }
 
-/// Somebody between two servers: hears what passes, and may change it.
+/// A proxy between two servers that records their traffic and can corrupt it.
 #[derive(Clone, Default)]
 struct Between {
     heard: Arc<Mutex<Vec<u8>>>,
@@ -170,7 +170,7 @@ struct Between {
 }
 
 impl Between {
-    /// Where to call instead of `target`.
+    /// Starts proxying to `target` and returns the address to dial instead.
     fn listen(&self, target: SocketAddr) -> SocketAddr {
         let door = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = door.local_addr().unwrap();
@@ -197,13 +197,13 @@ impl Between {
                 break;
             }
         }
-        // The end of one side is that of both.
+        // When one side closes, close the other too.
         let _ = (from.shutdown(std::net::Shutdown::Both), to.shutdown(std::net::Shutdown::Both));
     }
 }
 
 #[test]
-fn nobody_between_two_servers_reads_or_changes_what_they_say() {
+fn traffic_cannot_be_read_or_modified_in_transit() {
     let between = Between::default();
     let mut b = Side::new(sender(2), id(1), None, b"secret");
     let mut a = Side::new(sender(1), id(2), Some(between.listen(b.door.address().unwrap())), b"secret");
@@ -215,17 +215,17 @@ fn nobody_between_two_servers_reads_or_changes_what_they_say() {
     let came = Input::Peer(id(1), message.clone());
     until(&mut [&mut a, &mut b], |sides| sides[1].inputs.contains(&came));
     let heard = between.heard.lock().unwrap().clone();
-    assert!(heard.windows(7).any(|bytes| bytes == b"server1"), "the hellos are plain");
+    assert!(heard.windows(7).any(|bytes| bytes == b"server1"), "the hellos are not encrypted");
     assert!(!heard.windows(text.len()).any(|bytes| bytes == text));
 
     between.spoils.store(true, Ordering::Relaxed);
     a.with(|peers, context| peers.send(id(2), &message, context));
     until(&mut [&mut a, &mut b], |sides| sides.iter().all(|side| (side.downs(), side.ups()) == (1, 2)));
-    assert_eq!(b.inputs.iter().filter(|input| **input == came).count(), 1, "what was changed didn't come in");
+    assert_eq!(b.inputs.iter().filter(|input| **input == came).count(), 1, "the modified message was not delivered");
 }
 
 #[test]
-fn a_server_that_died_is_noticed_at_once_and_dialled_again() {
+fn dead_server_is_detected_immediately_and_redialed() {
     let (mut a, mut b) = pair();
     a.with(|peers, context| peers.dial_all(context));
     until(&mut [&mut a, &mut b], |sides| sides.iter().all(|side| side.ups() == 1));
@@ -238,11 +238,11 @@ fn a_server_that_died_is_noticed_at_once_and_dialled_again() {
 }
 
 #[test]
-fn a_newer_link_of_the_same_directory_takes_the_place_of_the_old_one() {
+fn newer_link_from_the_same_directory_replaces_the_old_one() {
     let (mut a, mut b) = pair();
     a.with(|peers, context| peers.dial_all(context));
     until(&mut [&mut a, &mut b], |sides| sides[1].ups() == 1);
-    // The first caller's machine is gone without a word: its socket stays open here, and nobody walks it any more.
+    // The first initiator vanishes silently: its socket stays open but is no longer driven.
     let mut again = Side::new(SenderIdentity { boot: Boot(2), ..sender(1) }, id(2), b.door.address().ok(), b"secret");
     again.with(|peers, context| peers.dial_all(context));
     until(&mut [&mut again, &mut b], |sides| sides[0].ups() == 1 && sides[1].ups() == 2);
@@ -251,7 +251,7 @@ fn a_newer_link_of_the_same_directory_takes_the_place_of_the_old_one() {
 }
 
 #[test]
-fn a_twin_with_another_directory_does_not_push_a_living_server_out() {
+fn duplicate_id_with_another_directory_does_not_displace_a_live_server() {
     let (mut a, mut b) = pair();
     a.with(|peers, context| peers.dial_all(context));
     until(&mut [&mut a, &mut b], |sides| sides.iter().all(|side| side.ups() == 1));
@@ -259,7 +259,7 @@ fn a_twin_with_another_directory_does_not_push_a_living_server_out() {
     let mut twin = Side::new(stranger, id(2), b.door.address().ok(), b"secret");
     twin.with(|peers, context| peers.dial_all(context));
     let ping = PeerMessage::Cluster(ClusterMessage::Ping);
-    // Refused, it rests before it dials again: an alarm tells that it was told so.
+    // After a rejection it backs off, so a redial timer shows that it was rejected.
     let refused = |side: &Side| side.timers.is_set(Alarm::Dial(id(2)));
     until(&mut [&mut a, &mut b, &mut twin], |sides| refused(sides[2]));
     a.with(|peers, context| peers.send(id(2), &ping, context));
@@ -268,7 +268,7 @@ fn a_twin_with_another_directory_does_not_push_a_living_server_out() {
 }
 
 #[test]
-fn a_server_with_another_secret_gets_no_link() {
+fn rejects_a_server_with_a_different_secret() {
     let mut b = Side::new(sender(2), id(1), None, b"secret");
     let mut a = Side::new(sender(1), id(2), b.door.address().ok(), b"another");
     a.with(|peers, context| peers.dial_all(context));

@@ -1,5 +1,6 @@
-//! Listening sockets. Accepting has a budget a turn; when the system has no descriptor left a listener rests until a deadline,
-//! because the edge that told of the waiting connection doesn't come again.
+//! Listening sockets and connection limits. Accepting has a budget per iteration. When file descriptors run out, a
+//! listener pauses and is resumed by a timer, because edge-triggered polling does not report the pending connection
+//! again.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
@@ -13,34 +14,34 @@ use socket2::{Domain, Protocol, Socket, Type};
 use super::Door;
 use crate::{limits, machine};
 
-/// A socket that listens.
+/// A listening socket.
 #[derive(Debug)]
 pub struct Listener {
     socket: TcpListener,
-    /// Whether connections may be waiting: the system told, and not all have been accepted since.
+    /// Whether the socket was reported ready and its backlog has not been drained since.
     pub ready: bool,
-    /// Whether it waits until the system may have descriptors again.
+    /// Whether accepting is paused because file descriptors ran out.
     pub resting: bool,
 }
 
-/// What accepting came to.
+/// The result of accepting.
 #[derive(Debug)]
 pub enum Accepted {
-    /// A connection.
+    /// A new connection.
     One(TcpStream, SocketAddr),
-    /// No more now.
+    /// No connection is pending.
     None,
-    /// The system gives none for now, most often for want of descriptors: rest.
+    /// Accepting keeps failing, usually for lack of file descriptors. The caller should pause.
     Exhausted(io::Error),
 }
 
 impl Listener {
-    /// Listens on the address, and tells of connections under `token`.
+    /// Listens on `address` and registers the socket under `token`.
     ///
     /// # Errors
-    /// What the system says: most often that the address is in use.
+    /// Returns the OS error, usually because the address is in use.
     pub fn bind(address: SocketAddr, registry: &Registry, token: Token) -> io::Result<Listener> {
-        // Not mio's own bind: its queue holds 128.
+        // mio's own `bind` would limit the backlog to 128.
         let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
         socket.set_reuse_address(true)?;
         socket.bind(&address.into())?;
@@ -51,15 +52,15 @@ impl Listener {
         Ok(Listener { socket, ready: false, resting: false })
     }
 
-    /// The address that it is bound to.
+    /// Returns the local address.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns the OS error.
     pub fn address(&self) -> io::Result<SocketAddr> {
         self.socket.local_addr()
     }
 
-    /// Whether connections may be waiting that can be accepted now.
+    /// Returns whether connections may be pending and accepting is not paused.
     #[must_use]
     pub fn is_waiting(&self) -> bool {
         self.ready && !self.resting
@@ -76,9 +77,9 @@ impl Listener {
                     return Accepted::None;
                 }
                 Err(error) if out_of_descriptors(&error) => return Accepted::Exhausted(error),
-                // A security module's refusal leaves the connection in the queue, and comes again for ever.
+                // A denial by a security module leaves the connection in the backlog and would repeat forever.
                 Err(error) if lost == limits::ACCEPTS_PER_TURN => return Accepted::Exhausted(error),
-                // The connection died before it was accepted, or its network did; others may wait behind it.
+                // The connection or its network failed before it was accepted. Others may be queued behind it.
                 Err(_) => lost += 1,
             }
         }
@@ -92,7 +93,7 @@ fn out_of_descriptors(error: &io::Error) -> bool {
         .any(|errno| error.raw_os_error() == Some(errno.raw_os_error()))
 }
 
-/// Counts connections of clients against what may be.
+/// Counts client connections and enforces the total, per-address and per-network limits.
 #[derive(Debug)]
 pub struct Census {
     max: usize,
@@ -101,25 +102,25 @@ pub struct Census {
 }
 
 impl Census {
-    /// At most `max` connections.
+    /// Creates a counter that allows `max` connections in total.
     #[must_use]
     pub fn new(max: usize) -> Census {
         Census { max, total: 0, by_place: HashMap::new() }
     }
 
-    /// Counts one more, if it may be.
+    /// Counts a new connection.
     ///
     /// # Errors
-    /// Why not, in words for the client.
+    /// Returns a message for the client if a limit is reached.
     pub fn enter(&mut self, address: IpAddr) -> Result<(), String> {
         if self.total >= self.max {
-            return Err(format!("this server is full: it has {} connections; try another", self.total));
+            return Err(format!("this server is full ({} connections); try another server", self.total));
         }
         for (from, max) in places(address) {
             let here = self.by_place.get(&from).copied().unwrap_or(0);
             if !address.to_canonical().is_loopback() && here >= max {
                 let (address, bits) = from;
-                return Err(format!("there are {here} connections from {address}/{bits} already; close some of them"));
+                return Err(format!("too many connections from {address}/{bits} ({here} open); close some of them"));
             }
         }
         for (from, _) in places(address) {
@@ -129,13 +130,13 @@ impl Census {
         Ok(())
     }
 
-    /// How many there are, as a part of those that may be.
+    /// Returns the fraction of the total limit that is in use.
     #[must_use]
     pub fn fullness(&self) -> f64 {
         self.total as f64 / self.max as f64
     }
 
-    /// Counts one less.
+    /// Releases a connection.
     pub fn leave(&mut self, address: IpAddr) {
         self.total -= 1;
         for (from, _) in places(address) {
@@ -149,10 +150,10 @@ impl Census {
     }
 }
 
-/// An address and how many of its bits count.
+/// An address and a prefix length.
 type Place = (IpAddr, u8);
 
-/// As what a connection from that address counts, and how many there may be of each.
+/// Returns the prefixes that a connection from `address` counts toward, each with its limit.
 fn places(address: IpAddr) -> impl Iterator<Item = (Place, usize)> {
     let (address, network) = match address.to_canonical() {
         IpAddr::V4(ip) => ((ip.into(), 32), None),
@@ -165,14 +166,14 @@ fn places(address: IpAddr) -> impl Iterator<Item = (Place, usize)> {
     [(address, limits::CONNECTIONS_PER_ADDRESS_MAX)].into_iter().chain(network)
 }
 
-/// Asks for as many descriptors as this process may have, and gives how many clients that allows.
+/// Raises the open file limit as far as needed and permitted, and returns how many clients it allows.
 #[must_use]
 pub fn connections_max() -> usize {
     let wanted = (limits::CONNECTIONS_MAX + limits::DESCRIPTORS_RESERVED) as u64;
     let descriptors = usize::try_from(machine::raise_descriptors(wanted)).unwrap_or(usize::MAX);
     let connections = descriptors.saturating_sub(limits::DESCRIPTORS_RESERVED).clamp(1, limits::CONNECTIONS_MAX);
     if connections < limits::CONNECTIONS_FEW {
-        log::warn!("the limit of open files is {descriptors}: room for {connections} connections of clients only");
+        log::warn!("the open file limit is {descriptors}, which allows only {connections} client connections");
     }
     connections
 }
@@ -213,11 +214,11 @@ mod tests {
     use std::net::Ipv4Addr;
 
     #[test]
-    fn clients_that_fail_over_together_all_find_a_place_in_the_queue() {
+    fn backlog_holds_clients_that_fail_over_together() {
         let poll = mio::Poll::new().unwrap();
         let listener = Listener::bind((Ipv4Addr::LOCALHOST, 0).into(), poll.registry(), Token(0)).unwrap();
         let address = listener.address().unwrap();
-        // Nobody accepts meanwhile. What finds the queue full is tried again by the system until the time is over.
+        // Nothing is accepted meanwhile. If the backlog were full, the kernel would retry until the timeout.
         let connect = |_| std::net::TcpStream::connect_timeout(&address, std::time::Duration::from_secs(5));
         let connected: Result<Vec<_>, _> = (0..200).map(connect).collect();
         assert!(connected.is_ok(), "{connected:?}");
@@ -232,7 +233,7 @@ mod tests {
         }
         assert!(census.enter(greedy).is_err());
         let mapped = IpAddr::from(Ipv4Addr::new(192, 0, 2, 1).to_ipv6_mapped());
-        assert!(census.enter(mapped).is_err(), "the same address in another dress");
+        assert!(census.enter(mapped).is_err(), "an IPv4-mapped address counts as the same address");
         census.enter(IpAddr::from([192, 0, 2, 2])).unwrap();
         census.leave(greedy);
         census.enter(greedy).unwrap();
@@ -253,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn all_together_are_bounded_loopback_too() {
+    fn total_limit_includes_loopback() {
         let mut census = Census::new(3);
         let local = IpAddr::from(Ipv4Addr::LOCALHOST);
         for _ in 0..3 {

@@ -1,5 +1,6 @@
-//! Log lines: formed by `simplelog`, handed over a bounded channel, written by a thread of its own. A full channel counts and drops,
-//! so a log file on a slow disk, or a terminal that somebody has stopped, never holds up the poll loop.
+//! Asynchronous logging. Lines are formatted by `simplelog` and passed over a bounded channel to a writer thread. When
+//! the channel is full, lines are counted and dropped, so a slow disk or a suspended terminal never blocks the event
+//! loop.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
@@ -15,17 +16,17 @@ use simplelog::{ConfigBuilder, WriteLogger, format_description};
 
 use crate::limits;
 
-/// Longest wait for the lines that are still on their way when the process ends.
+/// Maximum wait for queued lines at exit.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// What the thread is to do.
+/// A job for the writer thread.
 enum Job {
     Line(Vec<u8>),
     Reopen,
     Flush(Sender<()>),
 }
 
-/// The hold on the log's thread.
+/// A handle to the writer thread.
 #[derive(Clone, Debug)]
 pub struct Logging {
     jobs: Sender<Job>,
@@ -33,15 +34,15 @@ pub struct Logging {
 
 impl std::fmt::Debug for Job {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("a job of the log")
+        f.write_str("log job")
     }
 }
 
 impl Logging {
-    /// Starts the log of this process: to a file, or to standard error.
+    /// Starts logging to a file, or to standard error if none is given.
     ///
     /// # Errors
-    /// When the file can't be opened, or the process has a log already.
+    /// Fails if the file cannot be opened or a logger is already installed.
     pub fn start(level: LevelFilter, file: Option<&Path>) -> io::Result<Logging> {
         let out = match file {
             Some(path) => Out::File(path.to_owned(), append_to(path)?),
@@ -57,12 +58,12 @@ impl Logging {
         Ok(Logging { jobs })
     }
 
-    /// Opens the file anew: it was moved away.
+    /// Reopens the log file after rotation.
     pub fn reopen(&self) {
         let _ = self.jobs.try_send(Job::Reopen);
     }
 
-    /// Waits, but not for long, until everything so far is written. For the end of the process.
+    /// Waits briefly for all queued lines to be written. Call this before exiting.
     pub fn flush(&self) {
         let (done, wait) = bounded(1);
         if self.jobs.send_timeout(Job::Flush(done), FLUSH_TIMEOUT).is_ok() {
@@ -83,8 +84,8 @@ fn form() -> simplelog::Config {
         .build()
 }
 
-/// Puts the level without brackets before the text, and keeps control characters out: a name or an agent that a stranger sent
-/// must not be able to write a line of its own, or to a terminal.
+/// Prefixes each message with its level, without brackets, and replaces control characters. This keeps an untrusted
+/// name or user agent from forging log lines or sending terminal escape sequences.
 struct Logger {
     inner: Box<WriteLogger<Lines>>,
     level: LevelFilter,
@@ -113,7 +114,7 @@ fn clean(text: &str) -> String {
     text.chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect()
 }
 
-/// Gathers what `simplelog` writes in pieces, and hands whole lines over.
+/// Collects the fragments that `simplelog` writes and queues complete lines.
 struct Lines {
     jobs: Sender<Job>,
     line: Vec<u8>,
@@ -134,7 +135,7 @@ impl Write for Lines {
     }
 }
 
-/// Where lines go.
+/// The log destination.
 enum Out {
     Stderr,
     File(PathBuf, File),
@@ -146,7 +147,7 @@ fn append_to(path: &Path) -> io::Result<File> {
 
 impl Out {
     fn write(&mut self, bytes: &[u8]) {
-        // A log that can't be written is no reason to stop a cluster.
+        // A failure to log must not stop the server.
         let _ = match self {
             Out::Stderr => io::stderr().write_all(bytes),
             Out::File(_, file) => file.write_all(bytes),
@@ -173,7 +174,7 @@ fn work(jobs: &Receiver<Job>, mut out: Out, dropped: &AtomicU64) {
         }
         let lost = dropped.swap(0, Ordering::Relaxed);
         if lost > 0 {
-            out.write(format!("({lost} log lines were dropped: the log can't be written fast enough)\n").as_bytes());
+            out.write(format!("({lost} log lines dropped: the log writer cannot keep up)\n").as_bytes());
         }
     }
 }
@@ -196,11 +197,11 @@ mod tests {
     }
 
     #[test]
-    fn a_line_has_time_level_and_text() {
+    fn line_has_time_level_and_message() {
         let (logger, jobs, _) = logger(8);
         say(&logger, Level::Info, "it works");
         say(&logger, Level::Debug, "not this");
-        let Ok(Job::Line(line)) = jobs.try_recv() else { panic!("a line") };
+        let Ok(Job::Line(line)) = jobs.try_recv() else { panic!("expected a line") };
         let line = String::from_utf8(line).unwrap();
         assert_eq!(line.len(), "2026-11-20T13:00:00.123Z INFO  it works\n".len(), "{line}");
         assert!(line.ends_with("Z INFO  it works\n"), "{line}");
@@ -208,16 +209,16 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_cannot_write_a_line_of_its_own() {
+    fn untrusted_text_cannot_forge_a_line() {
         let (logger, jobs, _) = logger(8);
         say(&logger, Level::Warn, "name\n2026-11-20 forged\x1b[2J");
-        let Ok(Job::Line(line)) = jobs.try_recv() else { panic!("a line") };
-        assert_eq!(line.iter().filter(|b| **b < b' ').count(), 1, "only the end of the line");
+        let Ok(Job::Line(line)) = jobs.try_recv() else { panic!("expected a line") };
+        assert_eq!(line.iter().filter(|b| **b < b' ').count(), 1, "the only control character is the final newline");
         assert!(jobs.try_recv().is_err());
     }
 
     #[test]
-    fn a_full_channel_drops_and_counts() {
+    fn full_channel_drops_and_counts_lines() {
         let (logger, jobs, dropped) = logger(2);
         for n in 0..5 {
             say(&logger, Level::Error, &n.to_string());

@@ -1,13 +1,15 @@
-//! The poll loop of one server: one thread that owns every socket, and on which nothing blocks. What is decided is decided by
-//! [`node`](crate::node); this room carries bytes and time to it, and its effects to where they belong. May call `node`, `log`,
-//! `wire` and what is below them.
+//! The server's event loop: a single thread that owns every socket and never blocks. All decisions are made by
+//! [`node`](crate::node). This module feeds it bytes and time, and carries out its effects. It may depend on `node`,
+//! `log`, `wire` and the modules below them.
 //!
-//! One turn: wait → read what is ready, a bounded amount from each → inputs to the node → drain all effects → one batch to the log
-//! writer, one write to each peer, one write to each ready client. Datagrams and links of servers come before clients in
-//! every turn, so that load never looks like a failure.
+//! One iteration: wait → read a bounded amount from each ready socket → pass the inputs to the node → drain its effects
+//! → submit one batch to the log writer, and write once to each peer and each ready client. Datagrams and peer links
+//! are handled before clients, so that client load never looks like a server failure.
 //!
-//! Reading order: [`poll`] (the turn), [`clients`] and [`connection`], [`stream`] and [`certificates`], [`peers`], [`link`], [`handshake`] and [`sealing`], [`datagrams`] and [`replay`],
-//! then the small ones: [`listener`], [`timers`], [`ready`], [`buffer`], [`disk`], [`signals`], [`secrets`], [`logging`], [`resolve`], [`hashing`], [`clock`].
+//! Start reading at [`poll`]. Client connections are in [`clients`], [`connection`], [`stream`] and [`certificates`].
+//! Peer links are in [`peers`], [`link`], [`handshake`] and [`sealing`], and heartbeats in [`datagrams`] and
+//! [`replay`]. The supporting modules are [`listener`], [`timers`], [`ready`], [`buffer`], [`disk`], [`signals`],
+//! [`secrets`], [`logging`], [`resolve`], [`hashing`] and [`clock`].
 
 pub mod buffer;
 pub mod certificates;
@@ -46,23 +48,23 @@ use crate::cluster::message::SenderIdentity;
 use crate::types::{ConnId, Now, ServerId};
 use timers::Timers;
 
-/// Why the server ended, other than by being asked to. The numbers are the exit codes of `syncnetd`.
+/// A fatal server error. [`Failure::code`] maps it to the exit code of `syncnetd`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// The configuration is not what the cluster is, or not possible here.
+    /// The configuration does not match the cluster or cannot work on this machine.
     Misconfigured(String),
-    /// An address or directory is taken or not permitted, or the name of its own host is not known.
+    /// An address or directory is in use or not permitted, or the server's own host cannot be resolved.
     Taken(String),
-    /// What the disk holds can't be trusted.
+    /// The data on disk is corrupt or cannot be trusted.
     Damaged(String),
-    /// There is no space on the disk.
+    /// The disk is full.
     Full(String),
-    /// The disk, or another part of the machine, failed.
+    /// The disk or another system resource failed.
     Failed(String),
 }
 
 impl Failure {
-    /// The exit code.
+    /// Returns the exit code.
     #[must_use]
     pub fn code(&self) -> u8 {
         match self {
@@ -73,7 +75,7 @@ impl Failure {
         }
     }
 
-    /// What a worker thread said when it gave up.
+    /// Classifies a storage worker's error message. The prefix `damaged:` indicates corruption.
     #[must_use]
     pub fn of_disk(what: String) -> Failure {
         if what.starts_with("damaged:") { Failure::Damaged(what) } else { Failure::Failed(what) }
@@ -94,71 +96,71 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// Where connections come in.
+/// Identifies one of the server's listeners.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Door {
-    /// For clients that speak frames.
+    /// The native client protocol.
     Client,
-    /// For HTTP.
+    /// The HTTP API and web UI.
     Web,
-    /// For other servers.
+    /// Links from other servers.
     Peer,
 }
 
-/// What a timer of the loop is for.
+/// Identifies a timer of the event loop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Alarm {
-    /// A client must have said hello, or ended its request.
+    /// Deadline for a client to send its hello or complete its request.
     Hello(ConnId),
-    /// A client that was told why its connection ends has had its time.
+    /// Deadline for a closing client connection to drain.
     Linger(ConnId),
-    /// A server must have finished its handshake, or taken its refusal.
+    /// Deadline for a peer to complete its handshake or read its rejection.
     Shake(ConnId),
-    /// A link may have been silent for too long.
+    /// Check whether a peer link has been idle for too long.
     Silence(ConnId),
-    /// A server is to be dialled.
+    /// Dial a server.
     Dial(ServerId),
-    /// The system may have descriptors again.
+    /// Resume a listener that ran out of file descriptors.
     Accept(Door),
-    /// Clients that wrote too fast may go on.
+    /// Resume rate-limited clients.
     Pace,
-    /// Who follows rooms over HTTP is to be looked after.
+    /// Run the periodic HTTP keepalive and ban check.
     Pulse,
-    /// An orderly stop has waited long enough for clients that take nothing.
+    /// Stop waiting for blocked clients during a graceful shutdown.
     Leave,
-    /// An orderly stop has had its time.
+    /// Deadline for the whole graceful shutdown.
     Stop,
 }
 
-/// Names for connections, never used twice.
+/// Allocates connection ids, which are never reused.
 #[derive(Debug)]
 pub struct Ids(u64);
 
 impl Ids {
-    /// Names after these, which are the fixed tokens of the loop.
+    /// Creates an allocator whose ids follow `last`, the highest fixed poll token.
     #[must_use]
     pub fn after(last: u64) -> Ids {
         Ids(last)
     }
 
-    /// A new name.
+    /// Returns a new id.
     pub fn fresh(&mut self) -> ConnId {
         self.0 += 1;
         ConnId(self.0)
     }
 }
 
-/// What everything in a turn shares.
+/// State shared by all components during an iteration.
 #[derive(Debug)]
 pub struct Context<'a> {
-    /// What the clocks say.
+    /// The current time.
     pub now: Now,
-    /// Who this server is.
+    /// This server's identity.
     pub sender: SenderIdentity,
-    /// The loop's timers.
+    /// The event loop's timers.
     pub timers: &'a mut Timers<Alarm>,
-    /// Where sockets are registered.
+    /// The registry for new sockets.
     pub registry: &'a Registry,
-    /// Names for new connections.
+    /// The allocator for connection ids.
     pub ids: &'a mut Ids,
 }

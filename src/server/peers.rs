@@ -1,6 +1,7 @@
-//! Links to the other servers: one TCP connection a pair, dialled by the server with the lower ring position. A server that can't
-//! be reached is dialled again and again, first after a heartbeat interval, then more rarely, and at once when a datagram of
-//! it comes. A link that breaks is reported in the same turn: a killed process is noticed by its reset, not by a time-out.
+//! Links to the other servers. Each pair shares one TCP connection, dialed by the server with the lower ring position.
+//! An unreachable server is redialed with exponential backoff, starting at one heartbeat interval, and immediately when
+//! a datagram from it arrives. A broken link is reported in the same iteration, so a killed process is detected by its
+//! connection reset rather than by a timeout.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::net::SocketAddr;
@@ -23,37 +24,37 @@ use crate::types::{ConnId, ServerId, Span, Tick};
 use crate::wire::frame::{Split, split};
 use crate::wire::peer::{Handshake, PeerMessage, VERSIONS, decode_message, encode_handshake, encode_message};
 
-/// Different reasons why a server can't be reached that are remembered, so that each is said once.
+/// Maximum number of distinct dial errors remembered per server, so that each is logged only once.
 const TROUBLES_MAX: usize = 16;
 
-/// Another server, as this one knows it.
+/// The connection state for another server.
 #[derive(Debug)]
 struct Peer {
     addresses: Vec<SocketAddr>,
-    /// Which of them is dialled next.
+    /// Index of the address to dial next.
     next: usize,
-    /// Whether it is this server that dials.
+    /// Whether this server initiates the link.
     dials: bool,
-    /// The link that works.
+    /// The established link.
     up: Option<ConnId>,
-    /// The link that is being made by dialling.
+    /// The outgoing link that is being established.
     making: Option<ConnId>,
-    /// How long to rest after the next failure.
+    /// The delay before redialing after the next failure.
     rest: Span,
-    /// When it was dialled last.
+    /// When the server was last dialed.
     tried: Tick,
-    /// Why it can't be reached, as it stands in the log already: at one address for this reason, at another for that.
+    /// Dial errors that have already been logged. Different addresses may fail for different reasons.
     troubles: BTreeSet<String>,
 }
 
-/// What is known of another server before anything is dialled.
+/// How to reach another server.
 #[derive(Clone, Debug)]
 pub struct PeerAddress {
-    /// The server.
+    /// The server's id.
     pub id: ServerId,
-    /// Where its peer port is.
+    /// The socket addresses of its peer port.
     pub addresses: Vec<SocketAddr>,
-    /// Whether this server dials it, not the other way round.
+    /// Whether this server initiates the link.
     pub dials: bool,
 }
 
@@ -73,7 +74,7 @@ pub struct Peers {
 }
 
 impl Peers {
-    /// Links to these servers, none of which works yet.
+    /// Creates the link table for `others`, with no link established yet.
     #[must_use]
     pub fn new(cluster_name: &str, secrets: Vec<Secret>, timing: Timing, others: Vec<PeerAddress>) -> Peers {
         let ids = others.iter().map(|other| other.id).collect();
@@ -101,36 +102,36 @@ impl Peers {
         }
     }
 
-    /// Other secrets count for new links from now on.
+    /// Replaces the cluster secrets. Established links are unaffected.
     pub fn renew(&mut self, secrets: Vec<Secret>) {
         self.secrets = secrets;
     }
 
-    /// What the node must hear, in order.
+    /// Returns the next input for the node.
     pub fn take_input(&mut self) -> Option<Input> {
         self.inputs.pop_front()
     }
 
-    /// Whether there is something left that the next turn must not wait for.
+    /// Returns whether work is pending, in which case the next poll must not block.
     #[must_use]
     pub fn is_busy(&self) -> bool {
         !self.unread.is_empty() || !self.inputs.is_empty()
     }
 
-    /// Whether everything has been handed to the system.
+    /// Returns whether all output has been written to the sockets.
     #[must_use]
     pub fn is_flushed(&self) -> bool {
         self.links.values().all(Link::is_flushed)
     }
 
-    /// Dials every server that is this one's to dial.
+    /// Dials every server for which this one is the initiator.
     pub fn dial_all(&mut self, context: &mut Context<'_>) {
         for id in self.ids.clone() {
             self.dial(id, context);
         }
     }
 
-    /// Dials a server, unless there is a link or a try.
+    /// Dials a server unless a link already exists or is being established.
     pub fn dial(&mut self, server: ServerId, context: &mut Context<'_>) {
         let Some(peer) = self.peers.get_mut(&server) else {
             return;
@@ -155,14 +156,14 @@ impl Peers {
         }
     }
 
-    /// The host of a server has become known, or has moved.
+    /// Updates a server's addresses after its host was resolved or has changed.
     pub fn locate(&mut self, server: ServerId, addresses: Vec<SocketAddr>) {
         if let Some(peer) = self.peers.get_mut(&server) {
             peer.addresses = addresses;
         }
     }
 
-    /// A datagram of the server has come: it is alive. Dialled at once, but not more often than heartbeats come.
+    /// Dials a server that a datagram has shown to be alive, at most twice per heartbeat interval.
     pub fn seen(&mut self, server: ServerId, context: &mut Context<'_>) {
         let Some(peer) = self.peers.get(&server) else { return };
         if context.now.tick.since(peer.tried).times(2) >= self.timing.heartbeat_interval {
@@ -177,7 +178,7 @@ impl Peers {
         context.timers.set(Alarm::Dial(server), context.now.tick.after(peer.rest));
         peer.rest = peer.rest.times(2).min(limits::DIAL_REST_MAX.max(self.timing.heartbeat_interval));
         if !peer.troubles.contains(why) {
-            log::info!("no link to {server}: {why}");
+            log::info!("cannot connect to {server}: {why}");
             if peer.troubles.len() >= TROUBLES_MAX {
                 peer.troubles.clear();
             }
@@ -185,15 +186,16 @@ impl Peers {
         }
     }
 
-    /// Another server has connected.
+    /// Registers an incoming connection on the peer port.
     pub fn accept(&mut self, stream: TcpStream, address: SocketAddr, context: &mut Context<'_>) {
         self.make_room(context);
         let Some(nonce) = nonce() else { return };
         self.add(stream, address, Phase::Shaking(None, Shake::answer(nonce)), context);
     }
 
-    /// Gives up an unfinished handshake if there are as many as may be. Not the new one: strangers who connect and say nothing would keep
-    /// servers out. The oldest that has not said a proper hello, and only if all have, the oldest of them.
+    /// Evicts an unfinished incoming handshake if the limit is reached. Rejecting the new connection instead would let
+    /// idle, unauthenticated connections lock out real servers. Evicts the oldest connection without a valid hello, or
+    /// the oldest overall if all have sent one.
     fn make_room(&mut self, context: &mut Context<'_>) {
         let unfinished = |link: &&Link| link.server().is_none() && link.dialled().is_none();
         if self.links.values().filter(unfinished).count() < limits::HANDSHAKES_MAX {
@@ -202,8 +204,8 @@ impl Peers {
         let worth = |link: &Link| matches!(&link.phase, Phase::Shaking(_, shake) if shake.theirs().is_some());
         let least = self.links.values().filter(unfinished).map(|link| (worth(link), link.id)).min();
         if let Some((_, id)) = least {
-            self.complaints.warn(context.now.tick, "too many unfinished handshakes at the peer port");
-            self.drop_link(id, "others wait", context);
+            self.complaints.warn(context.now.tick, "too many unfinished handshakes on the peer port");
+            self.drop_link(id, "evicted to make room for a new connection", context);
         }
     }
 
@@ -216,11 +218,11 @@ impl Peers {
     ) -> Option<ConnId> {
         let id = context.ids.fresh();
         if let Err(error) = context.registry.register(&mut stream, token(id), Interest::READABLE | Interest::WRITABLE) {
-            log::error!("a link to {address} can't be watched: {error}");
+            log::error!("cannot register the socket of the link to {address}: {error}");
             return None;
         }
-        // A network that swallows everything breaks the link after this long even if nothing comes back, and the next dial
-        // finds a network that works again at once, instead of a retransmission that waits for minutes.
+        // If the network silently drops packets, fail the link after this timeout. A new dial then succeeds as soon as
+        // the network recovers, whereas TCP retransmission could back off for minutes.
         let timeout = std::time::Duration::from_micros(self.silence().0);
         let _ = SockRef::from(&stream).set_tcp_user_timeout(Some(timeout));
         let _ = stream.set_nodelay(true);
@@ -229,12 +231,12 @@ impl Peers {
         Some(id)
     }
 
-    /// How long a link may be silent: a working one has a frame each heartbeat interval.
+    /// Returns how long a link may be idle. A healthy link carries a frame in every heartbeat interval.
     fn silence(&self) -> Span {
         self.timing.connect_timeout.max(self.timing.failure_timeout.times(2))
     }
 
-    /// The system tells of a socket. False if it isn't one of ours.
+    /// Records a readiness event. Returns false if `id` is not a peer link.
     pub fn ready(&mut self, id: ConnId, readable: bool, writable: bool) -> bool {
         let Some(link) = self.links.get_mut(&id) else {
             return false;
@@ -248,7 +250,7 @@ impl Peers {
         true
     }
 
-    /// Reads what is there, a bounded amount from each link. What it comes to is in the inputs.
+    /// Reads a bounded amount from each ready link and queues the resulting inputs for the node.
     pub fn read(&mut self, scratch: &mut [u8], context: &mut Context<'_>) {
         for _ in 0..self.unread.len() {
             let Some(id) = self.unread.pop() else { break };
@@ -265,7 +267,7 @@ impl Peers {
         }
     }
 
-    /// Whether bytes came.
+    /// Returns whether any bytes were received.
     fn read_link(&mut self, id: ConnId, scratch: &mut [u8], context: &mut Context<'_>) -> Result<bool, String> {
         self.connected(id, context)?;
         let mut budget = limits::PEER_READ_BYTES_PER_TURN;
@@ -283,7 +285,7 @@ impl Peers {
             }
             match link.read(scratch, context.now.tick) {
                 Got::Drained => return Ok(came),
-                Got::End => return Err("the connection was closed".to_owned()),
+                Got::End => return Err("connection closed by peer".to_owned()),
                 Got::Bytes(n) => {
                     budget = budget.saturating_sub(n);
                     link.take(scratch.get(..n).unwrap_or_default())?;
@@ -294,7 +296,7 @@ impl Peers {
         }
     }
 
-    /// A socket that was connecting has connected, or failed.
+    /// Starts the handshake if a pending connect has completed.
     fn connected(&mut self, id: ConnId, context: &mut Context<'_>) -> Result<(), String> {
         let Some(link) = self.links.get_mut(&id) else {
             return Ok(());
@@ -306,7 +308,7 @@ impl Peers {
             return Ok(());
         }
         link.writable = true;
-        let nonce = nonce().ok_or("the system gives no random numbers")?;
+        let nonce = nonce().ok_or("cannot generate random bytes")?;
         let identity = identity(&self.cluster_name, &self.secrets, &self.ids, context.sender);
         let shake = Shake::call(&identity, server, nonce, link.output.end());
         link.phase = Phase::Shaking(Some(server), shake);
@@ -323,7 +325,9 @@ impl Peers {
             let (body, consumed) = match split(link.input.pending(), max) {
                 Split::Complete { body, consumed } => (body, consumed),
                 Split::Incomplete => return Ok(()),
-                Split::TooLong(n) => return Err(format!("a frame of {n} bytes; this port is for SyncNet servers")),
+                Split::TooLong(n) => {
+                    return Err(format!("frame too large ({n} bytes); this port is for SyncNet servers only"));
+                }
             };
             match &mut link.phase {
                 Phase::Up { server, .. } => {
@@ -337,7 +341,8 @@ impl Peers {
                     let mut result = shake.take(&identity, body, &mut answer).map_err(|r| (r.text, r.tell));
                     let theirs = shake.theirs();
                     link.input.consume(consumed);
-                    // Asked before the answer goes out, so that the other side never believes in a link that this one refuses.
+                    // Check before replying, so that the peer never considers a link established that this side
+                    // rejects.
                     if let (Ok(_), Some(theirs)) = (&result, theirs)
                         && let Err(text) = self.may_replace(&theirs, context.now.tick)
                     {
@@ -361,8 +366,8 @@ impl Peers {
         }
     }
 
-    /// A link of the same server takes the place of the one that there is, unless it is an older one, or there is reason to
-    /// believe that two processes have the same id.
+    /// Checks whether a new link may replace the existing link to the same server. It may not if it comes from an
+    /// earlier boot, or if two processes appear to use the same id.
     fn may_replace(&self, theirs: &SenderIdentity, now: Tick) -> Result<(), String> {
         let old = self.peers.get(&theirs.server).and_then(|peer| peer.up).and_then(|up| self.links.get(&up));
         let Some(Link { phase: Phase::Up { directory, boot, .. }, heard, .. }) = old else {
@@ -370,14 +375,14 @@ impl Peers {
         };
         if *directory == theirs.directory {
             return if theirs.boot < *boot {
-                Err(format!("{} has been started anew since", theirs.server))
+                Err(format!("{} has restarted since this connection was opened", theirs.server))
             } else {
                 Ok(())
             };
         }
         if now.since(*heard) < self.timing.failure_timeout {
             return Err(format!(
-                "another process with id {} and another data directory is linked already",
+                "another process with id {} and a different data directory is already connected",
                 theirs.server
             ));
         }
@@ -401,14 +406,14 @@ impl Peers {
         {
             let _ = context.registry.deregister(&mut old.stream);
             context.timers.cancel(Alarm::Silence(old.id));
-            log::info!("a newer link to {server} takes the place of the old one");
+            log::info!("replacing the link to {server} with a newer one");
             self.inputs.push_back(Input::LinkDown { server });
         }
         if let Some(link) = self.links.get_mut(&id) {
             link.phase = Phase::Up { server, directory, boot };
             link.heard = context.now.tick;
-            log::info!("link to {server} at {}", link.address);
-            // If it breaks, the address that worked is the first to be tried.
+            log::info!("link to {server} established at {}", link.address);
+            // If the link breaks, try the address that worked first.
             if let Some(at) = peer.addresses.iter().position(|address| *address == link.address) {
                 peer.next = at;
             }
@@ -422,16 +427,16 @@ impl Peers {
         }
     }
 
-    /// Ends a handshake, and tells the other side why.
+    /// Aborts a handshake and, if `tell` is set, sends the reason to the peer.
     fn refuse(&mut self, id: ConnId, text: String, tell: bool, context: &mut Context<'_>) -> Result<(), String> {
         let Some(link) = self.links.get_mut(&id) else {
             return Ok(());
         };
         if link.dialled().is_none() {
-            self.complaints.warn(context.now.tick, &format!("a link from {} is refused: {text}", link.address.ip()));
+            self.complaints.warn(context.now.tick, &format!("rejected link from {}: {text}", link.address.ip()));
         }
         if !tell {
-            return Err(format!("refused: {text}"));
+            return Err(format!("rejected by peer: {text}"));
         }
         encode_handshake(&Handshake::Refused { text: text.clone() }, link.output.end());
         let dialled = link.dialled();
@@ -447,7 +452,7 @@ impl Peers {
         Ok(())
     }
 
-    /// Puts a message into the output of a link, if it works.
+    /// Queues a message for a server. The message is dropped if there is no established link.
     pub fn send(&mut self, server: ServerId, message: &PeerMessage, context: &mut Context<'_>) {
         let Some(id) = self.peers.get(&server).and_then(|peer| peer.up) else {
             return;
@@ -455,21 +460,21 @@ impl Peers {
         let Some(link) = self.links.get_mut(&id) else { return };
         encode_message(message, link.output.end());
         if link.output.len() > limits::PEER_OUTPUT_BYTES_MAX {
-            self.drop_link(id, "it takes nothing more", context);
+            self.drop_link(id, "send buffer limit exceeded", context);
         } else {
             self.unsent.push(id);
         }
     }
 
-    /// Sends what waits: one write a link, more only if the system takes it in parts.
+    /// Sends pending output, with one write per link unless the socket accepts only part of it.
     pub fn flush(&mut self, context: &mut Context<'_>) {
         while let Some(id) = self.unsent.pop() {
             let Some(link) = self.links.get_mut(&id) else { continue };
             match link.send() {
-                Sent::Broken => self.drop_link(id, "the connection broke", context),
+                Sent::Broken => self.drop_link(id, "write failed", context),
                 Sent::All if matches!(link.phase, Phase::Closing) => {
-                    // Our end is announced; the other's end, or the timer, takes the socket away. Closing at once could
-                    // make the system throw away what we said.
+                    // Shut down the write side and wait for the peer or the timer to close the socket. Closing it now
+                    // could make the kernel discard the rejection.
                     let _ = link.stream.shutdown(std::net::Shutdown::Write);
                 }
                 Sent::All | Sent::Blocked | Sent::More => {}
@@ -477,17 +482,17 @@ impl Peers {
         }
     }
 
-    /// A handshake has taken too long, or a refusal has had its time.
+    /// Closes a link whose handshake or linger period has timed out.
     pub fn shake_timeout(&mut self, id: ConnId, context: &mut Context<'_>) {
-        self.drop_link(id, "no answer", context);
+        self.drop_link(id, "connection or handshake timed out", context);
     }
 
-    /// Looks whether a link has been silent for too long.
+    /// Closes a link if it has been idle for too long.
     pub fn check_silence(&mut self, id: ConnId, context: &mut Context<'_>) {
         let Some(link) = self.links.get(&id) else { return };
         let end = link.heard.after(self.silence());
         if end <= context.now.tick {
-            self.drop_link(id, "it is silent", context);
+            self.drop_link(id, "idle timeout", context);
         } else {
             context.timers.set(Alarm::Silence(id), end);
         }
@@ -504,7 +509,7 @@ impl Peers {
             }
             self.dial_failed(server, why, context);
         } else if let Some(server) = link.server() {
-            log::info!("the link to {server} is gone: {why}");
+            log::info!("link to {server} lost: {why}");
             if let Some(peer) = self.peers.get_mut(&server) {
                 peer.up = None;
                 if peer.dials {
@@ -513,7 +518,7 @@ impl Peers {
             }
             self.inputs.push_back(Input::LinkDown { server });
         } else if !matches!(link.phase, Phase::Closing) {
-            log::debug!("a connection from {} at the peer port ends: {why}", link.address);
+            log::debug!("closed connection from {} on the peer port: {why}", link.address);
         }
     }
 }
@@ -531,7 +536,7 @@ fn nonce() -> Option<[u8; 16]> {
     match getrandom::fill(&mut nonce) {
         Ok(()) => Some(nonce),
         Err(error) => {
-            log::error!("the system gives no random numbers: {error}");
+            log::error!("cannot generate random bytes: {error}");
             None
         }
     }

@@ -1,5 +1,6 @@
-//! The turn. The order within it is part of the promises: what says that others live is read before anybody is suspected, servers
-//! come before clients, and everything that the node wants done is gathered before anything is sent.
+//! The event loop. The order within an iteration is part of the server's guarantees: evidence that peers are alive is
+//! read before any is suspected, peers are served before clients, and all of the node's effects are collected before
+//! anything is sent.
 
 use std::io::ErrorKind;
 use std::net::IpAddr;
@@ -37,54 +38,54 @@ use crate::talk::{Answer, Auth};
 use crate::types::{AppendId, ConnId, Level, Now, Origin, ServerId, Tick, Usage};
 use crate::wire::auth::key_id;
 
-/// Under these the fixed sources are told of; connections come after them.
+/// The native client listener. Connection tokens start after these fixed ones.
 pub const CLIENT_DOOR: Token = Token(0);
-/// The listener for servers.
+/// The peer listener.
 pub const PEER_DOOR: Token = Token(1);
 /// The heartbeat socket.
 pub const DATAGRAMS: Token = Token(2);
-/// The waker of the worker threads.
+/// The waker used by worker threads.
 pub const WAKER: Token = Token(3);
-/// Signals.
+/// The signal source.
 pub const SIGNALS: Token = Token(4);
-/// The listener for HTTP.
+/// The HTTP listener.
 pub const WEB_DOOR: Token = Token(5);
-/// The last fixed one.
+/// The highest token reserved for fixed sources.
 pub const LAST: Token = Token(15);
 
-/// Bytes read at once.
+/// Size of the shared read buffer.
 const SCRATCH_BYTES: usize = 256 * 1024;
-/// Rounds of draining in one turn: sending may make the node want more (a question to the reader, a client that is gone), and
-/// what is left after so many rounds goes to the next turn, which doesn't wait then.
+/// Maximum number of drain-and-send rounds per iteration. Sending can produce new effects, such as a log read or a
+/// disconnect. Any that remain are handled in the next iteration, which then does not block.
 const SETTLE_ROUNDS: usize = 4;
-/// How long the worker threads may take to end.
+/// How long to wait for the worker threads at shutdown.
 const WORKERS_END: Duration = Duration::from_millis(700);
 
-/// How far an orderly stop is.
+/// The progress of a graceful shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
-    /// Serving.
+    /// No shutdown has been requested.
     Running,
-    /// The node hands over.
+    /// The node is transferring leadership.
     HandingOver,
-    /// The node is done; what it said last is being written, up to this append, and sent.
+    /// The node has stopped. Appends up to this one are being persisted and pending output is being sent.
     Flushing(AppendId),
-    /// The same, but clients that take nothing now aren't waited for any more.
+    /// Like `Flushing`, but no longer waiting for blocked clients.
     Leaving(AppendId),
-    /// The time for that is up.
+    /// The shutdown deadline has passed.
     Over,
 }
 
-/// How a server came to its end in good order.
+/// Why the event loop exited without an error.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Ending {
-    /// As somebody asked.
+    /// A shutdown was requested.
     Stopped,
-    /// Its data directory is to be set aside, for this reason, and the server to begin anew.
+    /// The data directory must be quarantined for the given reason, and the server restarted with an empty one.
     Renounced(String),
 }
 
-/// A server that runs.
+/// A running server.
 pub struct Server {
     pub(super) poll: Poll,
     pub(super) clock: Clock,
@@ -97,7 +98,7 @@ pub struct Server {
     pub(super) listeners: Listeners,
     pub(super) clients: Clients,
     pub(super) agents: Residents,
-    /// Who may use it over HTTP.
+    /// The HTTP access settings.
     pub(super) access: Arc<web::Access>,
     pub(super) peers: Peers,
     pub(super) datagrams: Datagrams,
@@ -106,7 +107,7 @@ pub struct Server {
     pub(super) logging: Logging,
     pub(super) found: Option<Receiver<Found>>,
     pub(super) ports: Vec<(ServerId, u16, u16)>,
-    /// Locked as long as the server runs.
+    /// Holds the data directory lock while the server runs.
     pub(super) _data: DataDir,
     pub(super) scratch: Vec<u8>,
     pub(super) turns: Turns,
@@ -114,9 +115,9 @@ pub struct Server {
     /// The mode that HTTP connections were last given.
     http_auth: Auth,
     complaints: Complaints,
-    /// The threads of the log may have answers that are left for the next turn.
+    /// Whether storage results may be left over for the next iteration.
     has_answers: bool,
-    /// Why this directory's word doesn't count any more.
+    /// Why the data directory can no longer be trusted, once that is known.
     renounced: Option<String>,
 }
 
@@ -126,7 +127,7 @@ impl std::fmt::Debug for Server {
     }
 }
 
-/// What [`Server`] is put together from; made by [`start`](super::start).
+/// The components of a [`Server`], created by [`start`](super::start).
 pub(super) struct Parts {
     pub(super) poll: Poll,
     pub(super) clock: Clock,
@@ -136,7 +137,7 @@ pub(super) struct Parts {
     pub(super) listeners: Listeners,
     pub(super) clients: Clients,
     pub(super) agents: Residents,
-    /// Who may use it over HTTP.
+    /// The HTTP access settings.
     pub(super) access: Arc<web::Access>,
     pub(super) peers: Peers,
     pub(super) datagrams: Datagrams,
@@ -148,7 +149,7 @@ pub(super) struct Parts {
     pub(super) data: DataDir,
 }
 
-/// What a turn's helpers share, borrowed apart from the rest of the server: a method would borrow all of it.
+/// Builds a [`Context`] from individual fields. A method would borrow the whole server.
 macro_rules! context {
     ($server:ident) => {
         context!($server, $server.node.sender())
@@ -197,10 +198,10 @@ impl Server {
         }
     }
 
-    /// Runs until somebody asks it to stop, or it can't go on.
+    /// Runs the event loop until shutdown or a fatal error.
     ///
     /// # Errors
-    /// Why it can't go on. The process must end then, without another attempt to write anything.
+    /// Returns the fatal error. The process must then exit without attempting further writes.
     pub fn run(mut self) -> Result<Ending, Failure> {
         let mut events = Events::with_capacity(limits::EVENTS_PER_TURN);
         self.peers.dial_all(context!(self));
@@ -215,7 +216,7 @@ impl Server {
         }
     }
 
-    /// One turn; false when it was the last.
+    /// Runs one iteration. Returns false if the loop should exit.
     fn turn(&mut self, events: &mut Events) -> Result<bool, Failure> {
         let wake = self.wake_at();
         self.wait(events, wake)?;
@@ -241,7 +242,7 @@ impl Server {
         Ok(more && self.renounced.is_none() && !self.is_done())
     }
 
-    /// When the next turn must begin at the latest.
+    /// Returns the latest time at which the next iteration must start.
     fn wake_at(&self) -> Option<Tick> {
         [self.timers.next(), self.node.deadline(), self.agents.deadline()].into_iter().flatten().min()
     }
@@ -255,8 +256,8 @@ impl Server {
             || (!self.disk.is_behind() && self.clients.has_unread(&self.node))
     }
 
-    /// Waits until something is ready or `wake` has come, and notes what is ready. The system rounds the time-out up, so that
-    /// what was waited for is due when the wait is over.
+    /// Waits for readiness events or until `wake`. The poll timeout is rounded up, so the deadline has passed when the
+    /// wait times out.
     fn wait(&mut self, events: &mut Events, wake: Option<Tick>) -> Result<(), Failure> {
         let now = self.clock.now().tick;
         self.turns.note(self.now.tick, now);
@@ -272,7 +273,7 @@ impl Server {
         match self.poll.poll(events, timeout) {
             Ok(()) => {}
             Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            Err(error) => return Err(Failure::Failed(format!("the system can't wait for sockets: {error}"))),
+            Err(error) => return Err(Failure::Failed(format!("cannot poll sockets: {error}"))),
         }
         self.now = self.clock.now();
         for event in events.iter() {
@@ -282,11 +283,11 @@ impl Server {
                 PEER_DOOR => self.listeners.peer.ready = true,
                 DATAGRAMS => self.datagrams.ready = true,
                 SIGNALS => self.signals.set_ready(),
-                // Answers are looked for in every turn.
+                // Worker results are checked in every iteration anyway.
                 WAKER => {}
                 Token(id) => {
                     let id = ConnId(id as u64);
-                    // An error or the other side's end is found by reading.
+                    // Errors and EOF are detected by reading.
                     let readable = event.is_readable() || event.is_read_closed() || event.is_error();
                     let writable = event.is_writable() || event.is_error();
                     if !self.clients.ready(id, readable, writable) {
@@ -298,12 +299,13 @@ impl Server {
         Ok(())
     }
 
-    /// A turn that begins long after it should have was held up: by a long turn before, or because the process was stopped.
+    /// Returns whether this iteration started well after its deadline, because the previous one was slow or the process
+    /// was suspended.
     fn is_late(&self, wake: Option<Tick>) -> bool {
         wake.is_some_and(|wake| self.now.tick.since(wake) > limits::LATE_WAKE)
     }
 
-    /// What was said while this process was held up is read before anybody is believed dead.
+    /// Reads what peers sent while this process was stalled, before any of them is suspected.
     fn catch_up(&mut self, events: &mut Events) -> Result<(), Failure> {
         for _ in 0..limits::CATCH_UP_ROUNDS {
             self.look(events, Some(Duration::ZERO))?;
@@ -316,7 +318,7 @@ impl Server {
         Ok(())
     }
 
-    /// Reads what other servers have sent.
+    /// Reads datagrams and peer links and passes the results to the node.
     fn hear(&mut self) {
         for heard in self.datagrams.read(&self.node.sender(), self.now.tick) {
             let server = match heard {
@@ -344,7 +346,7 @@ impl Server {
         news
     }
 
-    /// Takes in who waits at the doors, a bounded number of each.
+    /// Accepts a bounded number of pending connections from each listener.
     fn accept(&mut self) {
         for (door, budget) in [
             (Door::Peer, limits::PEER_ACCEPTS_PER_TURN),
@@ -376,7 +378,8 @@ impl Server {
                     }
                     Accepted::Exhausted(error) => {
                         listener.resting = true;
-                        self.complaints.warn(self.now.tick, &format!("no connection can be accepted for now: {error}"));
+                        self.complaints
+                            .warn(self.now.tick, &format!("temporarily unable to accept connections: {error}"));
                         self.timers.set(Alarm::Accept(door), self.now.tick.after(limits::ACCEPT_REST));
                     }
                 }
@@ -397,7 +400,7 @@ impl Server {
     }
 
     fn take_answers(&mut self) -> Result<(), Failure> {
-        // What is read for those who catch up may come without end, and others want to be heard.
+        // Bound the read results: clients that are catching up can produce them endlessly and would starve the others.
         let mut reads = 0;
         while reads < limits::ANSWERS_MAX
             && let Some(answer) = self.disk.answer(self.now.tick)
@@ -407,7 +410,7 @@ impl Server {
                 Told::Persisted(id) => self.node.step(self.now, Input::Persisted(id)),
                 Told::Read(answer) => self.node.step(self.now, Input::Read(answer)),
                 Told::Kept(kept) => self.node.step(self.now, Input::Kept(kept)),
-                // Nothing that was said since the last success may be believed; the next start reads the disk anew.
+                // Nothing written since the last successful sync can be trusted. The next start recovers from disk.
                 Told::Failed { what } => return Err(Failure::of_disk(what)),
             }
         }
@@ -424,9 +427,9 @@ impl Server {
         Ok(())
     }
 
-    /// Other secrets count from now on. Peer links stay; streams that depend on a removed token end.
+    /// Applies reloaded secrets and tokens. Peer links stay up, but streams that depend on a removed token are closed.
     fn renew(&mut self, Renewed { secrets, tokens }: Renewed) {
-        log::info!("the secret and the tokens were read again: {} and {}", secrets.len(), tokens.len());
+        log::info!("reloaded {} cluster secret(s) and {} token(s)", secrets.len(), tokens.len());
         self.access = Arc::new(web::Access { tokens: web::Tokens(tokens), ..(*self.access).clone() });
         self.reconfigure_http();
         self.datagrams.renew(secrets.clone());
@@ -443,7 +446,7 @@ impl Server {
             ips.map(|ip| (ip, port).into()).collect()
         };
         if let Some(address) = addresses.first() {
-            log::info!("the host of {server} is {}", address.ip());
+            log::info!("resolved the host of {server} to {}", address.ip());
         }
         self.datagrams.locate(server, &with(heartbeat_port));
         self.peers.locate(server, with(peer_port));
@@ -473,13 +476,13 @@ impl Server {
                 }
             }
             Alarm::Stop => {
-                log::warn!("the stop took too long; ending with work undone");
+                log::warn!("graceful shutdown timed out; exiting with work pending");
                 self.stage = Stage::Over;
             }
         }
     }
 
-    /// Drains the node and sends, until neither has anything left to do.
+    /// Carries out the node's effects and sends output until both are idle, for at most [`SETTLE_ROUNDS`] rounds.
     fn settle(&mut self) -> Result<(), Failure> {
         let mut budget = SendBudget::default();
         for _ in 0..SETTLE_ROUNDS {
@@ -501,7 +504,7 @@ impl Server {
         Ok(())
     }
 
-    /// What clients want of the server itself, and what its agents want of the node. Whether there was anything.
+    /// Handles the clients' local requests and the proxy sessions' output. Returns whether the proxy sessions had any.
     fn run_errands(&mut self) -> bool {
         let now = self.now.tick;
         for (asker, errand) in std::mem::take(&mut self.clients.errands) {
@@ -541,18 +544,22 @@ impl Server {
         self.node.figures(&mut page);
         self.disk.figures(&mut page);
         self.turns.figures(&mut page);
-        let help = "Connections of clients.";
+        let help = "Number of open client connections.";
         page.each("gauge", "syncnet_connections", help, "door", self.clients.by_door());
-        let help = "How full each table and queue is, from 0 to 1.";
+        let help = "Utilization of each bounded table and queue, from 0 to 1.";
         page.each("gauge", "syncnet_used_ratio", help, "of", self.node.fullness().chain(self.clients.fullness()));
         let version = [(env!("CARGO_PKG_VERSION"), 1)];
-        page.each("gauge", "syncnet_build_info", "The program that runs.", "version", version);
+        page.each("gauge", "syncnet_build_info", "Version of the running server.", "version", version);
         let (usage, started_ms) =
             (machine::usage(), self.now.wall_ms.saturating_sub(self.now.tick.since(Tick(0)).as_ms()));
         let cpu = seconds(usage.user_us + usage.system_us);
-        page.counter("process_cpu_seconds_total", "Processor time, in seconds.", cpu);
-        page.gauge("process_resident_memory_bytes", "Resident memory.", usage.resident_bytes);
-        page.gauge("process_start_time_seconds", "The start, since 1970.", started_ms / 1000);
+        page.counter("process_cpu_seconds_total", "Total user and system CPU time in seconds.", cpu);
+        page.gauge("process_resident_memory_bytes", "Resident memory size in bytes.", usage.resident_bytes);
+        page.gauge(
+            "process_start_time_seconds",
+            "Start time of the process in seconds since the Unix epoch.",
+            started_ms / 1000,
+        );
         page.into_text()
     }
 
@@ -585,8 +592,8 @@ impl Server {
                 log::log!(level, "{}", event.text);
             }
             Effect::Stopped => {
-                log::debug!("nothing is left to hand over");
-                // Other servers go on, and so do appends.
+                log::debug!("node stopped; flushing pending output");
+                // Wait only for the appends so far: the other servers keep running, so new ones keep arriving.
                 self.stage = Stage::Flushing(self.disk.wanted());
                 self.timers.set(Alarm::Leave, self.now.tick.after(limits::STOP_PATIENCE));
             }
@@ -603,19 +610,19 @@ impl Server {
         Ok(())
     }
 
-    /// What somebody at the machine asks for. False: the end at once.
+    /// Handles pending signals. Returns false to exit immediately.
     fn take_signals(&mut self) -> bool {
         for wish in self.signals.take() {
             match (wish, self.stage) {
                 (Wish::Reopen, _) => {
                     self.logging.reopen();
-                    log::info!("the log file was opened anew");
+                    log::info!("reopened the log file");
                     self.clients.certificates.look();
                     self.secrets.look();
                 }
                 (Wish::Stop, Stage::Running) => self.stop(),
                 (Wish::Stop, _) => {
-                    log::warn!("asked to stop a second time: ending at once");
+                    log::warn!("received a second stop signal; exiting immediately");
                     return false;
                 }
             }
@@ -623,18 +630,18 @@ impl Server {
         true
     }
 
-    /// Begins an orderly stop: no new clients, then the node hands over, then what was said is written and sent.
+    /// Starts a graceful shutdown: stops accepting clients, transfers leadership, then flushes appends and output.
     fn stop(&mut self) {
         log::info!("stopping");
         let _ = sd_notify::notify(&[sd_notify::NotifyState::Stopping]);
-        // A closed door sends clients to the other servers at once.
+        // With the listeners closed, clients fail over to other servers immediately.
         self.listeners.close_to_clients();
         self.stage = Stage::HandingOver;
         self.timers.set(Alarm::Stop, self.now.tick.after(limits::STOP_TIMEOUT));
         self.node.step(self.now, Input::Stop);
     }
 
-    /// Whether a stop has come to its end: all that anybody was told or waits for is written and sent, or its time is up.
+    /// Returns whether shutdown is complete: everything pending is persisted and sent, or the deadline has passed.
     fn is_done(&self) -> bool {
         match self.stage {
             Stage::Running | Stage::HandingOver => false,
@@ -649,7 +656,7 @@ impl Server {
     }
 }
 
-/// As what a client counts that comes from there. This machine has other addresses than those of loopback.
+/// Returns the origin of a client. A connection from the server's own address is local even if it is not loopback.
 fn origin(stream: &TcpStream, from: IpAddr) -> Origin {
     match stream.local_addr() {
         Ok(own) if own.ip().to_canonical() == from.to_canonical() => Origin(0),

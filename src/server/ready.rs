@@ -1,12 +1,12 @@
-//! The ready list. Readiness is edge-triggered: the system tells once that a socket has something, so whoever stops before the
-//! socket is drained (its share of the turn was used up) must remember it. While anything is on the list the next poll does not wait.
+//! The ready list. Readiness is edge-triggered, so a connection that exhausts its budget before its socket is drained
+//! gets no new event and must be remembered. The next poll does not block while the list is non-empty.
 
 use std::collections::VecDeque;
 
 use crate::ordered_table::OrderedTable;
 use crate::types::ConnId;
 
-/// Connections that have something left to do, first come, first served; each at most once.
+/// A FIFO queue of connections with pending work, without duplicates.
 #[derive(Debug, Default)]
 pub struct Ready {
     queue: VecDeque<ConnId>,
@@ -14,32 +14,32 @@ pub struct Ready {
 }
 
 impl Ready {
-    /// Puts a connection at the end, unless it is on the list.
+    /// Appends a connection unless it is already queued.
     pub fn push(&mut self, conn: ConnId) {
         if self.known.insert(conn, ()).is_none() {
             self.queue.push_back(conn);
         }
     }
 
-    /// Takes the first.
+    /// Removes and returns the first connection.
     pub fn pop(&mut self) -> Option<ConnId> {
         let conn = self.queue.pop_front()?;
         self.known.remove(&conn);
         Some(conn)
     }
 
-    /// All of them, the first at the front.
+    /// Iterates from front to back.
     pub fn iter(&self) -> impl Iterator<Item = ConnId> {
         self.queue.iter().copied()
     }
 
-    /// How many there are. A turn takes so many and no more: what comes back during the turn waits for the next one.
+    /// Returns the queue length. An iteration pops only this many, so requeued connections wait for the next one.
     #[must_use]
     pub fn len(&self) -> usize {
         self.queue.len()
     }
 
-    /// Whether there are none.
+    /// Returns whether the queue is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.queue.is_empty()
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_busy_connection_goes_behind_the_others() {
+    fn requeued_connection_goes_to_the_back() {
         let mut ready = Ready::default();
         for id in [1, 2, 2, 1, 3] {
             ready.push(ConnId(id));

@@ -1,29 +1,29 @@
-//! Which datagrams were seen already. A datagram that somebody recorded and sends again is authentic, and would make a dead server
-//! look alive; so each start of a data directory has a sequence, and a number counts once. The window is the one of
-//! RFC 4303 (section 3.4.3): the highest number seen, and a bit for each of the numbers just below it.
+//! Replay protection for datagrams. A replayed datagram is authentic and would make a dead server look alive, so each
+//! boot of a data directory numbers its datagrams and each number is accepted once. This is the sliding window of RFC
+//! 4303, section 3.4.3: the highest number seen plus a bitmap of the numbers just below it.
 
 use crate::types::{Boot, DirectoryId};
 
-/// Numbers below the highest that may still come, late or out of order: some seconds of heartbeats.
+/// How far below the highest number a late or reordered datagram is accepted. Covers a few seconds of heartbeats.
 const WINDOW: u64 = 64;
 
-/// The numbers seen from one start of one data directory.
+/// The sequence numbers seen from one boot of one data directory.
 #[derive(Clone, Copy, Debug)]
 pub struct Window {
-    /// Whose: a new directory or boot has a new window.
+    /// The sender. A new directory or boot gets a new window.
     pub of: (DirectoryId, Boot),
     highest: u64,
     seen: u64,
 }
 
 impl Window {
-    /// Nothing seen yet.
+    /// Creates an empty window.
     #[must_use]
     pub fn new(directory: DirectoryId, boot: Boot) -> Window {
         Window { of: (directory, boot), highest: 0, seen: 0 }
     }
 
-    /// Whether this number comes for the first time; from then on it doesn't. Numbers begin at 1.
+    /// Marks a sequence number as seen and returns whether it was new. Numbers start at 1.
     pub fn admit(&mut self, sequence: u64) -> bool {
         if sequence > self.highest {
             let ahead = sequence - self.highest;
@@ -50,23 +50,23 @@ mod tests {
     }
 
     #[test]
-    fn a_datagram_counts_once() {
+    fn accepts_each_number_once() {
         let mut window = window();
         assert!(window.admit(1));
         assert!(!window.admit(1));
         assert!(window.admit(5));
         assert!(!window.admit(5));
         assert!(!window.admit(1));
-        assert!(!window.admit(0), "numbers begin at 1");
+        assert!(!window.admit(0), "numbers start at 1");
     }
 
     #[test]
-    fn late_datagrams_count_if_they_are_not_too_late() {
+    fn accepts_late_datagrams_within_the_window() {
         let mut window = window();
         assert!(window.admit(100));
         assert!(window.admit(99));
-        assert!(window.admit(37), "the last that the window covers");
-        assert!(!window.admit(36), "before the window");
+        assert!(window.admit(37), "the oldest number in the window");
+        assert!(!window.admit(36), "below the window");
         assert!(!window.admit(37));
         assert!(window.admit(101));
         assert!(!window.admit(100));
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_silence_moves_the_window_on() {
+    fn large_gap_advances_the_window() {
         let mut window = window();
         assert!(window.admit(1));
         assert!(window.admit(u64::MAX));

@@ -1,6 +1,6 @@
-//! Names of hosts. This server's own must be known at the start; another's may come later (a name server that is down must not
-//! keep a server from starting), and may mean another address when that server was moved. So those are looked up again and again by a
-//! thread, for looking up blocks.
+//! Host name resolution. This server's own host must resolve at startup. Other hosts may resolve later, so that a DNS
+//! outage does not prevent startup, and may change when a server moves. They are therefore re-resolved periodically on
+//! a background thread, because resolving blocks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -15,32 +15,32 @@ use mio::Waker;
 use crate::limits;
 use crate::types::ServerId;
 
-/// Between two looks.
+/// Interval between re-resolutions.
 const AGAIN: Duration = Duration::from_secs(5);
-/// How long a start waits for the names of the other servers. A silent name server costs ten seconds a name.
+/// How long startup waits for the other servers' hosts. An unresponsive DNS server costs ten seconds per name.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// The addresses of a host and port, in the order in which they are bound and dialled.
+/// Resolves a host to socket addresses, in order of preference for binding and dialing.
 ///
 /// # Errors
-/// When the name isn't known.
+/// Fails if the name cannot be resolved.
 pub fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     let addresses = in_order((host, port).to_socket_addrs()?.collect());
     if addresses.is_empty() {
-        return Err(io::Error::new(io::ErrorKind::NotFound, "the name has no address"));
+        return Err(io::Error::new(io::ErrorKind::NotFound, "the host name has no addresses"));
     }
     Ok(addresses)
 }
 
-/// Loopback last: Debian gives a machine's own name the address 127.0.1.1, which the system puts first and no other machine reaches.
-/// IPv4 before IPv6, so that `localhost` is bound and dialled alike.
+/// Sorts loopback last: Debian maps the machine's own name to 127.0.1.1, which the resolver returns first and other
+/// machines cannot reach. Sorts IPv4 before IPv6, so that `localhost` is bound and dialed consistently.
 fn in_order(mut addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
     addresses.sort_by_key(|address| (address.ip().is_loopback(), address.is_ipv6()));
     addresses.dedup();
     addresses
 }
 
-/// What the hosts of other servers mean, looked up side by side. Those without an answer in time are errors too, for [`Names`] to find.
+/// Resolves the other servers' hosts in parallel. Lookups that time out yield errors and are retried by [`Names`].
 pub fn look_up<R>(
     hosts: impl Iterator<Item = (ServerId, String)>,
     resolve: R,
@@ -55,7 +55,7 @@ where
             found.insert(id, resolve(&host));
             continue;
         }
-        found.insert(id, Err(io::Error::new(io::ErrorKind::TimedOut, "no name server has answered yet")));
+        found.insert(id, Err(io::Error::new(io::ErrorKind::TimedOut, "DNS lookup timed out")));
         let (sender, resolve) = (sender.clone(), resolve.clone());
         let look = move || sender.send((id, resolve(&host)));
         if let Err(error) = thread::Builder::new().name("resolve".to_owned()).spawn(look) {
@@ -70,23 +70,24 @@ where
     found
 }
 
-/// A server whose host means something else than before: its addresses, with port 0.
+/// A server whose host resolves to new addresses, given with port 0.
 pub type Found = (ServerId, Vec<SocketAddr>);
 
-/// Names that are watched, and what each meant last.
+/// The host names that are re-resolved periodically, with their last known addresses.
 #[derive(Debug)]
 pub struct Names(Vec<(ServerId, String, Vec<SocketAddr>)>);
 
 impl Names {
-    /// Those of the hosts that are names, and what they mean now: nothing if that isn't known. An address never means another one.
+    /// Takes each host with its current addresses, which are empty if unresolved. IP literals never change and are
+    /// skipped.
     #[must_use]
     pub fn of(hosts: impl Iterator<Item = (ServerId, String, Vec<SocketAddr>)>) -> Names {
         Names(hosts.filter(|(_, host, _)| host.parse::<IpAddr>().is_err()).collect())
     }
 
-    /// Looks all of them up once. Who can't be found now is where it was.
+    /// Resolves all names once and returns those that changed. A failed lookup keeps the previous addresses.
     fn look(&mut self, resolve: impl Fn(&str) -> io::Result<Vec<SocketAddr>>) -> Vec<Found> {
-        // A name server gives them in a new order each time.
+        // DNS servers rotate the order of addresses.
         let sorted = |addresses: &[SocketAddr]| addresses.iter().copied().collect::<BTreeSet<_>>();
         let mut found = Vec::new();
         for (id, host, last) in &mut self.0 {
@@ -100,10 +101,11 @@ impl Names {
         found
     }
 
-    /// Looks them up for as long as the loop runs, and wakes it for news. `None` if there are none.
+    /// Spawns a thread that re-resolves the names and wakes the event loop on changes. Returns `None` if there are no
+    /// names to watch.
     ///
     /// # Errors
-    /// When the system has no thread left.
+    /// Fails if the thread cannot be spawned.
     pub fn watch(mut self, waker: &Arc<Waker>) -> io::Result<Option<Receiver<Found>>> {
         if self.0.is_empty() {
             return Ok(None);
@@ -111,10 +113,10 @@ impl Names {
         let (sender, receiver) = bounded(limits::SERVERS_MAX);
         let loop_waker = Arc::downgrade(waker);
         thread::Builder::new().name("resolve".to_owned()).spawn(move || {
-            // Until the loop is gone.
+            // Run until the event loop is dropped.
             while let Some(waker) = loop_waker.upgrade() {
                 for found in self.look(|host| resolve(host, 0)) {
-                    // Both fail only when it is gone.
+                    // Both calls fail only if the event loop is gone.
                     let _ = sender.send(found);
                     let _ = waker.wake();
                 }
@@ -131,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_bound_where_other_machines_reach_it() {
+    fn prefers_non_loopback_and_ipv4_addresses() {
         let ends = |ips: &[&str]| -> Vec<SocketAddr> {
             ips.iter().map(|ip| SocketAddr::new(ip.parse().unwrap(), 8030)).collect()
         };
@@ -140,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_name_server_does_not_hold_up_a_start() {
+    fn unresponsive_dns_server_does_not_delay_startup() {
         let server = |n: u8| ServerId::new(&format!("server{n}")).unwrap();
         let hosts = [(server(1), "silent.example".to_owned()), (server(2), "192.0.2.2".to_owned())];
         let (over, started) = bounded::<()>(0);
@@ -151,12 +153,12 @@ mod tests {
             Ok(vec![([192, 0, 2, 2], 0).into()])
         });
         drop(over);
-        assert!(found[&server(1)].is_err(), "it answers only after the start");
+        assert!(found[&server(1)].is_err(), "the lookup completes only after startup");
         assert_eq!(found[&server(2)].as_ref().unwrap(), &[([192, 0, 2, 2], 0).into()]);
     }
 
     #[test]
-    fn a_server_that_was_moved_is_found_again() {
+    fn detects_a_changed_address() {
         let server = |n: u8| ServerId::new(&format!("server{n}")).unwrap();
         let at = |ends: &[u8]| -> Vec<SocketAddr> { ends.iter().map(|&n| ([192, 0, 2, n], 0).into()).collect() };
         let hosts = [
@@ -170,8 +172,8 @@ mod tests {
         let turned = |host: &str| {
             if host == "one.example" { Ok(at(&[2, 1])) } else { unknown() }
         };
-        assert!(names.look(turned).is_empty(), "the same addresses");
+        assert!(names.look(turned).is_empty(), "only the order changed");
         assert_eq!(names.look(|_| Ok(at(&[9]))), [(server(1), at(&[9])), (server(2), at(&[9]))]);
-        assert!(names.look(|_| Ok(at(&[9]))).is_empty(), "said once");
+        assert!(names.look(|_| Ok(at(&[9]))).is_empty(), "a change is reported once");
     }
 }

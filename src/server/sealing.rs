@@ -1,7 +1,8 @@
-//! What seals a link: the Noise handshake `NNpsk0`, whose key is made from the cluster's secret, and the records after it. No socket.
+//! Sans-IO encryption for peer links: the Noise `NNpsk0` handshake, keyed by the cluster secret, and the record layer.
 //!
-//! A record is a frame whose body is sealed. Frames of the peer protocol are cut into records wherever it suits: a record may hold
-//! thousands, and a long frame goes on in the next record. A record opens only once, in its turn and unchanged.
+//! A record is a frame with an encrypted body. Record boundaries are independent of peer protocol frames: one record
+//! may hold thousands of frames, and a long frame spans several records. A record decrypts only once, in order and
+//! unmodified.
 
 use snow::{Builder, HandshakeState, TransportState};
 
@@ -12,16 +13,16 @@ use crate::wire::auth::link_key;
 use crate::wire::frame::{Split, frame, split};
 
 const PATTERN: &str = "Noise_NNpsk0_25519_ChaChaPoly_BLAKE2s";
-/// Bytes of a record's check.
+/// Size of a record's authentication tag.
 const TAG_BYTES: usize = 16;
-/// Bytes of a message of the handshake: a public key and a check.
+/// Size of a handshake message: a public key and an authentication tag.
 const MESSAGE_BYTES: usize = 32 + TAG_BYTES;
-/// After so many records each direction has a new key, made from the old one: whoever reads it in this process's memory can't open what
-/// went over the link before.
+/// Each direction derives a new key from the old one after this many records, so that a key read from process memory
+/// cannot decrypt earlier traffic.
 const RECORDS_PER_KEY: u64 = 1 << 16;
 
-/// Why a record can't be opened.
-const SPOILT: &str = "a record was changed, repeated or lost on the way";
+/// The error for a record that cannot be decrypted.
+const SPOILT: &str = "decryption failed: a record was modified, replayed or lost in transit";
 
 fn begin(secret: &Secret, hellos: &[u8], is_caller: bool) -> Option<HandshakeState> {
     let key = link_key(secret);
@@ -36,13 +37,13 @@ fn say(state: &mut HandshakeState) -> Option<Vec<u8>> {
     Some(message)
 }
 
-/// The handshakes that a caller has begun: one for each of its secrets, for it doesn't know which the other side has.
+/// The initiator's pending handshakes. There is one per secret, since it does not know which one the peer has.
 #[derive(Debug)]
 pub struct Offers(Vec<HandshakeState>);
 
 impl Offers {
-    /// The handshakes, and their first messages. `hellos` are the bodies of both, the caller's first: the other side opens no message if
-    /// it has sent or seen others.
+    /// Starts the handshakes and returns their first messages. `hellos` holds both hello bodies, the initiator's first.
+    /// It is the Noise prologue, so the handshake fails if the peer sent or received different hellos.
     #[must_use]
     pub fn make(secrets: &[Secret], hellos: &[u8]) -> (Offers, Vec<Vec<u8>>) {
         let begun = secrets.iter().filter_map(|secret| {
@@ -54,7 +55,7 @@ impl Offers {
         (Offers(states), messages)
     }
 
-    /// The seal that the answer of the called side makes; `None` if that side has not proved any of the secrets.
+    /// Completes the handshake with the responder's reply. Returns `None` if the reply matches none of the secrets.
     #[must_use]
     pub fn take_answer(self, answer: &[u8]) -> Option<Seal> {
         let mut states = self.0.into_iter();
@@ -62,8 +63,8 @@ impl Offers {
     }
 }
 
-/// The called side: takes the first offer by a secret that it has, too. Gives the answer and the seal; `None` if there is no such offer. That
-/// is known before anything costly is computed.
+/// Accepts the first offer that matches one of the responder's secrets, and returns the reply and the cipher. Returns
+/// `None`, before any expensive computation, if no offer matches.
 #[must_use]
 pub fn accept(secrets: &[Secret], hellos: &[u8], offers: &[Vec<u8>]) -> Option<(Vec<u8>, Seal)> {
     let mut offers = offers.iter().take(limits::SECRETS_MAX);
@@ -75,11 +76,11 @@ pub fn accept(secrets: &[Secret], hellos: &[u8], offers: &[Vec<u8>]) -> Option<(
     Some((answer, Seal::new(state)?))
 }
 
-/// Seals what goes over a link, and opens what comes.
+/// Encrypts and decrypts the records of one link.
 #[derive(Debug)]
 pub struct Seal {
     noise: TransportState,
-    /// The beginning of a record that isn't whole.
+    /// The start of an incomplete incoming record.
     begun: Buffer,
 }
 
@@ -88,7 +89,8 @@ impl Seal {
         Some(Seal { noise: state.into_transport_mode().ok()?, begun: Buffer::default() })
     }
 
-    /// Appends a record with as many of the bytes as it holds. Gives how many; `None` if nothing more can be sealed.
+    /// Encrypts as much of `bytes` as fits into one record and appends it to `out`. Returns the number of bytes
+    /// consumed, or `None` if the cipher can no longer be used.
     pub fn seal(&mut self, bytes: &[u8], out: &mut Vec<u8>) -> Option<usize> {
         let n = bytes.len().min(limits::RECORD_BYTES_MAX - TAG_BYTES);
         let mut sealed = None;
@@ -103,12 +105,12 @@ impl Seal {
         sealed.map(|_| n)
     }
 
-    /// Opens the records that are whole with these bytes.
+    /// Decrypts all records that `bytes` completes and appends the plaintext to `out`.
     ///
     /// # Errors
-    /// Why the link must end.
+    /// Returns the reason if the link must be closed.
     pub fn open(&mut self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), String> {
-        // Only a record that comes in pieces is copied.
+        // Only a record that arrives in pieces is copied.
         if self.begun.is_empty() {
             let used = open_whole(&mut self.noise, bytes, out)?;
             self.begun.extend(bytes.get(used..).unwrap_or_default());
@@ -121,7 +123,7 @@ impl Seal {
     }
 }
 
-/// Gives how many bytes the whole records have.
+/// Decrypts the complete records in `bytes` and returns the number of bytes consumed.
 fn open_whole(noise: &mut TransportState, bytes: &[u8], out: &mut Vec<u8>) -> Result<usize, String> {
     let mut used = 0;
     loop {
@@ -166,13 +168,13 @@ mod tests {
     }
 
     #[test]
-    fn frames_come_out_as_they_went_in_however_they_are_cut() {
+    fn round_trips_with_any_fragmentation() {
         for seed in 0..50 {
             let mut rng = Rng::new(seed);
             let (mut one, mut two) = pair();
             let (mut sent, mut came) = (Vec::new(), Vec::new());
             for _ in 0..10 {
-                // Some longer than a record, most short.
+                // Most batches are short, and some are longer than a record.
                 let most = if rng.chance(30) { 200_000 } else { 500 };
                 let batch: Vec<u8> = (0..=rng.below(most)).map(|n| (n * 7 + seed) as u8).collect();
                 sent.extend_from_slice(&batch);
@@ -192,35 +194,35 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_is_sealed_into_as_few_records_as_possible() {
+    fn burst_uses_as_few_records_as_possible() {
         let (mut one, _) = pair();
         let sealed = seal_all(&mut one, &[7; 200_000]);
         assert_eq!(sealed.len(), 200_000 + 4 * (4 + TAG_BYTES));
     }
 
     #[test]
-    fn a_record_that_was_changed_repeated_or_lost_ends_the_link() {
+    fn modified_replayed_or_lost_record_fails() {
         let whole = seal_all(&mut pair().0, b"hello").len();
         for at in 0..whole {
             let (mut one, mut two) = pair();
             let mut record = seal_all(&mut one, b"hello");
             record[at] ^= 1;
             let (mut out, more) = (Vec::new(), seal_all(&mut one, &[0; 1000]));
-            // A length that was changed may take from the next record.
+            // A modified length may extend into the next record.
             let opened = two.open(&record, &mut out).and_then(|()| two.open(&more, &mut out));
             assert_eq!(opened, Err(SPOILT.to_owned()), "byte {at}");
         }
         let (mut one, mut two) = pair();
         let [first, second, third] = [b"1", b"2", b"3"].map(|text| seal_all(&mut one, text));
         two.open(&first, &mut Vec::new()).unwrap();
-        assert!(two.open(&first, &mut Vec::new()).is_err(), "repeated");
-        assert!(two.open(&third, &mut Vec::new()).is_err(), "one is missing");
-        assert!(one.open(&second, &mut Vec::new()).is_err(), "sent back");
-        assert!(pair().1.open(&first, &mut Vec::new()).is_err(), "of another link");
+        assert!(two.open(&first, &mut Vec::new()).is_err(), "replayed");
+        assert!(two.open(&third, &mut Vec::new()).is_err(), "a record is missing");
+        assert!(one.open(&second, &mut Vec::new()).is_err(), "reflected");
+        assert!(pair().1.open(&first, &mut Vec::new()).is_err(), "from another link");
     }
 
     #[test]
-    fn keys_are_changed_on_the_way() {
+    fn rekeys_periodically() {
         let (mut one, mut two) = pair();
         for n in 0..2 * RECORDS_PER_KEY + 10 {
             let (mut record, mut out) = (Vec::new(), Vec::new());
@@ -230,7 +232,7 @@ mod tests {
         }
     }
 
-    /// The bytes that two servers of different programs must agree on.
+    /// Pins the bytes that different releases must agree on.
     #[test]
     fn golden_bytes() {
         let hex = |bytes: &[u8]| bytes.iter().map(|b| format!("{b:02x}")).collect::<String>();

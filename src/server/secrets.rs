@@ -1,4 +1,5 @@
-//! The cluster's secrets and the tokens for HTTP, read again when somebody asks for it: on a thread of its own, for the loop waits for no disk.
+//! Reloads the cluster secrets and HTTP tokens on request. The files are read on a separate thread, so that the event
+//! loop never waits for the disk.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -8,14 +9,14 @@ use crossbeam_channel::{Receiver, Sender, unbounded};
 
 use crate::config::{self, Config, Secret};
 
-/// What was read.
+/// The result of a reload.
 #[derive(Debug)]
 pub struct Renewed {
     pub secrets: Vec<Secret>,
     pub tokens: Vec<Secret>,
 }
 
-/// Where they stand, and what was read since.
+/// Starts reloads and collects their results.
 pub struct Secrets {
     configuration: PathBuf,
     news: (Sender<Renewed>, Receiver<Renewed>),
@@ -23,13 +24,13 @@ pub struct Secrets {
 }
 
 impl Secrets {
-    /// Those that a configuration names. `notify` tells the loop that there are others.
+    /// Creates a reloader for the files named in `configuration`. `notify` wakes the event loop after a reload.
     #[must_use]
     pub fn new(configuration: &Path, notify: Arc<dyn Fn() + Send + Sync>) -> Secrets {
         Secrets { configuration: configuration.to_path_buf(), news: unbounded(), notify }
     }
 
-    /// Has them read again. If they can't be, those from before stay.
+    /// Starts a reload. If it fails, the current secrets and tokens stay in use.
     pub fn look(&self) {
         let (path, news, notify) = (self.configuration.clone(), self.news.0.clone(), Arc::clone(&self.notify));
         let read = move || match config::load(&path) {
@@ -37,14 +38,14 @@ impl Secrets {
                 let _ = news.send(Renewed { secrets, tokens: http.tokens });
                 notify();
             }
-            Err(error) => log::error!("{error}; the secret and the tokens from before stay"),
+            Err(error) => log::error!("{error}; keeping the current secrets and tokens"),
         };
         if let Err(error) = thread::Builder::new().name("secrets".to_owned()).spawn(read) {
-            log::error!("no thread for the secret: {error}");
+            log::error!("cannot spawn secret reload thread: {error}");
         }
     }
 
-    /// What was read since.
+    /// Returns the next finished reload, if any.
     pub fn take(&self) -> Option<Renewed> {
         self.news.1.try_recv().ok()
     }

@@ -1,5 +1,6 @@
-//! Signals as readiness of the poll loop: SIGTERM and SIGINT ask for a stop in good order, a second one for the end at once,
-//! SIGHUP for a new log file and a look at the certificate and the secrets. SIGPIPE is ignored by the runtime of the language already.
+//! Delivers signals as event loop readiness. SIGTERM and SIGINT request a graceful shutdown, and a second one an
+//! immediate exit. SIGHUP reopens the log file and reloads the certificate and secrets. The Rust runtime already
+//! ignores SIGPIPE.
 
 use std::io;
 
@@ -7,40 +8,40 @@ use mio::{Interest, Registry, Token};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook_mio::v1_0::Signals as Source;
 
-/// What somebody asks for.
+/// The action that a signal requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wish {
-    /// Stop; asked again: at once.
+    /// Shut down gracefully, or immediately if repeated.
     Stop,
-    /// Open the log file anew, which was moved away, and read the certificate and the secrets, which were renewed.
+    /// Reopen the log file and reload the certificate and secrets.
     Reopen,
 }
 
-/// The signals of this process.
+/// The signal source of this process.
 pub struct Signals {
     source: Source,
-    /// Whether the system has told of one since they were last taken.
+    /// Whether signals may be pending.
     ready: bool,
 }
 
 impl Signals {
-    /// Catches the signals and tells of them under `token`.
+    /// Installs the signal handlers and registers the source under `token`.
     ///
     /// # Errors
-    /// When the system refuses; it is then out of descriptors.
+    /// Returns the OS error, usually because file descriptors ran out.
     pub fn register(registry: &Registry, token: Token) -> io::Result<Signals> {
         let mut source = Source::new([SIGTERM, SIGINT, SIGHUP])?;
         registry.register(&mut source, token, Interest::READABLE)?;
-        // One may have come before the loop watched.
+        // A signal may have arrived before registration.
         Ok(Signals { source, ready: true })
     }
 
-    /// The system tells of some.
+    /// Records a readiness event.
     pub fn set_ready(&mut self) {
         self.ready = true;
     }
 
-    /// What was asked for since the last call.
+    /// Returns the actions requested since the last call.
     pub fn take(&mut self) -> Vec<Wish> {
         if !std::mem::take(&mut self.ready) {
             return Vec::new();

@@ -1,5 +1,5 @@
-//! Puts a server together: data directory, log, node, sockets. Everything that may block or fail does so here, before the loop runs,
-//! and says whose fault it is.
+//! Server startup: opens the sockets, data directory and log, and creates the node. Everything that can block or fail
+//! happens here, before the event loop runs, and each error is classified by its cause.
 
 use std::fmt::Display;
 use std::io::{self, ErrorKind};
@@ -38,11 +38,12 @@ use crate::node::{Node, Setup};
 use crate::types::{GroupId, ServerId};
 
 impl Server {
-    /// Starts a server of the cluster with the configuration from `path`; it listens when this returns. `renounced` says why its directory is to be set aside first. `None`
-    /// if it was asked to stop before it had the space that a start needs.
+    /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. If
+    /// `renounced` is set, the data directory is first quarantined for that reason. Returns `None` if a stop signal
+    /// arrived while waiting for disk space.
     ///
     /// # Errors
-    /// Why it can't run here.
+    /// Returns the reason why the server cannot start.
     pub fn start(
         config: Config,
         me: ServerId,
@@ -54,19 +55,20 @@ impl Server {
         let own =
             config.server(me).ok_or_else(|| Failure::Misconfigured(format!("{me} is not in the configuration")))?;
         let clock = Clock::start();
-        let poll = Poll::new().map_err(system("the system can't watch sockets"))?;
+        let poll = Poll::new().map_err(system("cannot create poll instance"))?;
         let registry = poll.registry();
-        let waker = Arc::new(Waker::new(registry, WAKER).map_err(system("the system can't wake the loop"))?);
-        // Before anything that takes long, so that a stop is heard, and before the threads, so that they inherit nothing.
-        let mut signals = Signals::register(registry, SIGNALS).map_err(system("signals can't be caught"))?;
+        let waker = Arc::new(Waker::new(registry, WAKER).map_err(system("cannot create event loop waker"))?);
+        // Install the handlers before any slow step, so that no stop signal is missed, and before spawning threads,
+        // so that they inherit no earlier signal settings.
+        let mut signals = Signals::register(registry, SIGNALS).map_err(system("cannot install signal handlers"))?;
         let clients_max = connections_max();
 
-        // Before the doors are open, for nobody answers there yet.
+        // Do the slow steps before binding, because connections would not be served yet.
         let hosts = Hosts::look_up(&config, me);
         hosts.reach(own)?;
         let certificates = Certificates::load(&config.tls)?;
 
-        // Before the data: a second process with the same ports must not touch its directory.
+        // Bind before opening the data: a second process with the same ports must not touch the directory.
         let listen = listen_address(own)?;
         let listeners = bind_listeners(own, listen, registry)?;
         let datagrams = open_heartbeat_socket(&config, &route(&config, own, listen, &hosts), registry)?;
@@ -76,21 +78,22 @@ impl Server {
         };
         report(&opened.report);
 
-        let seed = getrandom::u64().map_err(system("the system gives no random numbers"))?;
+        let seed = getrandom::u64().map_err(system("cannot generate random bytes"))?;
         let (directory, boot, replaced) = (dir.directory, dir.boot, dir.replaced);
         let (recovered, state) = (opened.recovered, opened.state);
         let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
         let node = Node::new(setup, clock.now()).map_err(Failure::Misconfigured)?;
 
         let notify = Arc::new(notifier(&waker));
-        let workers = spawn(opened.log, opened.reader, notify.clone()).map_err(system("no thread for the log"))?;
-        let keeper = keeper_thread::spawn(opened.keeper, notify.clone()).map_err(system("no thread for the log"))?;
+        let workers = spawn(opened.log, opened.reader, notify.clone()).map_err(system("cannot spawn log threads"))?;
+        let keeper =
+            keeper_thread::spawn(opened.keeper, notify.clone()).map_err(system("cannot spawn maintenance thread"))?;
         let secrets = Secrets::new(path, notify.clone());
-        let hashing = Hashing::spawn(move || notify()).map_err(system("no thread for passwords"))?;
-        let found = hosts.names(&config, me).watch(&waker).map_err(system("no thread for looking up hosts"))?;
+        let hashing = Hashing::spawn(move || notify()).map_err(system("cannot spawn password hashing thread"))?;
+        let found = hosts.names(&config, me).watch(&waker).map_err(system("cannot spawn resolver thread"))?;
         let peers = Peers::new(&config.name, config.secrets.clone(), config.timing, hosts.peers(&config, own));
         log_addresses(&config, own, &listeners)?;
-        log::info!("directory {:016x}, start {}, at most {clients_max} clients", dir.directory.0, dir.boot);
+        log::info!("data directory id {:016x}, boot {}, client limit {clients_max}", dir.directory.0, dir.boot);
         Ok(Some(Server::new(Parts {
             poll,
             clock,
@@ -117,17 +120,17 @@ impl Server {
 fn notifier(waker: &Arc<Waker>) -> impl Fn() + Send + Sync + use<> {
     let waker = Arc::clone(waker);
     move || {
-        // The only failure is a full counter, and then the loop is awake already.
+        // This fails only if the counter is full, in which case the loop is already awake.
         let _ = waker.wake();
     }
 }
 
 fn bind_listeners(own: &ServerConfig, listen: SocketAddr, registry: &mio::Registry) -> Result<Listeners, Failure> {
     let client = bind(listen, own.client_port, "client_port", registry, CLIENT_DOOR)?;
-    // The first release didn't serve this port: a configuration that names one which isn't free must go on working.
+    // The first release ignored this port, so a configuration in which it is unavailable must keep working.
     let http = own.http_port.and_then(|port| {
         let door = bind(listen, port, "http_port", registry, WEB_DOOR);
-        door.map_err(|error| log::warn!("no HTTP is served: {error}")).ok()
+        door.map_err(|error| log::warn!("HTTP is disabled: {error}")).ok()
     });
     let peer = bind(listen, own.peer_port, "peer_port", registry, PEER_DOOR)?;
     Ok(Listeners { peer, client: Some(client), http })
@@ -144,9 +147,9 @@ fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> 
     let http = own.http_port.filter(|_| listeners.http.is_some()).map_or("none".to_string(), |port| port.to_string());
     let heartbeats =
         config.multicast.map_or_else(|| own.heartbeat_port.to_string(), |group| format!("multicast {group}"));
-    let address = listeners.peer.address().map_err(system("a listening socket has no address"))?.ip();
+    let address = listeners.peer.address().map_err(system("cannot get the peer listener's address"))?.ip();
     log::info!(
-        "{me} listens at {address}: clients {}, HTTP {http}, servers {}, heartbeats {heartbeats}",
+        "{me} listening on {address}: clients {}, HTTP {http}, peers {}, heartbeats {heartbeats}",
         own.client_port,
         own.peer_port
     );
@@ -184,9 +187,9 @@ fn open_data_when_space_allows(
     loop {
         match open_data(config, me, data, &mut renounced) {
             Err(Failure::Full(what)) => {
-                // Whoever starts it again and again would come no further.
+                // Wait instead of exiting, since a restart would fail in the same way.
                 if !std::mem::replace(&mut is_told, true) {
-                    log::error!("{what}: the start waits until there is space");
+                    log::error!("{what}: startup is waiting for free disk space");
                 }
             }
             opened => return opened.map(Some),
@@ -198,14 +201,14 @@ fn open_data_when_space_allows(
     }
 }
 
-/// The agents for HTTP.
+/// Creates the proxy sessions that post on behalf of HTTP clients.
 fn agents(seed: u64) -> Result<Residents, Failure> {
     let mut secret = [0; 16];
-    getrandom::fill(&mut secret).map_err(system("the system gives no random numbers"))?;
+    getrandom::fill(&mut secret).map_err(system("cannot generate random bytes"))?;
     Ok(Residents::new(secret, seed))
 }
 
-/// Opens the data directory and all that is in it. What can't be trusted is set aside, if there are others to be filled from.
+/// Opens the data directory and its contents. Untrustworthy data is quarantined if other servers can replace it.
 fn open_data(
     config: &Config,
     me: ServerId,
@@ -218,7 +221,8 @@ fn open_data(
             let place = DataDir::set_aside(data, me, &reason).map_err(dir_failure)?;
             *why = None;
             log::error!(
-                "{reason}; what there was is kept in {}; this server begins anew and is filled by the others, without a vote until then",
+                "{reason}; moved the old data to {}; this server restarts empty and does not vote until it \
+                     has caught up from the other servers",
                 place.display()
             );
         }
@@ -246,11 +250,11 @@ fn open_data(
                 for (file, offset, text) in &opened.report.damaged {
                     let text = format!("damaged: {file} at offset {offset}: {text}");
                     if is_alone {
-                        // Nobody else has what is missing.
+                        // There is no other server to repair from.
                         let text = format!("{text} (in {})", data.display());
                         return Err(damage(&dir.disk(), file, text));
                     }
-                    log::error!("{text}; what is missing is fetched from the others");
+                    log::error!("{text}; fetching the missing data from the other servers");
                 }
                 dir.log_reached(opened.log.end()).map_err(dir_failure)?;
                 return Ok((dir, opened));
@@ -261,8 +265,8 @@ fn open_data(
     }
 }
 
-/// Opens the log and what goes with it; once more if it is damaged in a way for which much would be given up. Perhaps the disk was out of
-/// reach for longer than reading waits for it.
+/// Opens the log and its related files. Retries once before reporting corruption that would discard a lot of data, in
+/// case the disk was unavailable for longer than a read waits.
 fn open_log(dir: &DataDir, options: &LogOptions, is_alone: bool) -> Result<OpenedData<RealDisk>, OpenError> {
     let open = || OpenedData::open(dir.disk(), dir.directory, options.clone());
     let first = open();
@@ -277,14 +281,14 @@ fn open_log(dir: &DataDir, options: &LogOptions, is_alone: bool) -> Result<Opene
     open()
 }
 
-/// Damage that nobody can repair. What the disk can't read now it may read later, so another start is worth while.
+/// Classifies corruption that cannot be repaired. A read error may be transient, so a restart is worth trying then.
 fn damage(disk: &RealDisk, file: &str, text: String) -> Failure {
     if has_unreadable(disk, file) { Failure::Failed(text) } else { Failure::Damaged(text) }
 }
 
-/// What the hosts of the servers mean on this machine.
+/// The addresses that the servers' hosts resolve to on this machine.
 struct Hosts {
-    /// This server's own; none if its name isn't known.
+    /// This server's addresses. Empty if its host does not resolve.
     own: Vec<IpAddr>,
     known: Vec<(ServerId, Vec<IpAddr>)>,
 }
@@ -299,26 +303,26 @@ impl Hosts {
                 Ok(addresses) => hosts.known.push((id, addresses.iter().map(SocketAddr::ip).collect())),
                 Err(error) => {
                     let host = config.server(id).map_or("", |server| &server.host);
-                    log::warn!("the host \"{host}\" of {id} is not known yet: {error}");
+                    log::warn!("cannot resolve host \"{host}\" of {id} yet: {error}");
                 }
             }
         }
         hosts
     }
 
-    /// Whether any server is on another machine, as far as it is known.
+    /// Returns whether any other server is known to be on another machine.
     fn are_elsewhere(&self) -> bool {
         let mut ips = self.known.iter().flat_map(|(_, ips)| ips);
         ips.any(|ip| !ip.is_loopback())
     }
 
-    /// Whether the others can reach this server: on many systems a machine's own name means 127.0.1.1 there, and nowhere else.
+    /// Checks that the other servers can reach this one. Many systems resolve their own name to 127.0.1.1.
     fn reach(&self, own: &ServerConfig) -> Result<(), Failure> {
         match self.own.first() {
             Some(first) if own.listen.is_none() && self.are_elsewhere() && self.own.iter().all(IpAddr::is_loopback) => {
                 Err(Failure::Misconfigured(format!(
-                    "{}: its host \"{}\" means {} on this machine, where no other machine reaches it: write its address as host, \
-                     or the one to listen at as listen",
+                    "{}: host \"{}\" resolves to {} on this machine, which other machines cannot reach: set \
+                         host to an external address, or set listen to the address to bind",
                     own.id, own.host, first
                 )))
             }
@@ -326,7 +330,7 @@ impl Hosts {
         }
     }
 
-    /// What is known of another server.
+    /// Returns the resolved addresses of another server.
     fn of(&self, server: ServerId) -> impl Iterator<Item = IpAddr> {
         let known = self.known.iter().filter(move |(id, _)| *id == server);
         known.flat_map(|(_, ips)| ips).copied()
@@ -352,22 +356,22 @@ impl Hosts {
     }
 }
 
-/// Whether this machine could run that server: what its file alone doesn't tell.
+/// Checks that this machine can run server `me`, beyond what the configuration file alone shows.
 ///
 /// # Errors
-/// [`Failure::Misconfigured`] if the others wouldn't reach it.
+/// Returns [`Failure::Misconfigured`] if the other servers could not reach it.
 pub fn check(config: &Config, me: ServerId) -> Result<(), Failure> {
     let own = config.server(me);
     own.map_or(Ok(()), |own| Hosts::look_up(config, me).reach(own))
 }
 
-/// Where a server binds its ports.
+/// Returns the address on which a server binds its ports.
 fn listen_address(own: &ServerConfig) -> Result<SocketAddr, Failure> {
     let host = own.listen.as_deref().unwrap_or(&own.host);
-    // After a power cut the name server may need longer than this machine, so it is worth another start.
+    // After a power failure the DNS server may come up later than this machine, so a restart is worth trying.
     let addresses = resolve(host, 0)
-        .map_err(|error| Failure::Taken(format!("{}: the address \"{host}\" can't be used: {error}", own.id)))?;
-    addresses.first().copied().ok_or_else(|| Failure::Misconfigured(format!("{}: \"{host}\" has no address", own.id)))
+        .map_err(|error| Failure::Taken(format!("{}: cannot resolve listen address \"{host}\": {error}", own.id)))?;
+    addresses.first().copied().ok_or_else(|| Failure::Misconfigured(format!("{}: \"{host}\" has no addresses", own.id)))
 }
 
 fn bind(
@@ -384,16 +388,17 @@ fn bind(
 fn bind_failure(address: SocketAddr, what: &str, error: &io::Error) -> Failure {
     let advice = match error.kind() {
         ErrorKind::AddrInUse => {
-            "another process listens there (ss -ltnup shows which): stop it, or change the port in the configuration"
+            "another process is using this port (see ss -ltnup): stop it, or change the port in the \
+                 configuration"
                 .to_owned()
         }
         ErrorKind::AddrNotAvailable => {
-            "this machine doesn't have that address: check --server-id, host and listen".to_owned()
+            "this address is not assigned to this machine: check --server-id, host and listen".to_owned()
         }
-        ErrorKind::PermissionDenied => "ports below 1024 need a permission: choose a higher one".to_owned(),
-        _ => format!("{what} of this server in the configuration"),
+        ErrorKind::PermissionDenied => "ports below 1024 require privileges: choose a higher port".to_owned(),
+        _ => format!("check this server's {what} in the configuration"),
     };
-    Failure::Taken(format!("{address} ({what}) can't be bound: {error}; {advice}"))
+    Failure::Taken(format!("cannot bind {address} ({what}): {error}; {advice}"))
 }
 
 fn route(config: &Config, own: &ServerConfig, mut address: SocketAddr, hosts: &Hosts) -> Route {
@@ -407,7 +412,7 @@ fn route(config: &Config, own: &ServerConfig, mut address: SocketAddr, hosts: &H
         return Route::Unicast(address, hosts.known.iter().filter_map(target).collect());
     };
     let host = hosts.own.iter().find_map(|ip| match ip {
-        // What is sent there stays on this machine.
+        // Multicast on loopback would not reach other machines.
         IpAddr::V4(ip) if !(ip.is_loopback() && hosts.are_elsewhere()) => Some(*ip),
         _ => None,
     });
@@ -419,8 +424,8 @@ fn datagram_failure(route: &Route, error: &io::Error) -> Failure {
     match route {
         Route::Unicast(address, _) => bind_failure(*address, "heartbeat_port", error),
         Route::Multicast(group, interface) => Failure::Taken(format!(
-            "the multicast group {group} can't be joined on interface {interface}: {error}; set heartbeat.interface to an address \
-             of this machine, or leave heartbeat.multicast out to use unicast"
+            "cannot join multicast group {group} on interface {interface}: {error}; set heartbeat.interface \
+                 to an address of this machine, or remove heartbeat.multicast to use unicast"
         )),
     }
 }
@@ -451,13 +456,9 @@ fn open_failure(disk: &RealDisk, data: &Path, error: &OpenError) -> Failure {
 }
 
 fn report(report: &crate::log::recovery::RecoveryReport) {
-    // A checkpoint and index files tell of the segments before.
-    log::info!(
-        "the log has {} segments; the {} records at its end were read and are whole",
-        report.segments,
-        report.records
-    );
+    // Earlier segments are covered by the checkpoint and the index files.
+    log::info!("the log has {} segments; verified the last {} records", report.segments, report.records);
     if let Some((file, offset)) = &report.cut_at {
-        log::info!("{} bytes of a torn end were cut off at {file} offset {offset}", report.cut_bytes);
+        log::info!("truncated a torn write of {} bytes at {file} offset {offset}", report.cut_bytes);
     }
 }

@@ -1,4 +1,4 @@
-//! What a client speaks, told by its first bytes: every port for clients takes plain connections and TLS.
+//! Detects TLS or plaintext from a client's first bytes, so that every client port accepts both.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::IpAddr;
@@ -9,42 +9,42 @@ use rustls::ServerConfig;
 use crate::config::PlainFrom;
 use crate::tls;
 
-/// How clients may speak.
+/// The TLS settings for client connections.
 #[derive(Clone, Debug)]
 pub struct Encryption {
-    /// What TLS is answered with; `None`: it isn't.
+    /// The TLS server configuration. `None` if TLS is disabled.
     pub identity: Option<Arc<ServerConfig>>,
     pub plain: PlainFrom,
 }
 
-/// A client's connection.
+/// A client socket that detects whether the client uses TLS.
 #[derive(Debug)]
 pub struct Stream<S> {
     inner: tls::stream::Stream<S>,
-    /// Until it is known what the client speaks.
+    /// Present until TLS or plaintext has been detected.
     newcomer: Option<Box<Newcomer>>,
 }
 
-/// A client that has said nothing, or too little.
+/// Detection state for a client that has not sent enough bytes yet.
 #[derive(Debug)]
 struct Newcomer {
     identity: Option<Arc<ServerConfig>>,
     may_be_plain: bool,
-    /// Bytes that came and don't tell yet.
+    /// Buffered until TLS or plaintext is detected.
     held: Vec<u8>,
 }
 
-/// What the first bytes of a client tell.
+/// The transport that a client's first bytes indicate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Speech {
-    /// It takes more of them.
+    /// More bytes are needed.
     Unknown,
     Tls,
     Plain,
 }
 
-/// A record of TLS begins with 22, 3 and a small number that isn't 0. A native client begins with the length of its hello in four bytes, the lowest
-/// first: so short a frame has 0 in the third. HTTP begins with a letter.
+/// A TLS record starts with 22, 3 and a small nonzero number. A native client starts with the length of its hello as
+/// four little-endian bytes, and a hello is so short that the third is 0. HTTP starts with a letter.
 fn speech(bytes: &[u8]) -> Speech {
     match bytes {
         [] | [22] | [22, 3] => Speech::Unknown,
@@ -54,10 +54,10 @@ fn speech(bytes: &[u8]) -> Speech {
 }
 
 impl<S> Stream<S> {
-    /// One that has just come, from that address.
+    /// Wraps a socket newly accepted from `from`.
     pub fn new(socket: S, from: IpAddr, encryption: &Encryption) -> Stream<S> {
         let (identity, may_be_plain) = (encryption.identity.clone(), encryption.plain.allows(from));
-        // Whoever can speak in one way only isn't looked at.
+        // Skip detection if plaintext is the only option.
         let is_open = identity.is_none() && may_be_plain;
         let newcomer = (!is_open).then(|| Newcomer { identity, may_be_plain, held: Vec::new() }.into());
         Stream { inner: tls::stream::Stream::plain(socket), newcomer }
@@ -67,13 +67,13 @@ impl<S> Stream<S> {
         &mut self.inner.socket
     }
 
-    /// Whether the next read may cost as much as a handshake.
+    /// Returns whether the next read may have to do the work of a TLS handshake.
     #[must_use]
     pub fn is_shaking(&self) -> bool {
         self.newcomer.is_some() || self.inner.is_shaking()
     }
 
-    /// Whether bytes wait that were taken from the caller: [`Write::flush`] sends them.
+    /// Returns whether written bytes are still buffered. [`Write::flush`] sends them.
     #[must_use]
     pub fn holds(&self) -> bool {
         self.inner.holds()
@@ -81,15 +81,15 @@ impl<S> Stream<S> {
 }
 
 impl<S: Read + Write> Stream<S> {
-    /// Says that nothing more will be written.
+    /// Signals the end of output.
     pub fn finish(&mut self) {
         self.inner.finish();
     }
 }
 
 impl<S: Read + Write> Read for Stream<S> {
-    /// As the socket does it, and besides: [`ErrorKind::Interrupted`] says that what came was no data, [`ErrorKind::PermissionDenied`] that the
-    /// client must not speak without TLS.
+    /// Reads like the socket, with two special errors. [`ErrorKind::Interrupted`] means that the received bytes were
+    /// not application data. [`ErrorKind::PermissionDenied`] means that the client must use TLS.
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let Some(newcomer) = &mut self.newcomer else { return self.inner.read(out) };
         let held = newcomer.held.len();
@@ -114,7 +114,7 @@ impl<S: Read + Write> Read for Stream<S> {
                 self.inner.feed(bytes)?;
                 return Err(ErrorKind::Interrupted.into());
             }
-            // Where there is no certificate, the door says that it doesn't understand.
+            // Without a certificate, TLS bytes go to the protocol parser, which rejects them.
             (Speech::Plain | Speech::Tls, _) => {}
         }
         let may_be_plain = newcomer.may_be_plain;

@@ -1,12 +1,12 @@
-//! The one timer table of the poll loop (the node has its own deadline). A key has at most one timer: setting it again moves it.
-//! Everything is O(log n), so 20,000 connections that wait for their hello cost nothing while they wait.
+//! The event loop's timer table. The node has its own deadline. Each key has at most one timer, and setting it again
+//! reschedules it. All operations are O(log n), so 20,000 connections waiting for their hello cost nothing while idle.
 
 use std::collections::{BTreeSet, HashMap};
 use std::hash::Hash;
 
 use crate::types::Tick;
 
-/// Timers by key.
+/// A set of timers, identified by key.
 #[derive(Debug)]
 pub struct Timers<K> {
     order: BTreeSet<(Tick, K)>,
@@ -20,7 +20,7 @@ impl<K: Copy + Ord + Hash> Default for Timers<K> {
 }
 
 impl<K: Copy + Ord + Hash> Timers<K> {
-    /// Sets the key's timer, or moves it.
+    /// Sets or reschedules the timer for `key`.
     pub fn set(&mut self, key: K, at: Tick) {
         if let Some(before) = self.when.insert(key, at) {
             self.order.remove(&(before, key));
@@ -28,26 +28,26 @@ impl<K: Copy + Ord + Hash> Timers<K> {
         self.order.insert((at, key));
     }
 
-    /// Takes the key's timer away, if it has one.
+    /// Cancels the timer for `key`, if any.
     pub fn cancel(&mut self, key: K) {
         if let Some(before) = self.when.remove(&key) {
             self.order.remove(&(before, key));
         }
     }
 
-    /// Whether the key has a timer.
+    /// Returns whether a timer is set for `key`.
     #[must_use]
     pub fn is_set(&self, key: K) -> bool {
         self.when.contains_key(&key)
     }
 
-    /// The earliest moment that any timer waits for.
+    /// Returns the earliest deadline.
     #[must_use]
     pub fn next(&self) -> Option<Tick> {
         self.order.first().map(|&(at, _)| at)
     }
 
-    /// Takes one timer whose moment has come, the earliest first.
+    /// Removes and returns the earliest expired timer.
     pub fn due(&mut self, now: Tick) -> Option<K> {
         let &(at, key) = self.order.first()?;
         if at > now {
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn timers_come_in_the_order_of_their_moments() {
+    fn timers_fire_in_deadline_order() {
         let mut timers = Timers::default();
         timers.set('b', Tick(20));
         timers.set('a', Tick(30));
@@ -78,11 +78,11 @@ mod tests {
     }
 
     #[test]
-    fn a_key_has_one_timer() {
+    fn setting_a_key_again_reschedules_it() {
         let mut timers = Timers::default();
         timers.set('a', Tick(10));
         timers.set('a', Tick(40));
-        assert_eq!(timers.due(Tick(20)), None, "the first moment no longer counts");
+        assert_eq!(timers.due(Tick(20)), None, "the first deadline was replaced");
         assert!(timers.is_set('a'));
         timers.cancel('a');
         assert!(!timers.is_set('a'));

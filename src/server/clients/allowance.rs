@@ -1,21 +1,21 @@
-//! How much of the server one client may take up, which depends on how much all take up together, and how much all may in a turn.
+//! Work limits: a quota per client, which shrinks under memory pressure, and overall budgets per loop iteration.
 
 use crate::limits;
 
-/// What one client may have at a time.
+/// The limits for a single client.
 pub struct Allowance {
-    /// Bytes of answers that wait for it, before it is left unread.
+    /// Bytes of queued responses above which the client is no longer read.
     pub output: usize,
-    /// Commands that are not yet applied.
+    /// Commands submitted but not yet applied.
     pub commands: usize,
-    /// Frames in a turn.
+    /// Frames per iteration.
     pub frames: usize,
-    /// Requests other than commands in a turn.
+    /// Requests other than commands per iteration.
     pub questions: usize,
 }
 
 impl Allowance {
-    /// That of each client while so many bytes of answers wait for all.
+    /// Returns the quota of each client, given the total bytes of responses queued for all clients.
     #[must_use]
     pub fn of(all: usize) -> Allowance {
         if all > limits::CLIENTS_OUTPUT_BYTES_MAX {
@@ -36,7 +36,7 @@ impl Allowance {
     }
 }
 
-/// What may still be sent to all clients in a turn.
+/// What may still be sent to all clients in this iteration.
 #[derive(Clone, Copy, Debug)]
 pub struct SendBudget {
     pub bytes: usize,
@@ -49,7 +49,7 @@ impl Default for SendBudget {
     }
 }
 
-/// What may still be taken from all clients in a turn.
+/// What may still be read from all clients in this iteration.
 pub struct Budget {
     pub frames: usize,
     pub questions: usize,

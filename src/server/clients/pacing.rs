@@ -1,5 +1,5 @@
-//! How fast clients may write and connect: each connection, each account and each network. Whoever writes faster is left unread for a moment:
-//! nothing is lost, and others have their turn.
+//! Rate limits for writes (per connection, account and network) and for new connections (per network). The server
+//! briefly stops reading from a client that writes too fast, so nothing is lost and other clients are served.
 
 use crate::limits;
 use crate::node::pace::Pace;
@@ -7,18 +7,18 @@ use crate::server::ready::Ready;
 use crate::talk::Act;
 use crate::types::{AccountId, ConnId, Origin, Span, Tick};
 
-/// How far ahead of its pace anybody may be.
+/// How far a writer may run ahead of its rate.
 const BURST: Span = Span::from_ms(1_000);
-/// Whoever has waited goes on with some messages together.
+/// Extra delay for a throttled writer, so that it resumes with a batch of messages.
 const REST: Span = Span::from_ms(50);
-/// A longer message counts as several.
+/// A message counts as one more for every this many bytes.
 const MESSAGE_BYTES: usize = 4096;
-/// What changes a room or a name counts as so many messages: everybody is told, and has to look.
+/// Weight, in messages, of a change to a room or a name, which every client must be notified of and process.
 const CHANGE_WEIGHT: u64 = 10;
-/// One connection has this part of what its network may write, so that others there are heard, too.
+/// One connection gets 1/`SHARE` of its network's rate, so that it cannot starve the others on that network.
 const SHARE: u64 = 2;
 
-/// Who writes. Each has a pace of its own.
+/// A key with its own rate limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Writer {
     Connection(ConnId),
@@ -30,18 +30,18 @@ enum Writer {
 pub struct Pacing {
     writers: Pace<Writer>,
     newcomers: Pace<Origin>,
-    /// The time that a message costs; none without a limit.
+    /// Time charged per message. Zero if there is no limit.
     cost: Span,
-    /// Those that are left unread.
+    /// Throttled connections, which are not being read.
     pub waiting: Ready,
 }
 
-/// As how many messages a text of so many bytes counts.
+/// Returns the weight, in messages, of a text of the given length.
 pub fn weight_of_text(bytes: usize) -> u64 {
     1 + (bytes / MESSAGE_BYTES) as u64
 }
 
-/// The same of an act.
+/// Returns the weight, in messages, of an operation with the given encoded length.
 pub fn weight(act: &Act<'_>, bytes: usize) -> u64 {
     match act {
         Act::Post { .. } | Act::Notify { .. } => weight_of_text(bytes),
@@ -66,10 +66,11 @@ impl Pacing {
         Pacing { writers: Pace::new(BURST), newcomers, cost, waiting: Ready::default() }
     }
 
-    /// Somebody writes what counts as so many messages, on that connection and from there. Programs on the server's own machine are not counted.
+    /// Charges a write of `weight` messages to the connection, its network and its account. Clients on the server's own
+    /// machine are exempt.
     ///
     /// # Errors
-    /// When it may, if that isn't now.
+    /// Returns the time at which to retry if a limit is exceeded.
     pub fn take(
         &mut self,
         now: Tick,
@@ -88,16 +89,16 @@ impl Pacing {
         Ok(())
     }
 
-    /// Somebody connects from there.
+    /// Charges a new connection to its network.
     ///
     /// # Errors
-    /// Why that can't be now, in words for the client.
+    /// Returns a message for the client if the limit is exceeded.
     pub fn connect(&mut self, now: Tick, from: Origin) -> Result<(), String> {
         if from == Origin::default() {
             return Ok(());
         }
         if self.newcomers.wait(now, &from).is_some() {
-            return Err("too many connections were made from your network; try again in a second".to_owned());
+            return Err("too many new connections from your network; retry in a second".to_owned());
         }
         self.newcomers.spend(now, from, limits::CONNECT_TIME);
         Ok(())
@@ -108,7 +109,7 @@ impl Pacing {
 mod tests {
     use super::*;
 
-    /// How many messages are written in ten seconds by somebody on so many connections who writes whenever it may.
+    /// Returns how many messages a client writes in ten seconds, at the maximum rate, over `connections` connections.
     fn written(pacing: &mut Pacing, from: Origin, connections: u64, weight: u64) -> u32 {
         let (mut now, end, mut written) = (Tick(0), Tick::from_ms(10_000), 0);
         while now < end && written < 100_000 {
@@ -123,20 +124,20 @@ mod tests {
     }
 
     #[test]
-    fn each_network_has_its_pace_and_this_machine_has_none() {
+    fn limits_each_network_and_exempts_local_clients() {
         let mut pacing = Pacing::new(1000);
         for network in [Origin(1), Origin(2)] {
             let written = written(&mut pacing, network, 4, 1);
-            assert!((10_000..=11_200).contains(&written), "ten seconds and the burst: {written}");
+            assert!((10_000..=11_200).contains(&written), "ten seconds plus the burst: {written}");
         }
         let long = weight_of_text(MESSAGE_BYTES);
-        assert!((5_000..=5_700).contains(&written(&mut pacing, Origin(3), 4, long)), "each counts for two");
+        assert!((5_000..=5_700).contains(&written(&mut pacing, Origin(3), 4, long)), "each message counts twice");
         assert_eq!(written(&mut pacing, Origin::default(), 1, 1), 100_000);
         assert_eq!(written(&mut Pacing::new(0), Origin(1), 1, 1), 100_000);
     }
 
     #[test]
-    fn one_connection_or_account_does_not_take_all_of_its_network() {
+    fn limits_each_connection_and_account() {
         let mut pacing = Pacing::new(1000);
         assert!((5_000..=5_600).contains(&written(&mut pacing, Origin(1), 1, 1)));
         let (now, account) = (Tick::from_ms(60_000), Some(AccountId(5)));
@@ -147,19 +148,19 @@ mod tests {
                 break until;
             }
         };
-        assert!(from > 1000 && until > now, "from wherever it writes: {from}");
+        assert!(from > 1000 && until > now, "the account limit applies across networks: {from}");
         assert!(pacing.take(now, (ConnId(from), Origin(from), None), 1).is_ok());
     }
 
     #[test]
-    fn many_may_come_at_once_but_not_without_end() {
+    fn limits_new_connections_after_a_burst() {
         let mut pacing = Pacing::new(0);
         let mut come =
             |now, from| (0..100_000).take_while(|_| pacing.connect(now, Origin(from)).is_ok()).count() as u64;
         let now = Tick::from_ms(1000);
         assert_eq!(come(now, 1), limits::CONNECTS_AHEAD + 1);
-        assert_eq!(come(now, 2), limits::CONNECTS_AHEAD + 1, "others aren't held up");
+        assert_eq!(come(now, 2), limits::CONNECTS_AHEAD + 1, "other networks are unaffected");
         assert_eq!(come(now.after(limits::CONNECT_TIME.times(10)), 1), 10);
-        assert_eq!(come(now, 0), 100_000, "nor is this machine");
+        assert_eq!(come(now, 0), 100_000, "local clients are exempt");
     }
 }

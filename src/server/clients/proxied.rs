@@ -17,7 +17,7 @@ pub(super) struct Proxied {
 
 impl Default for Proxied {
     fn default() -> Proxied {
-        // The total is limited at accept.
+        // The total is already limited when connections are accepted.
         Proxied { sources: BTreeMap::new(), census: Census::new(usize::MAX) }
     }
 }
@@ -45,7 +45,7 @@ impl Proxied {
     }
 }
 
-/// Clients with conflicting headers share one limit, so that they cannot use up that of an address they made up.
+/// Clients with conflicting headers share one limit, so that they cannot exhaust the limit of a spoofed address.
 fn counted_as(source: &Source) -> IpAddr {
     match source.forwarded[..] {
         [address] if Origin::of(address) == source.origin => address,
@@ -57,7 +57,7 @@ fn is_banned(source: &Source, node: &Node) -> bool {
     source.forwarded.iter().any(|address| node.keeps_out(Origin::of(*address)))
 }
 
-/// The gate for the requests of one connection.
+/// Admission control for the HTTP requests of one connection.
 pub(super) struct RequestGate<'a> {
     pub conn: ConnId,
     pub node: &'a mut Node,
@@ -66,7 +66,7 @@ pub(super) struct RequestGate<'a> {
 
 impl Gate for RequestGate<'_> {
     fn admit(&mut self, source: &Source) -> Result<(), Refusal> {
-        // This also covers a direct keep-alive connection that is older than its ban.
+        // This also covers a direct keep-alive connection opened before the ban.
         if self.node.keeps_out(source.origin) || is_banned(source, self.node) {
             return Err(Refusal::new(403, "banned", KEPT_OUT));
         }

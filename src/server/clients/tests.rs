@@ -1,4 +1,4 @@
-//! Clients over real sockets on loopback, with the node of a server alone, walked in turns by one thread.
+//! Tests of client connections over loopback sockets. One thread drives both the clients and a single-server node.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{IpAddr, Ipv4Addr, TcpListener, TcpStream};
@@ -22,10 +22,10 @@ use crate::tls::tests::issued;
 use crate::types::{Boot, DirectoryId};
 use crate::wire::frame::{Split, split};
 
-/// Far more than anything here takes.
+/// A generous timeout that no passing test reaches.
 const LIMIT: Duration = Duration::from_secs(20);
 
-/// A server, as far as its clients go.
+/// The client-facing part of a server.
 struct Side {
     poll: Poll,
     door: TcpListener,
@@ -82,7 +82,7 @@ impl Side {
         self.connect_as(conversation, Ipv4Addr::LOCALHOST.into())
     }
 
-    /// A client that seems to come from there.
+    /// Connects a client that appears to come from `from`.
     fn connect_as(&mut self, conversation: Conversation, from: IpAddr) -> Client {
         let stream = TcpStream::connect(self.door.local_addr().unwrap()).unwrap();
         stream.set_read_timeout(Some(LIMIT)).unwrap();
@@ -96,7 +96,7 @@ impl Side {
     }
 }
 
-/// The other end of a connection.
+/// The client's end of a connection.
 struct Client {
     id: ConnId,
     stream: TcpStream,
@@ -120,7 +120,7 @@ impl Client {
 }
 
 #[test]
-fn clients_for_whom_a_turn_had_nothing_left_are_the_first_in_the_next() {
+fn clients_skipped_for_lack_of_budget_go_first_in_the_next_iteration() {
     let mut side = Side::new();
     let mut all: Vec<Client> = (0..3).map(|_| side.connect()).collect();
     let pong = |client: &Client| Answer::Pong { id: client.id.0 };
@@ -130,16 +130,16 @@ fn clients_for_whom_a_turn_had_nothing_left_are_the_first_in_the_next() {
         side.with(|clients, node, context| clients.flush(node, &mut budget, context));
         assert_eq!(client.hear(), pong(client));
         assert!(side.clients.has_unsent());
-        // Its next answer comes behind those of the others.
+        // Its next response queues behind those of the other clients.
         side.clients.reply(client.id, &Answer::Pong { id: 0 });
     }
 }
 
 #[test]
-fn a_client_that_reads_nothing_fills_only_its_own_small_buffer() {
+fn client_that_never_reads_fills_only_a_small_socket_buffer() {
     let door = TcpListener::bind("127.0.0.1:0").unwrap();
     let client = TcpStream::connect(door.local_addr().unwrap()).unwrap();
-    // So that it is known how much of what is sent the client's side holds.
+    // Bounds how much the client's side can buffer.
     SockRef::from(&client).set_recv_buffer_size(4096).unwrap();
     let (mut stream, _) = door.accept().unwrap();
     set_options(&SockRef::from(&stream), true);
@@ -157,7 +157,7 @@ fn a_client_that_reads_nothing_fills_only_its_own_small_buffer() {
 }
 
 #[test]
-fn clients_that_take_no_answers_leave_little_for_others_that_do_not_either() {
+fn large_total_backlog_reduces_each_clients_quota() {
     let mut side = Side::new();
     let clients = [(); 2].map(|()| side.connect());
     let [greedy, modest] = [clients[0].id, clients[1].id];
@@ -175,7 +175,7 @@ fn clients_that_take_no_answers_leave_little_for_others_that_do_not_either() {
     while side.clients.output <= limits::CLIENTS_OUTPUT_BYTES_MAX {
         side.clients.reply(greedy, &answer(limits::CLIENT_FRAME_BYTES_MAX / 2));
     }
-    assert!(!reads(&mut side), "it has what is left to each");
+    assert!(!reads(&mut side), "the reduced quota applies");
     assert_eq!(Allowance::of(side.clients.output).commands, limits::COMMANDS_FEW);
     side.with(|clients, node, context| clients.gone(greedy, node, context));
     assert!(reads(&mut side));
@@ -185,7 +185,7 @@ fn clients_that_take_no_answers_leave_little_for_others_that_do_not_either() {
 }
 
 #[test]
-fn frames_that_are_never_whole_do_not_fill_the_memory() {
+fn incomplete_frames_use_bounded_memory() {
     let mut side = Side::new();
     let many = limits::CLIENTS_INPUT_BYTES_MAX / limits::CLIENT_FRAME_BYTES_MAX + 20;
     side.clients.census = Census::new(many + 1);
@@ -216,16 +216,16 @@ fn frames_that_are_never_whole_do_not_fill_the_memory() {
     assert!(is_served(&modest));
     let left = greedy.iter().filter(|client| is_served(client)).count();
     assert!((many / 2..many).contains(&left), "{left} of {many}");
-    assert!(greedy.iter().rev().take(left).all(is_served), "the oldest were sent away");
+    assert!(greedy.iter().rev().take(left).all(is_served), "the oldest clients were disconnected");
 }
 
 #[test]
-fn who_sends_a_message_in_earnest_is_not_sent_away_for_what_others_hold_up() {
+fn active_sender_is_not_evicted_for_the_backlog_of_others() {
     for choked in [false, true] {
         let mut side = Side::new();
         let (others, mut client) = (side.connect(), side.connect());
         let conn = side.clients.table.get_mut(&others.id).unwrap();
-        // Frames that are whole, and wait for room in the log or until their answers are taken.
+        // Complete frames that are waiting for room in the log, or for their client to read its responses.
         (conn.state, conn.choked) = (State::Open, choked);
         conn.input.extend(&vec![0; limits::CLIENTS_INPUT_BYTES_MAX]);
         side.clients.input = conn.input.len();
@@ -244,7 +244,7 @@ fn who_sends_a_message_in_earnest_is_not_sent_away_for_what_others_hold_up() {
 }
 
 #[test]
-fn commands_that_were_held_back_are_taken_as_soon_as_there_is_room() {
+fn held_commands_are_read_as_soon_as_the_node_has_room() {
     let mut side = Side::new();
     let client = side.connect();
     assert!(!side.clients.has_unread(&side.node));
@@ -254,7 +254,7 @@ fn commands_that_were_held_back_are_taken_as_soon_as_there_is_room() {
 }
 
 #[test]
-fn a_turn_sends_to_a_few_of_many_clients() {
+fn iteration_sends_to_a_bounded_number_of_clients() {
     let mut side = Side::new();
     let all: Vec<Client> = (0..3).map(|_| side.connect()).collect();
     all.iter().for_each(|client| side.clients.reply(client.id, &Answer::Pong { id: 0 }));
@@ -266,24 +266,24 @@ fn a_turn_sends_to_a_few_of_many_clients() {
 }
 
 #[test]
-fn a_client_that_takes_nothing_does_not_hold_up_a_stop() {
+fn client_that_never_reads_does_not_delay_shutdown() {
     let mut side = Side::new();
     let mut client = side.connect();
     let answer = Answer::Fatal { text: "x".repeat(limits::CLIENT_FRAME_BYTES_MAX / 2) };
     let mut budget = SendBudget { bytes: usize::MAX, connections: usize::MAX };
     while side.clients.is_flushed(true) {
         side.clients.reply(client.id, &answer);
-        assert!(!side.clients.is_flushed(false), "nobody has tried yet");
+        assert!(!side.clients.is_flushed(false), "no write has been attempted yet");
         side.with(|clients, node, context| clients.flush(node, &mut budget, context));
     }
     assert!(side.clients.is_flushed(false));
-    // It goes on after all: what it is owed is waited for again.
+    // Once the client reads again, shutdown waits for its pending output again.
     assert_eq!(client.hear(), answer);
     side.clients.ready(client.id, false, true);
     assert!(!side.clients.is_flushed(false));
 }
 
-/// Walks some turns, and gives all that the client is sent until its connection ends.
+/// Runs a few iterations and returns everything the client receives until its connection closes.
 fn last_words(side: &mut Side, mut client: Client) -> String {
     for _ in 0..3 {
         side.clients.ready(client.id, true, true);
@@ -298,7 +298,7 @@ fn last_words(side: &mut Side, mut client: Client) -> String {
 }
 
 #[test]
-fn who_speaks_without_tls_is_told_to_use_it_in_its_own_protocol() {
+fn plaintext_client_gets_a_tls_error_in_its_own_protocol() {
     let (_folder, files) = issued();
     let mut side = Side::answering(&TlsConfig { files: Some(files), plain: PlainFrom::Loopback });
     let elsewhere = IpAddr::from([192, 0, 2, 1]);
@@ -323,7 +323,7 @@ fn who_speaks_without_tls_is_told_to_use_it_in_its_own_protocol() {
 }
 
 #[test]
-fn a_handshake_that_never_ends_is_given_up_like_a_missing_hello() {
+fn unfinished_tls_handshake_times_out_like_a_missing_hello() {
     let (_folder, files) = issued();
     let mut side = Side::answering(&TlsConfig { files: Some(files), plain: PlainFrom::Anywhere });
     let mut client = side.connect_as(Conversation::Native(Default::default()), Ipv4Addr::LOCALHOST.into());
@@ -332,14 +332,14 @@ fn a_handshake_that_never_ends_is_given_up_like_a_missing_hello() {
     side.with(|clients, node, context| clients.read(node, &mut [0; 4096], context));
     let id = client.id;
     assert!(side.clients.table.get(&id).unwrap().stream.is_shaking());
-    assert!(side.timers.next().is_some(), "it has a time to say hello");
+    assert!(side.timers.next().is_some(), "the hello timeout is set");
     side.with(|clients, _, context| clients.hello_timeout(id, context));
     last_words(&mut side, client);
     assert_eq!(side.clients.table.get(&id).unwrap().state, State::Lingering);
 }
 
 #[test]
-fn a_turn_does_a_few_handshakes_only() {
+fn iteration_performs_a_bounded_number_of_handshakes() {
     let (_folder, files) = issued();
     let mut side = Side::answering(&TlsConfig { files: Some(files), plain: PlainFrom::Anywhere });
     let many = 2 * limits::CLIENT_HANDSHAKE_READS_PER_TURN;
@@ -354,7 +354,7 @@ fn a_turn_does_a_few_handshakes_only() {
     let unread = |side: &Side| clients.iter().filter(|c| side.clients.table.get(&c.id).unwrap().readable).count();
     side.with(|clients, node, context| clients.read(node, &mut [0; 4096], context));
     assert!((many / 2..many).contains(&unread(&side)), "{}", unread(&side));
-    assert!(side.clients.has_unread(&side.node), "the next turn doesn't wait");
+    assert!(side.clients.has_unread(&side.node), "the next poll must not block");
     for _ in 0..4 {
         side.with(|clients, node, context| clients.read(node, &mut [0; 4096], context));
     }

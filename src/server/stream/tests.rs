@@ -1,4 +1,4 @@
-//! A server's side of a connection against a client with TLS, over a wire in memory that is as slow as a test wants.
+//! Tests of a server connection against a TLS client, over an in-memory pipe with configurable throughput.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -16,22 +16,22 @@ use crate::tls::trust::{Trust, Verify};
 use crate::types::{ConnId, Origin};
 
 #[test]
-fn the_first_bytes_tell_what_a_client_speaks() {
+fn detects_tls_from_the_first_bytes() {
     let hello = |length: u32| speech(&length.to_le_bytes());
-    // All that a hello may be long; 790 begins as TLS does.
+    // Covers every valid hello length, including 790, whose first two bytes match TLS.
     assert!((0..=limits::HELLO_BYTES_MAX as u32).all(|length| hello(length) == Speech::Plain));
     assert_eq!([speech(b""), speech(&[22]), speech(&[22, 3])], [Speech::Unknown; 3]);
     assert_eq!([speech(&[22, 3, 1]), speech(&[22, 3, 3, 0, 200, 1])], [Speech::Tls; 2]);
     assert_eq!([speech(b"G"), speech(b"POST /ops"), speech(&[21, 3, 1]), speech(&[22, 4])], [Speech::Plain; 4]);
 }
 
-/// One end of a wire.
+/// One end of an in-memory pipe.
 #[derive(Clone, Default)]
 struct End {
     incoming: Rc<RefCell<VecDeque<u8>>>,
     outgoing: Rc<RefCell<VecDeque<u8>>>,
     is_cut: Rc<RefCell<bool>>,
-    /// Bytes that are on the way at most, and that go through in one call.
+    /// Maximum bytes in flight. `step` is the maximum per call.
     room: usize,
     step: usize,
 }
@@ -71,7 +71,7 @@ impl Write for End {
     }
 }
 
-/// Items of ten bytes.
+/// Events of ten bytes each.
 struct Items(Vec<u8>, usize);
 
 impl Source for Items {
@@ -85,7 +85,7 @@ impl Source for Items {
     }
 }
 
-/// A server and a client that trusts it.
+/// Returns a server connection and a client that trusts its certificate.
 fn sides(room: usize, step: usize) -> (Connection<End>, tls::stream::Stream<End>) {
     let (folder, files) = issued();
     let identity = Some(Identity::load(&files).unwrap().config);
@@ -97,7 +97,7 @@ fn sides(room: usize, step: usize) -> (Connection<End>, tls::stream::Stream<End>
     (conn, trust.connect(client, "localhost:8000").unwrap())
 }
 
-/// Everything that a client can read now.
+/// Reads everything that is available to the client.
 fn hear(client: &mut tls::stream::Stream<End>, heard: &mut Vec<u8>) -> io::Result<()> {
     let mut scratch = [0; 5000];
     loop {
@@ -115,7 +115,7 @@ fn read(conn: &mut Connection<End>) {
 }
 
 #[test]
-fn what_both_sides_say_arrives_over_any_wire() {
+fn data_arrives_in_both_directions_at_any_throughput() {
     for (room, step) in [(1 << 20, 1 << 20), (1 << 20, 1), (700, 13), (1, 1)] {
         let (mut conn, mut client) = sides(room, step);
         let said: Vec<u8> = (0..=255).cycle().take(20_000).collect();
@@ -141,7 +141,7 @@ fn what_both_sides_say_arrives_over_any_wire() {
 }
 
 #[test]
-fn a_client_that_reads_nothing_costs_one_record() {
+fn client_that_never_reads_buffers_one_record() {
     let (mut conn, mut client) = sides(4096, 4096);
     let mut items = Items(vec![7; 1_000_000], 0);
     conn.state = State::Open;
@@ -153,15 +153,15 @@ fn a_client_that_reads_nothing_costs_one_record() {
     for _ in 0..3 {
         conn.set_writable();
         assert_eq!(conn.send(ConnId(1), &mut items, &mut usize::MAX.clone()), Sent::Blocked);
-        assert!(items.1 <= limits::TLS_HELD_BYTES_MAX + 10, "the cursor moves with what is taken");
+        assert!(items.1 <= limits::TLS_HELD_BYTES_MAX + 10, "the cursor advances only by what was accepted");
         assert!(!conn.is_flushed() && !conn.can_send());
     }
     conn.set_writable();
-    assert!(conn.can_send(), "what is held is to be sent, too");
+    assert!(conn.can_send(), "buffered TLS data counts as pending output");
 }
 
 #[test]
-fn an_end_is_announced_and_a_cut_is_an_end() {
+fn clean_close_and_truncation_both_end_the_connection() {
     let (mut conn, mut client) = sides(1 << 20, 1 << 20);
     let mut heard = Vec::new();
     while client.is_shaking() || conn.stream.is_shaking() {
@@ -171,9 +171,9 @@ fn an_end_is_announced_and_a_cut_is_an_end() {
     conn.answer(&Answer::Pong { id: 1 });
     assert_eq!(conn.send(ConnId(1), &mut Items(Vec::new(), 0), &mut usize::MAX.clone()), Sent::All);
     conn.stream.finish();
-    hear(&mut client, &mut heard).expect("a clean end");
+    hear(&mut client, &mut heard).expect("a clean close");
     assert!(!heard.is_empty());
-    // The client may still have something to say.
+    // The client can still send after the server's close_notify.
     client.write_all(b"more").unwrap();
     read(&mut conn);
     assert_eq!(conn.input.pending(), b"more");
@@ -190,7 +190,7 @@ fn an_end_is_announced_and_a_cut_is_an_end() {
 }
 
 #[test]
-fn nonsense_in_tls_ends_the_connection() {
+fn malformed_tls_ends_the_connection() {
     let (mut conn, _client) = sides(1 << 20, 1 << 20);
     conn.stream.socket().incoming.borrow_mut().extend([22, 3, 1, 0, 4, 9, 9, 9, 9]);
     read(&mut conn);
@@ -198,7 +198,7 @@ fn nonsense_in_tls_ends_the_connection() {
 }
 
 #[test]
-fn who_must_use_tls_is_told_before_anything_is_read() {
+fn plaintext_is_rejected_before_any_input_is_consumed() {
     let (mut conn, _client) = sides(1 << 20, 1 << 20);
     conn.stream.socket().incoming.borrow_mut().extend(b"GET / HTTP/1.1\r\n\r\n");
     assert_eq!(conn.read(&mut [0; 4096]), Err(Barred));
