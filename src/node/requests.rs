@@ -123,32 +123,7 @@ impl Node {
                 self.take_act(conn, act, &bytes);
             }
             Ask::Open { name, key, secret, lamport, is_guess } => {
-                if self.redirect(conn) {
-                    return;
-                }
-                let connection = self.connections.get(conn);
-                let is_agent = connection.is_some_and(|connection| connection.codec.is_none());
-                let origin = self.origin_of(conn);
-                let knows_accounts = self.state.level() >= ACCOUNTS;
-                match admission::fold_user(&name) {
-                    Ok(name) => {
-                        // Agents without another's key have one that nobody can show.
-                        let key = if is_agent && key == [0; 32] { KeyId::AGENTS } else { auth::key_id(&key) };
-                        let secret = auth::secret_hash(&secret);
-                        let mut open = Open { name, key, secret, lamport, is_guess: false, origin: Origin(0) };
-                        if knows_accounts {
-                            // Under a stricter local mode, too, an account uses its own name.
-                            open.is_guess = is_guess || self.auth() > self.state.auth();
-                            open.origin = origin;
-                        }
-                        if self.may_enter(conn, &open.key).is_ok() {
-                            self.open_session(conn, open);
-                        } else {
-                            self.ask_fresh(conn, Question::Open(open.into()));
-                        }
-                    }
-                    Err(code) => self.refuse_session(conn, code),
-                }
+                self.handle_open(conn, &name, key, secret, lamport, is_guess)
             }
             Ask::Attach { session, secret } => {
                 if self.redirect(conn) {
@@ -158,43 +133,9 @@ impl Node {
                     self.ask_fresh(conn, Question::Attach { session, secret });
                 }
             }
-            Ask::Lookup { id, name, fresh } => {
-                // Everybody knows that there is a record.
-                let is_record = name == RECORD;
-                // A question that waits holds no more than a name, however long the one that was asked for.
-                let folded = if is_record { Ok(Name::from(RECORD)) } else { admission::fold_room(&name) };
-                if let Err(code) = self.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded)) {
-                    return self.refuse(conn, id, code);
-                }
-                // An HTTP stream is open from here on, even if it has to wait for its room.
-                if fresh && self.is_http(conn) {
-                    self.watch_key(conn);
-                }
-                match folded {
-                    Ok(Name { folded: name, .. }) if fresh => self.ask_fresh(conn, Question::Lookup { id, name }),
-                    Ok(Name { folded: name, .. }) => self.answer(conn, Question::Lookup { id, name }, true),
-                    Err(_) => self.reply(conn, Answer::Room { id, room: None, fresh: true }),
-                }
-            }
-            Ask::Rooms { id, after } => {
-                if let Err(code) = self.may_read_any(conn) {
-                    return self.refuse(conn, id, code);
-                }
-                let (auth, person) = (self.auth(), self.person(conn));
-                let is_shown = |room: &&Room| may(auth, person, Wish::Read((*room).into())).is_ok();
-                let rooms = self.state.rooms_after(after).filter(is_shown);
-                let mut rooms: Vec<RoomInfo> =
-                    rooms.take(ROOMS_PER_PAGE + 1).map(|room| self.info(conn, room)).collect();
-                let more = rooms.len() > ROOMS_PER_PAGE;
-                rooms.truncate(ROOMS_PER_PAGE);
-                self.reply(conn, Answer::Rooms { id, rooms, more });
-            }
-            Ask::OwnRooms { id } => {
-                let rooms = self.account_on(conn).into_iter().flat_map(|person| self.state.rooms_of(person));
-                let rooms = rooms.filter(|room| self.may(conn, Wish::Read((*room).into())).is_ok());
-                let rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE).map(|room| self.info(conn, room)).collect();
-                self.reply(conn, Answer::Rooms { id, rooms, more: false });
-            }
+            Ask::Lookup { id, name, fresh } => self.handle_lookup(conn, id, &name, fresh),
+            Ask::Rooms { id, after } => self.list_rooms(conn, id, after),
+            Ask::OwnRooms { id } => self.list_own_rooms(conn, id),
             Ask::Seen { room, seq } => self.seen(conn, room, seq),
             Ask::Search { id, search, before } => self.search(conn, id, &search, before),
             Ask::Who { id, room } => {
@@ -204,20 +145,7 @@ impl Node {
                 };
                 self.reply(conn, Answer::Who { id, users, away });
             }
-            Ask::Subscribe { id, room, from, until } => {
-                let ends = until != Until::Forever;
-                self.questions.forget_subscribe(conn, room);
-                if let Err(code) = self.may_read_any(conn) {
-                    return self.refuse(conn, id, code);
-                }
-                // A server that is behind doesn't know the newest rooms: that there is none is said only by one who can know. A
-                // private room takes the same way, or the speed of the answer would tell of it.
-                if until == Until::Now || (!ends && matches!(self.room_for(conn, room), Ok(None))) {
-                    self.ask_fresh(conn, Question::Subscribe { id, room, from, ends });
-                } else {
-                    self.subscribe(conn, id, room, from, ends, true);
-                }
-            }
+            Ask::Subscribe { id, room, from, until } => self.handle_subscribe(conn, id, room, from, until),
             Ask::Unsubscribe { room } => {
                 self.questions.forget_subscribe(conn, room);
                 self.fanout.unsubscribe(conn, room);
@@ -246,6 +174,97 @@ impl Node {
             Ask::HandOver { id, to } => self.hand_over(conn, id, to),
             Ask::Identify { key } => self.identify(conn, &key),
             Ask::Account { id, once, ask } => self.take_account_ask(conn, id, once, *ask),
+        }
+    }
+
+    fn handle_open(
+        &mut self,
+        conn: ConnId,
+        name: &str,
+        key: [u8; 32],
+        secret: [u8; 16],
+        lamport: Lamport,
+        is_guess: bool,
+    ) {
+        if self.redirect(conn) {
+            return;
+        }
+        let connection = self.connections.get(conn);
+        let is_agent = connection.is_some_and(|connection| connection.codec.is_none());
+        let origin = self.origin_of(conn);
+        let knows_accounts = self.state.level() >= ACCOUNTS;
+        match admission::fold_user(name) {
+            Ok(name) => {
+                // Agents without another's key have one that nobody can show.
+                let key = if is_agent && key == [0; 32] { KeyId::AGENTS } else { auth::key_id(&key) };
+                let secret = auth::secret_hash(&secret);
+                let mut open = Open { name, key, secret, lamport, is_guess: false, origin: Origin(0) };
+                if knows_accounts {
+                    // Under a stricter local mode, too, an account uses its own name.
+                    open.is_guess = is_guess || self.auth() > self.state.auth();
+                    open.origin = origin;
+                }
+                if self.may_enter(conn, &open.key).is_ok() {
+                    self.open_session(conn, open);
+                } else {
+                    self.ask_fresh(conn, Question::Open(open.into()));
+                }
+            }
+            Err(code) => self.refuse_session(conn, code),
+        }
+    }
+
+    fn handle_lookup(&mut self, conn: ConnId, id: u64, name: &str, fresh: bool) {
+        // Everybody knows that there is a record.
+        let is_record = name == RECORD;
+        // A question that waits holds no more than a name, however long the one that was asked for.
+        let folded = if is_record { Ok(Name::from(RECORD)) } else { admission::fold_room(name) };
+        if let Err(code) = self.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded)) {
+            return self.refuse(conn, id, code);
+        }
+        // An HTTP stream is open from here on, even if it has to wait for its room.
+        if fresh && self.is_http(conn) {
+            self.watch_key(conn);
+        }
+        match folded {
+            Ok(Name { folded: name, .. }) if fresh => self.ask_fresh(conn, Question::Lookup { id, name }),
+            Ok(Name { folded: name, .. }) => self.answer(conn, Question::Lookup { id, name }, true),
+            Err(_) => self.reply(conn, Answer::Room { id, room: None, fresh: true }),
+        }
+    }
+
+    fn list_rooms(&mut self, conn: ConnId, id: u64, after: RoomId) {
+        if let Err(code) = self.may_read_any(conn) {
+            return self.refuse(conn, id, code);
+        }
+        let (auth, person) = (self.auth(), self.person(conn));
+        let is_shown = |room: &&Room| may(auth, person, Wish::Read((*room).into())).is_ok();
+        let rooms = self.state.rooms_after(after).filter(is_shown);
+        let mut rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE + 1).map(|room| self.info(conn, room)).collect();
+        let more = rooms.len() > ROOMS_PER_PAGE;
+        rooms.truncate(ROOMS_PER_PAGE);
+        self.reply(conn, Answer::Rooms { id, rooms, more });
+    }
+
+    fn list_own_rooms(&mut self, conn: ConnId, id: u64) {
+        let rooms = self.account_on(conn).into_iter().flat_map(|person| self.state.rooms_of(person));
+        let rooms = rooms.filter(|room| self.may(conn, Wish::Read((*room).into())).is_ok());
+        let rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE).map(|room| self.info(conn, room)).collect();
+        self.reply(conn, Answer::Rooms { id, rooms, more: false });
+    }
+
+    fn handle_subscribe(&mut self, conn: ConnId, id: u64, room: RoomId, from: Begin, until: Until) {
+        let ends = until != Until::Forever;
+        self.questions.forget_subscribe(conn, room);
+        if let Err(code) = self.may_read_any(conn) {
+            return self.refuse(conn, id, code);
+        }
+        // A server that is behind doesn't know the newest rooms: that there is none is said only by one who can know. A
+        // private room takes the same way, or the speed of the answer would tell of it.
+        if until == Until::Now || (!ends && matches!(self.room_for(conn, room), Ok(None))) {
+            self.ask_fresh(conn, Question::Subscribe { id, room, from, ends });
+        } else {
+            self.subscribe(conn, id, room, from, ends, true);
         }
     }
 
