@@ -30,7 +30,6 @@ mod revocation;
 mod rooms;
 mod seam;
 mod search;
-mod status;
 
 pub use crate::types::Level;
 pub use accounts::{HashJob, Hashed};

@@ -8,7 +8,7 @@ use super::accounts::Deferred;
 use super::connections::Caller;
 use super::fairness::ReadSlots;
 use super::identity::ACCOUNTS;
-use super::{CredentialKind, Effect, Node};
+use super::{CredentialKind, Effect, Node, levels};
 use crate::chat::accounts::Person;
 use crate::chat::command::{Command, KeyId, Open, ServerCommand};
 use crate::chat::rights::{RECORD, Wish, may};
@@ -18,7 +18,9 @@ use crate::config::Routing;
 use crate::doors::Codec;
 use crate::limits;
 use crate::log::ReadFrom;
-use crate::talk::{AccountAsk, Answer, Ask, Auth, Begin, Code, KeySecret, Name, RoomInfo, Until};
+use crate::talk::{
+    AccountAsk, Answer, Ask, Auth, Begin, Code, KeySecret, Name, Role, RoomInfo, ServerAddress, StatusRow, Until,
+};
 use crate::types::{ConnId, Lamport, LogIndex, Origin, RoomId, Seq, ServerId, SessionId, Span, Tick};
 use crate::wire::{auth, command};
 
@@ -332,6 +334,48 @@ impl Node {
     /// The connection doesn't get the session that it wants.
     pub(super) fn refuse_session(&mut self, conn: ConnId, code: Code) {
         self.reply(conn, Answer::OpenRefused { code, text: code.to_string() });
+    }
+
+    /// Where clients reach the servers.
+    pub(super) fn addresses(&self) -> Vec<ServerAddress> {
+        let servers = self.config.servers.iter();
+        servers
+            .map(|server| ServerAddress {
+                id: server.id,
+                address: server.address(server.client_port),
+                ring: server.ring.0,
+                heartbeat_port: server.heartbeat_port,
+            })
+            .collect()
+    }
+
+    /// How this server is.
+    pub(super) fn status_row(&self, asker: ConnId) -> StatusRow {
+        let me = self.config.server(self.me);
+        StatusRow {
+            id: self.me,
+            role: match self.cluster.role() {
+                ReplicaRole::Leader => Role::Leader,
+                ReplicaRole::Follower => Role::Follower,
+                ReplicaRole::Candidate => Role::Candidate,
+                ReplicaRole::Learner => Role::Learner,
+            },
+            leader: self.cluster.leader(),
+            term: self.cluster.term().0,
+            ring_position: me.map_or(0, |me| me.ring.0),
+            uptime_ms: self.now.tick.since(self.started).as_ms(),
+            clients: self.connections.clients_beside(asker) as u64,
+            messages: self.state.messages(),
+            commit: self.cluster.commit().0,
+            applied: self.state.applied().0,
+            last_log: self.cluster.last().index.0,
+            repairing: self.halted.is_some() || self.cluster.is_repairing(),
+            address: me.map_or_else(String::new, |me| me.address(me.client_port)),
+            level: self.state.level(),
+            supports: levels::OURS,
+            serves: self.serves(),
+            configured_auth: Some(self.config.chat.auth),
+        }
     }
 
     // --- Sessions -------------------------------------------------------------------------------
