@@ -1,5 +1,5 @@
-//! What goes into the client's core and what comes out of it: the calls of the program, what the connection does, and the
-//! events that the program hears of. Plain values, so that the same core runs over a socket and over a simulated network.
+//! The inputs and outputs of the client core: calls from the application, connection events, and events for the
+//! application. They are plain values, so the same core runs over a socket and over a simulated network.
 
 use std::fmt;
 
@@ -10,26 +10,26 @@ use crate::talk::{
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId, Span, Tick};
 
-/// How a client finds the cluster and who it is there.
+/// How a client finds the cluster and identifies itself.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Options {
-    /// `host:port` of servers.
+    /// Server addresses, as `host:port`.
     pub servers: Vec<String>,
-    /// The servers were named by the user: they are tried first, in that order. Otherwise all are tried in random order.
+    /// Try `servers` first and in order, because the user listed them. Otherwise all are tried in random order.
     pub in_order: bool,
-    /// No others are used than those.
+    /// Use only `servers`, and none that are discovered.
     pub only: bool,
-    /// The name of the session.
+    /// The session's user name.
     pub name: String,
-    /// Nobody has asked for that name: that of the key's account is as good.
+    /// The name is only a default, so the name of the key's account may be used instead.
     pub is_guess: bool,
-    /// The client's key, which holds the name. Zeros: it has none.
+    /// The client's key, which reserves the name. All zeros means no key.
     pub key: [u8; 32],
-    /// The key is shown to every server, also where guests may talk.
+    /// Present the key to every server, even if the cluster allows guests.
     pub shows_key: bool,
-    /// Random: proves the session when it moves to another server.
+    /// A random secret that authenticates the session when it moves to another server.
     pub secret: [u8; 16],
-    /// The program and its version, for the servers' logs.
+    /// The user agent (program and version), for the server logs.
     pub agent: String,
 }
 
@@ -43,332 +43,332 @@ impl fmt::Debug for Options {
     }
 }
 
-/// What the program calls a command or a question of its own by. Chosen by the program, used once.
+/// Identifies a command or query in events. The application chooses it, and uses it only once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ticket(pub u64);
 
-/// A user's name in the form in which the cluster has it. One that can't be a name stays as it is, for the server to refuse.
+/// Normalizes a user name. An invalid name is left unchanged, for the server to reject.
 #[must_use]
 pub fn user_name(text: &str) -> Name {
     admission::fold_user(text).unwrap_or_else(|_| text.into())
 }
 
-/// As [`user_name`], of a room.
+/// Like [`user_name`], for a room name.
 #[must_use]
 pub fn room_name(text: &str) -> Name {
     admission::fold_room(text).unwrap_or_else(|_| text.into())
 }
 
-/// Something that the program wants to know. Asked again on the next connection if the answer doesn't come.
+/// A query from the application. It is resent on the next connection if there is no response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Question {
-    /// What is the room of this name?
+    /// Look up a room by name.
     Lookup {
         /// The room's name.
         name: String,
-        /// The answer must know everything that was committed when the question came.
+        /// The response must reflect everything that was committed when the query arrived.
         fresh: bool,
     },
-    /// Which rooms are there?
+    /// List the rooms.
     Rooms,
-    /// Which are there that not everybody may find?
+    /// List the user's rooms that are not public.
     OwnRooms,
-    /// Who is in a room?
+    /// List the users in a room.
     Who {
         /// The room.
         room: RoomId,
     },
-    /// Which messages are these, said before that time if it is given?
+    /// Search messages.
     Search {
-        /// What is looked for.
+        /// The search criteria.
         search: Search,
-        /// Where an earlier answer ended.
+        /// Where the previous page ended. Only earlier messages are returned.
         before: Option<Lamport>,
     },
-    /// How is the server?
+    /// Get the server's status.
     Status,
-    /// How long does the way there and back take?
+    /// Measure the round-trip time.
     Ping,
-    /// Something about accounts.
+    /// An account request.
     Account(AccountAsk),
 }
 
-/// What the program asks for.
+/// A call from the application.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Call {
-    /// Open the session now, so that the name is known to be free. The first action opens it too.
+    /// Open the session now, to find out whether the name is free. The first operation also opens it.
     Open,
-    /// Take this name instead of one that was refused, and open the session.
+    /// Open the session under this name, after the previous name was rejected.
     OpenAs(String),
-    /// Do this, in order.
+    /// Submit an operation. Operations are applied in order.
     Submit {
-        /// Names it in the events.
+        /// Identifies the operation in events.
         ticket: Ticket,
-        /// What.
+        /// The operation.
         act: Act<'static>,
-        /// [`Event::TimedOut`] if it isn't acknowledged by then.
+        /// Emit [`Event::TimedOut`] if it is not acknowledged by this time.
         deadline: Option<Tick>,
     },
-    /// Ask this.
+    /// Send a query.
     Ask {
-        /// Names it in the events.
+        /// Identifies the query in events.
         ticket: Ticket,
-        /// What.
+        /// The query.
         question: Question,
     },
-    /// Read a room; takes the place of an earlier subscription of that room.
+    /// Subscribe to a room, replacing any earlier subscription to it.
     Subscribe {
         /// The room.
         room: RoomId,
-        /// Where to begin.
+        /// Where to start.
         from: Begin,
         /// Where to end.
         until: Until,
-        /// Any server will do, also one without a quorum.
+        /// Accept a server without a quorum.
         stale: bool,
     },
-    /// Read it no more.
+    /// End the subscription to a room.
     Unsubscribe(RoomId),
-    /// The user has seen the message of that number, and all before it.
+    /// Mark the messages up to this number as read.
     Seen(RoomId, Seq),
-    /// End the session once everything is acknowledged, and the connection; [`Event::Closed`] comes within
+    /// Close the session and the connection once everything is acknowledged. [`Event::Closed`] follows within
     /// `limits::CLIENT_CLOSE_TIMEOUT`.
     Close,
 }
 
-/// Something that happened to the client.
+/// An input to the client core.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Input {
-    /// The connection that was asked for is there.
+    /// The requested connection is established.
     Connected,
-    /// It can't be had, and why.
+    /// The connection attempt failed, with the reason.
     ConnectFailed(String),
-    /// The connection broke, and why.
+    /// The connection was lost, with the reason.
     Lost(String),
-    /// Bytes came that aren't a whole response yet.
+    /// Part of a response arrived.
     Heard,
-    /// The server says this.
+    /// A response from the server.
     Answer(Answer),
-    /// The program takes no events (`true`), so the connection isn't read either, or takes them again.
+    /// The application has paused (`true`) or resumed consuming events. The connection is not read while it is paused.
     Held(bool),
-    /// The deadline has come.
+    /// The deadline has passed.
     Timer,
-    /// The program calls.
+    /// A call from the application.
     Call(Call),
 }
 
-/// Something that should happen.
+/// An action for the I/O layer to perform.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Output {
-    /// Connect to this `host:port`. There is no other connection at that moment.
+    /// Connect to this address. No other connection is open at this point.
     Connect {
         /// `host:port`.
         address: String,
     },
     /// Send this on the connection.
     Send(Ask),
-    /// Give up the connection, or the attempt; nothing of it may come in afterwards.
+    /// Close the connection or abort the attempt. No further input from it may be delivered.
     Disconnect,
-    /// Tell the program.
+    /// Pass this event to the application.
     Event(Event),
 }
 
-/// How far an action got that wasn't acknowledged in time.
+/// The status of an operation that was not acknowledged in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Fate {
-    /// Never sent: no server is reached.
+    /// Never sent, because no server is reachable.
     Unreached,
-    /// Never sent: the server reached belongs to no majority.
+    /// Never sent, because the server has no quorum.
     NoQuorum,
-    /// Sent; nobody knows what came of it.
+    /// Sent, but the outcome is unknown.
     Unknown,
 }
 
-/// What the program hears of.
+/// An event for the application.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Event {
-    /// A server has said hello.
+    /// The handshake with a server completed.
     Connected {
-        /// The server.
+        /// The server's id.
         server: ServerId,
-        /// Where.
+        /// The server's address.
         address: String,
-        /// The cluster.
+        /// The cluster's name.
         cluster: String,
         /// All servers.
         servers: Vec<ServerAddress>,
-        /// Who leads, if the server knows.
+        /// The leader, if the server knows it.
         leader: Option<ServerId>,
-        /// Whether the server belongs to a majority.
+        /// Whether the server has a quorum.
         quorum: bool,
-        /// Bytes of the longest text.
+        /// The maximum size of a message text, in bytes.
         message_bytes_max: u32,
     },
-    /// The servers that may be used send commands to the leader, which may not.
+    /// The permitted servers redirect commands to a leader that this client is not permitted to use.
     Elsewhere {
         /// The leader.
         leader: ServerAddress,
     },
-    /// The connection to a server that had said hello is gone.
+    /// An established connection was lost.
     Disconnected {
-        /// Where it was.
+        /// The server's address.
         address: String,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// An attempt to reach a server failed.
+    /// A connection attempt failed.
     Unreachable {
-        /// Where.
+        /// The server's address.
         address: String,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// No server that can be reached belongs to a majority; commands wait.
+    /// No reachable server has a quorum. Commands stay queued.
     NoQuorum,
-    /// There is a quorum again.
+    /// The quorum is restored.
     QuorumBack,
-    /// Another server leads, or none that is known.
+    /// The leader has changed. `None` if it is unknown.
     Leader(Option<ServerId>),
     /// The session is open on this connection.
     Opened {
         /// The session.
         session: SessionId,
-        /// Its name as the cluster has it.
+        /// The session's name, as the cluster stores it.
         name: String,
-        /// It is not the session that this client had before (or the first).
+        /// Whether this is the client's first session, or differs from its previous one.
         new: bool,
     },
-    /// The session can't be opened; nothing is sent until [`Call::OpenAs`].
+    /// The session cannot be opened. Nothing is sent until [`Call::OpenAs`].
     OpenRefused {
-        /// Why.
+        /// The error code.
         code: Code,
-        /// In words.
+        /// The error message.
         text: String,
     },
-    /// The session has expired at the cluster. What was never sent goes into a new one.
+    /// The session has expired. Operations that were never sent move to a new session.
     Expired,
-    /// Somebody has let the user into this room, or has something to say there.
+    /// The user was added to this room, or another user started a direct message in it.
     Invited(RoomInfo),
-    /// The answer to a question about accounts.
+    /// The response to an account request.
     Account {
-        /// The question.
+        /// The request's ticket.
         ticket: Ticket,
-        /// The answer.
+        /// The response.
         told: AccountTold,
     },
-    /// What an action came to. In the order in which they were submitted.
+    /// The outcome of an operation. Outcomes arrive in submission order.
     Done {
-        /// The action.
+        /// The operation's ticket.
         ticket: Ticket,
         /// Its session.
         session: SessionId,
-        /// Its number there.
+        /// Its sequence number in the session.
         seq: ClientSeq,
-        /// What it came to.
+        /// Its outcome.
         outcome: Outcome,
     },
-    /// The action was sent, the session has expired, and nobody knows what came of it. It is never sent again.
+    /// The operation was sent, but the session expired and its outcome is unknown. It is never resent.
     Unknown {
-        /// The action.
+        /// The operation's ticket.
         ticket: Ticket,
     },
-    /// The action's deadline has come. What was sent stays in the outbox.
+    /// The operation's deadline has passed. If it was sent, it stays in the outbox.
     TimedOut {
-        /// The action.
+        /// The operation's ticket.
         ticket: Ticket,
-        /// How far it got.
+        /// Whether it was sent.
         fate: Fate,
     },
-    /// Something in a subscribed room: each once, in order.
+    /// An event in a subscribed room. Each is delivered once, in order.
     Item(Item<'static>),
-    /// These items of a subscribed room are gone for ever, the first and the last of them.
+    /// A range of events in a subscribed room is permanently unavailable.
     Gap {
         /// The room.
         room: RoomId,
-        /// Positions; the first is 0 if nobody can know it any more.
+        /// The first and last missing position. The first is 0 if it can no longer be determined.
         positions: (Position, Position),
-        /// Message numbers; the second is below the first if no message is among them.
+        /// The first and last missing message number. The last is below the first if no message is missing.
         seqs: (Seq, Seq),
     },
-    /// A subscription has come to its end.
+    /// A subscription has reached its end.
     End {
         /// The room.
         room: RoomId,
-        /// What came is as fresh as was asked; false only without a quorum.
+        /// Whether the events were as fresh as requested. False only without a quorum.
         fresh: bool,
     },
-    /// A subscription can't be.
+    /// A subscription was rejected.
     SubscribeRefused {
         /// The room.
         room: RoomId,
-        /// Why.
+        /// The error code.
         code: Code,
-        /// In words.
+        /// The error message.
         text: String,
     },
-    /// The answer to a lookup.
+    /// The response to a lookup.
     Room {
-        /// The question.
+        /// The query's ticket.
         ticket: Ticket,
-        /// The room, if there is one.
+        /// The room, if it exists.
         room: Option<RoomInfo>,
-        /// As fresh as was asked; false only without a quorum.
+        /// Whether the response is as fresh as requested. False only without a quorum.
         fresh: bool,
     },
-    /// A page of the rooms.
+    /// A page of the room list.
     Rooms {
-        /// The question.
+        /// The query's ticket.
         ticket: Ticket,
-        /// By id.
+        /// The rooms, sorted by id.
         rooms: Vec<RoomInfo>,
-        /// Whether another page will come.
+        /// Whether another page follows.
         more: bool,
     },
-    /// Who is in a room.
+    /// The users in a room.
     Who {
-        /// The question.
+        /// The query's ticket.
         ticket: Ticket,
         /// Names, sorted.
         users: Vec<String>,
-        /// Of a private room: its people who aren't there now.
+        /// The members who are currently offline.
         away: Vec<String>,
     },
-    /// Messages that were looked for.
+    /// Search results.
     Found {
-        /// Of the question.
+        /// The query's ticket.
         ticket: Ticket,
-        /// The newest first.
+        /// The hits, newest first.
         hits: Hits,
     },
-    /// How the server is.
+    /// The server's status.
     Status {
-        /// The question.
+        /// The query's ticket.
         ticket: Ticket,
-        /// Its row.
+        /// The status of the connected server.
         row: StatusRow,
         /// All servers.
         servers: Vec<ServerAddress>,
-        /// The cluster.
+        /// The cluster's name.
         cluster: String,
     },
-    /// The way there and back.
+    /// The response to a ping.
     Pong {
-        /// The question.
+        /// The query's ticket.
         ticket: Ticket,
-        /// How long it took.
+        /// The round-trip time.
         span: Span,
     },
-    /// A question was refused.
+    /// A query was rejected.
     AskRefused {
-        /// The question.
+        /// The query's ticket.
         ticket: Ticket,
-        /// Why.
+        /// The error code.
         code: Code,
-        /// In words.
+        /// The error message.
         text: String,
     },
-    /// A server said something that people should read.
+    /// A message from the server to show to the user.
     Remark(String),
-    /// The client has ended; nothing comes after this.
+    /// The client has shut down. This is the last event.
     Closed,
 }

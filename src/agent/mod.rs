@@ -1,6 +1,6 @@
-//! The client without its socket: which server it is connected to, its session, its outbox, what it reads and asks. Pure, as
-//! the servers' heart is: `step` takes something that happened, `poll` drains what should happen, `deadline` says when it wants
-//! to be woken. Mutate, then drain to the end, then mutate.
+//! The client's sans-IO core: server selection, session, outbox, subscriptions and queries. It works like the server's
+//! core: `step` takes an input, `poll` returns the resulting outputs, and `deadline` returns when it needs a timer
+//! input. After feeding inputs, drain all outputs before feeding more.
 
 pub mod calls;
 pub mod outbox;
@@ -28,37 +28,38 @@ use servers::Servers;
 use session::Session;
 use subscriptions::{Subscriptions, Told};
 
-/// Ids of questions begin above this, so that a refusal that names a command's number isn't taken for an answer.
+/// Query ids start above this, so that the rejection of a command's sequence number is not mistaken for a query
+/// response.
 const IDS_FROM: u64 = 1 << 40;
 
-/// The ticket of what the core does on its own account.
+/// The ticket of operations that the core submits itself.
 const OWN: Ticket = Ticket(u64::MAX);
 
-/// Where the connection is.
+/// The state of the connection.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Link {
-    /// Nowhere; the next attempt begins at once.
+    /// Disconnected. The next attempt starts immediately.
     Down,
-    /// Nowhere; the next attempt begins then.
+    /// Disconnected. The next attempt starts at this time.
     Resting(Tick),
-    /// Being made; given up then.
+    /// Connecting, with the deadline.
     Connecting(Tick),
-    /// Made, and greeted; given up then.
+    /// Connected and waiting for the response to the hello, with the deadline.
     Greeting(Tick),
-    /// Usable.
+    /// Ready for requests.
     Up { since: Tick, quorum: bool, leader: Option<ServerId> },
-    /// The client has ended.
+    /// The client has shut down.
     Closed,
 }
 
-/// The pace at which commands are repeated.
+/// The timing of command resends.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Repeats {
-    /// How many repetitions servers asked for without an acknowledgement in between.
+    /// The number of resends that servers have requested since the last acknowledgement.
     count: u32,
-    /// Until then nothing is sent: a server that can't take commands now isn't flooded with them.
+    /// Nothing is sent before this time, to avoid flooding a server that cannot accept commands.
     rest: Option<Tick>,
-    /// When everything goes out again if no acknowledgement comes.
+    /// When to resend everything if no acknowledgement arrives.
     overdue: Option<Tick>,
 }
 
@@ -74,23 +75,23 @@ pub struct Core {
     outbox: Outbox,
     repeats: Repeats,
     subscriptions: Subscriptions,
-    /// What the user has seen, until a server is told, and when that is.
+    /// Read markers that are not sent yet, and when to send them.
     seen: (BTreeMap<RoomId, Seq>, Tick),
     questions: Questions,
     pulse: Pulse,
     lamport: Lamport,
     last_id: u64,
-    /// What the server has said of accounts; `None` if it knows none.
+    /// The server's `auth` mode. `None` if the server does not support accounts.
     auth: Option<Auth>,
     key: KeySecret,
     shows_key: bool,
-    /// The program has asked to end; it ends then at the latest.
+    /// The deadline for shutting down, once the application has requested it.
     closing: Option<Tick>,
     outputs: VecDeque<Output>,
 }
 
 impl Core {
-    /// A client that connects at its first [`Core::step`].
+    /// Creates a client that connects at its first [`Core::step`].
     #[must_use]
     pub fn new(options: Options, seed: u64) -> Core {
         let mut rng = Rng::new(seed);
@@ -118,25 +119,26 @@ impl Core {
         }
     }
 
-    /// Whether another action finds room. The program waits if not; what it submits all the same is kept, too.
+    /// Returns whether the outbox has capacity for another operation. If not, the application should wait, but anything
+    /// that it submits is still queued.
     #[must_use]
     pub fn room_in_outbox(&self) -> bool {
         self.outbox.has_room()
     }
 
-    /// How many commands are on the way without an outcome.
+    /// Returns the number of commands in flight without an outcome.
     #[must_use]
     pub fn unacknowledged(&self) -> usize {
         self.outbox.unacknowledged()
     }
 
-    /// The highest Lamport timestamp that was seen.
+    /// Returns the highest Lamport time seen.
     #[must_use]
     pub fn lamport(&self) -> Lamport {
         self.lamport
     }
 
-    /// Takes something that happened.
+    /// Handles one input.
     pub fn step(&mut self, now: Tick, input: Input) {
         if self.link == Link::Closed {
             return;
@@ -155,12 +157,12 @@ impl Core {
         self.advance(now);
     }
 
-    /// What should happen next.
+    /// Returns the next output.
     pub fn poll(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
 
-    /// When [`Input::Timer`] is wanted.
+    /// Returns when [`Input::Timer`] must be delivered.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         let link = match &self.link {
@@ -184,7 +186,7 @@ impl Core {
         [link, self.outbox.deadline(), self.closing].into_iter().flatten().min()
     }
 
-    // --- What comes in ---------------------------------------------------------------------------
+    // --- Inputs -----------------------------------------------------------------------------------
 
     fn call(&mut self, now: Tick, call: Call) {
         self.pulse.asked(now, self.expect());
@@ -200,7 +202,7 @@ impl Core {
             Call::Ask { ticket, question } => {
                 if !self.questions.add(ticket, question, &mut self.rng) {
                     let code = Code::Busy;
-                    let text = "too many questions without an answer".to_string();
+                    let text = "too many pending queries".to_string();
                     self.tell(Event::AskRefused { ticket, code, text });
                 }
             }
@@ -265,7 +267,7 @@ impl Core {
                 self.auth = auth;
                 let is_guarded = self.shows_key || auth > Some(Auth::Open);
                 if is_first && auth.is_some() && is_guarded && !self.key.is_none() {
-                    // The second welcome says what whoever has the key may know.
+                    // The second welcome contains the information that this key is authorized to see.
                     self.link = Link::Greeting(now.after(limits::READ_TIMEOUT).after(limits::CLIENT_HELLO_TIMEOUT));
                     return self.send(Ask::Identify { key: self.key });
                 }
@@ -322,7 +324,7 @@ impl Core {
             Answer::Fatal { text } => {
                 self.hang_up(now, &text);
             }
-            // Nobody has asked.
+            // An unsolicited notification.
             Answer::Room { id: 0, room: Some(room), .. } => self.tell(Event::Invited(room)),
             answer @ (Answer::Room { .. }
             | Answer::Rooms { .. }
@@ -331,7 +333,7 @@ impl Core {
             | Answer::Status { .. }
             | Answer::Pong { .. }
             | Answer::Account { .. }) => self.answered(now, answer),
-            // Nobody asks it here.
+            // The core never sends these requests.
             Answer::Usage { .. } | Answer::Past { .. } | Answer::Done { .. } => {}
         }
     }
@@ -354,10 +356,11 @@ impl Core {
     // --- The session and its commands ------------------------------------------------------------
 
     fn opened(&mut self, now: Tick, session: SessionId, last: ClientSeq, name: String) {
-        // That it works is known at the first acknowledgement: it may be a command of ours at which it closes every connection.
+        // The server counts as working only from the first acknowledgement, because one of our commands may make it
+        // close every connection.
         self.quorum_proved();
         let new = self.session.opened(session);
-        // A server that is behind may not have heard of a rename whose outcome we know already.
+        // A lagging server may not have applied a rename whose outcome we already know.
         if new || last >= self.outbox.acknowledged() {
             self.session.renamed(name);
         }
@@ -380,8 +383,8 @@ impl Core {
         }
     }
 
-    /// The cluster has forgotten the session. Whether what was sent got in before that, nobody can know; sent once more, in a
-    /// new session, it could get in twice.
+    /// Handles the expiry of the session. It is unknown whether sent commands were applied before that, and resending
+    /// them in a new session could apply them twice.
     fn expire(&mut self) {
         self.session.forget();
         self.tell(Event::Expired);
@@ -429,8 +432,8 @@ impl Core {
         }
     }
 
-    /// The server can't vouch for what it was sent. The first repetition goes at once; a server that goes on asking gets them
-    /// at a slower and slower pace. Many commands on the way may ask many times for the same.
+    /// Handles a resend request. The first resend is immediate, and later ones back off exponentially. Many commands in
+    /// flight may trigger the same request many times.
     fn resend(&mut self, now: Tick, from: ClientSeq) {
         if self.outbox.rewind_to(from) && self.repeats.rest.is_none() {
             if self.repeats.count > 0 {
@@ -449,7 +452,7 @@ impl Core {
 
     fn refused(&mut self, now: Tick, code: Code, text: &str) {
         match code {
-            // The connection doesn't know the session (any more): ask for it again.
+            // The connection is not bound to the session, so attach again.
             Code::NotOpen if self.session.attached().is_some() => {
                 self.session.rewind();
                 self.session.busy(now);
@@ -465,13 +468,13 @@ impl Core {
 
     // --- The connection --------------------------------------------------------------------------
 
-    /// Gives up the connection for another one.
+    /// Closes the connection in order to try another server.
     fn leave(&mut self, now: Tick) {
         self.outputs.push_back(Output::Disconnect);
         self.down(now);
     }
 
-    /// The same, where somebody should hear why.
+    /// Like [`Core::leave`], but reports the reason to the application.
     fn hang_up(&mut self, now: Tick, reason: &str) {
         self.outputs.push_back(Output::Disconnect);
         self.lost(now, reason);
@@ -482,7 +485,7 @@ impl Core {
         let reason = reason.to_string();
         match self.link {
             Link::Connecting(_) | Link::Greeting(_) => {
-                // While it looks for a quorum, a server that can't be reached is one that was tried.
+                // During a search for a quorum, an unreachable server counts as tried.
                 if self.hunt.tried > 0 {
                     self.hunt.tried += 1;
                 }
@@ -535,17 +538,18 @@ impl Core {
         } else if self.subscriptions.is_empty() && !self.wants_quorum() {
             Expect::Nothing
         } else {
-            // Also who only waits for a quorum: a server without power doesn't say that it is gone.
+            // This includes waiting for a quorum, because a server that loses power does not close its connections.
             Expect::News
         }
     }
 
-    /// How long a slow line takes for the text whose acknowledgement comes next: nothing is heard before it is through.
+    /// Returns how long a slow link needs to transmit the oldest unacknowledged text. No response can arrive before
+    /// that.
     fn line_time(&self) -> Span {
         Span(self.outbox.first_bytes() as u64 * 1_000_000 / limits::CLIENT_LINE_BYTES_PER_S)
     }
 
-    // --- Time, and what can be done now ----------------------------------------------------------
+    // --- Timers and progress ---------------------------------------------------------------------
 
     fn timers(&mut self, now: Tick) {
         if self.link == Link::Closed {
@@ -557,7 +561,7 @@ impl Core {
         }
         let unsent = match self.link {
             Link::Up { .. } => Fate::NoQuorum,
-            // On the way round from one that has no quorum, which is itself the last to be tried again.
+            // Still cycling through the servers after leaving one without a quorum, which is retried last.
             _ if (1..=self.servers.len()).contains(&self.hunt.tried) => Fate::NoQuorum,
             _ => Fate::Unreached,
         };
@@ -567,10 +571,10 @@ impl Core {
         match self.link {
             Link::Resting(at) if at <= now => self.link = Link::Down,
             Link::Connecting(at) if at <= now => {
-                self.hang_up(now, "no connection in time");
+                self.hang_up(now, "connection timed out");
             }
             Link::Greeting(at) if at <= now => {
-                self.hang_up(now, "no answer to the hello");
+                self.hang_up(now, "handshake timed out");
             }
             Link::Up { .. } => match self.pulse.check(now, self.expect()) {
                 Life::Well => {}
@@ -579,7 +583,7 @@ impl Core {
                     self.send(Ask::Ping { id });
                 }
                 Life::Dead => {
-                    self.hang_up(now, "the server doesn't answer");
+                    self.hang_up(now, "the server is not responding");
                 }
             },
             _ => {}
@@ -593,7 +597,7 @@ impl Core {
         }
     }
 
-    /// Does whatever can be done now.
+    /// Connects and sends whatever is possible now.
     fn advance(&mut self, now: Tick) {
         self.hunt(now);
         if self.link == Link::Down {
@@ -610,7 +614,7 @@ impl Core {
         while self.auth.is_none()
             && let Some(ticket) = self.questions.without_accounts()
         {
-            let text = "this server's program is too old for that: upgrade it".to_string();
+            let text = "this server is too old to support this request: upgrade it".to_string();
             self.tell(Event::AskRefused { ticket, code: Code::NotYet, text });
         }
         loop {
@@ -626,7 +630,7 @@ impl Core {
             let seen = std::mem::take(&mut self.seen.0).into_iter().filter(|_| self.auth.is_some());
             seen.collect::<Vec<_>>().into_iter().for_each(|(room, seq)| self.send(Ask::Seen { room, seq }));
         }
-        // A server without a quorum gets no new commands: what was never sent has a known outcome.
+        // Send no new commands to a server without a quorum, because the outcome of an unsent command is known.
         if !quorum {
             return;
         }
@@ -669,7 +673,7 @@ impl Core {
     }
 }
 
-/// A request as a server of the first release understands it, which knows no times.
+/// Rewrites a request for a server of the first release, which cannot start a subscription at a time.
 fn for_the_first(request: Ask) -> Ask {
     match request {
         Ask::Subscribe { id, room, from: Begin::Time(_) | Begin::Ago(_), until } => {

@@ -1,5 +1,5 @@
-//! What the program wants done, in order: commands on the way, with their numbers, and those that wait unsent behind them.
-//! A command keeps its number through every repetition, so the cluster does it once; outcomes are handed out in order.
+//! The ordered queue of the application's operations: numbered commands in flight, followed by unsent ones. A command
+//! keeps its sequence number across resends, so the cluster applies it once. Outcomes are returned in order.
 
 use std::collections::VecDeque;
 
@@ -8,18 +8,18 @@ use crate::limits;
 use crate::talk::{Act, Amendment, Head, Numbered, Outcome};
 use crate::types::{ClientSeq, Lamport, SessionId, Tick};
 
-/// A command that has a number: it was sent, or is about to be.
+/// A command with a sequence number. It was sent, or is about to be.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Sent {
     seq: ClientSeq,
     item: Item,
     /// The session's name when it was numbered.
     user: String,
-    /// Known already, but not those before it.
+    /// Set if its outcome arrived before those of earlier commands.
     outcome: Option<Outcome>,
 }
 
-/// What the program submitted.
+/// An operation as the application submitted it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Item {
     ticket: Ticket,
@@ -30,24 +30,24 @@ struct Item {
 /// A command whose outcome is known, as are those of all before it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Finished {
-    /// The program's name for it.
+    /// The application's ticket.
     pub ticket: Ticket,
-    /// Its number.
+    /// Its sequence number.
     pub seq: ClientSeq,
-    /// What it was.
+    /// The operation.
     pub act: Act<'static>,
-    /// What it came to.
+    /// Its outcome.
     pub outcome: Outcome,
 }
 
-/// The outbox.
+/// The queue of unacknowledged and unsent commands.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Outbox {
     sent: VecDeque<Sent>,
     waiting: VecDeque<Item>,
-    /// The number of the last command that got one.
+    /// The last sequence number assigned.
     last: ClientSeq,
-    /// How many of `sent` have gone out on this connection.
+    /// How many entries of `sent` have been sent on this connection.
     cursor: usize,
     sent_bytes: usize,
     waiting_bytes: usize,
@@ -56,55 +56,55 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Whether there is nothing to do or to wait for.
+    /// Returns whether no command is unsent or unacknowledged.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.sent.is_empty() && self.waiting.is_empty()
     }
 
-    /// How many commands are sent and not acknowledged.
+    /// Returns the number of commands that are sent but not acknowledged.
     #[must_use]
     pub fn unacknowledged(&self) -> usize {
         self.sent.len()
     }
 
-    /// Bytes of the texts of these.
+    /// Returns the total text size of the unacknowledged commands.
     #[must_use]
     pub fn sent_bytes(&self) -> usize {
         self.sent_bytes
     }
 
-    /// Bytes of the text that is to be acknowledged next.
+    /// Returns the text size of the oldest unacknowledged command.
     #[must_use]
     pub fn first_bytes(&self) -> usize {
         self.sent.front().map_or(0, |sent| text_bytes(&sent.item.act))
     }
 
-    /// The highest number up to which all outcomes are known.
+    /// Returns the highest sequence number up to which all outcomes are known.
     #[must_use]
     pub fn acknowledged(&self) -> ClientSeq {
         self.sent.front().map_or(self.last, |first| first.seq.previous())
     }
 
-    /// Whether another command finds room.
+    /// Returns whether there is capacity for another command.
     #[must_use]
     pub fn has_room(&self) -> bool {
         self.waiting.len() < limits::CLIENT_WAITING_MAX && self.waiting_bytes < limits::CLIENT_WAITING_BYTES_MAX
     }
 
-    /// Puts a command at the end. The caller has looked whether there is room.
+    /// Appends a command. The caller is responsible for checking capacity.
     pub fn push(&mut self, ticket: Ticket, act: Act<'static>, deadline: Option<Tick>) {
         self.waiting_bytes += text_bytes(&act);
         self.earliest = earlier(self.earliest, deadline);
         self.waiting.push_back(Item { ticket, act, deadline });
     }
 
-    /// The connection is another: everything that has a number goes out again.
+    /// Marks all numbered commands for resending on a new connection.
     pub fn rewind(&mut self) {
         self.cursor = 0;
     }
 
-    /// Everything from this number on goes out again. False if nothing of it was sent on this connection.
+    /// Marks the commands from this number on for resending. Returns false if none of them was sent on this connection.
     pub fn rewind_to(&mut self, from: ClientSeq) -> bool {
         let at = self.sent.partition_point(|sent| sent.seq < from);
         let back = at < self.cursor;
@@ -112,7 +112,7 @@ impl Outbox {
         back
     }
 
-    /// The next act to send, if there is one that may go now.
+    /// Returns the next operation that can be sent now.
     pub fn next(&mut self, session: SessionId, name: &str, lamport: Lamport) -> Option<Numbered<'static>> {
         while self.sent.get(self.cursor).is_some_and(|sent| sent.outcome.is_some()) {
             self.cursor += 1;
@@ -127,12 +127,12 @@ impl Outbox {
         Some(Numbered { head, user: sent.user.clone().into(), act: sent.item.act.clone() })
     }
 
-    /// Gives the first waiting command its number, if it may go.
+    /// Assigns a sequence number to the first waiting command, if it can be sent.
     fn number_one(&mut self, name: &str) -> Option<()> {
         let first = self.waiting.front()?;
         let bytes = text_bytes(&first.act);
-        // A command names its user, and until a rename is handed out with its outcome nobody knows which name that will be. An
-        // outcome that is known while those before it aren't has changed no name yet.
+        // A command carries its user's name, which is unknown until a pending rename is returned with its outcome. An
+        // outcome that arrived ahead of earlier ones has not changed the name yet.
         let last = self.sent.back();
         let renaming = last.is_some_and(|sent| matches!(sent.item.act, Act::Rename { .. }));
         let full = self.sent.len() >= limits::SESSION_RESULTS_MAX
@@ -148,7 +148,7 @@ impl Outbox {
         Some(())
     }
 
-    /// The cluster says what came of a command. A second answer to the same is ignored.
+    /// Records a command's outcome. Duplicates are ignored.
     pub fn acknowledge(&mut self, seq: ClientSeq, outcome: Outcome) {
         let at = self.sent.partition_point(|sent| sent.seq < seq);
         if let Some(sent) = self.sent.get_mut(at).filter(|sent| sent.seq == seq) {
@@ -156,7 +156,7 @@ impl Outbox {
         }
     }
 
-    /// The next command, in order, whose outcome is known.
+    /// Removes and returns the oldest command, if its outcome is known.
     pub fn finished(&mut self) -> Option<Finished> {
         self.sent.front()?.outcome.as_ref()?;
         let sent = self.sent.pop_front()?;
@@ -165,7 +165,8 @@ impl Outbox {
         Some(Finished { ticket: sent.item.ticket, seq: sent.seq, act: sent.item.act, outcome: sent.outcome? })
     }
 
-    /// The session is gone: gives back what was sent and whose outcome nobody will ever know, and begins to count anew.
+    /// Restarts numbering after the session was lost. Returns the tickets of the sent commands, whose outcomes will
+    /// never be known.
     pub fn forget_session(&mut self) -> Vec<Ticket> {
         self.cursor = 0;
         self.sent_bytes = 0;
@@ -173,13 +174,13 @@ impl Outbox {
         self.sent.drain(..).map(|sent| sent.item.ticket).collect()
     }
 
-    /// When the next deadline may come.
+    /// Returns a lower bound for the next deadline.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         self.earliest
     }
 
-    /// Those whose deadline has come, each once; `unsent` is what becomes of those that were never sent, and never will be.
+    /// Returns the commands whose deadline has passed, each once. Unsent ones are dropped and get the status `unsent`.
     pub fn expired(&mut self, now: Tick, unsent: Fate) -> Vec<(Ticket, Fate)> {
         if self.earliest.is_none_or(|earliest| earliest > now) {
             return Vec::new();
@@ -207,7 +208,7 @@ fn earlier(a: Option<Tick>, b: Option<Tick>) -> Option<Tick> {
     [a, b].into_iter().flatten().min()
 }
 
-/// What an act weighs in memory, roughly.
+/// Returns the approximate memory size of an operation.
 fn text_bytes(act: &Act<'_>) -> usize {
     match act {
         Act::Post { text, .. } | Act::Topic { text, .. } => text.len(),
@@ -250,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn outcomes_come_out_in_order_whatever_order_they_come_in() {
+    fn returns_outcomes_in_order_regardless_of_arrival_order() {
         let mut outbox = filled(3);
         assert_eq!(seqs(&send_all(&mut outbox)), [1, 2, 3]);
         outbox.acknowledge(ClientSeq(3), Outcome::Done);
@@ -263,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_connection_gets_everything_unacknowledged_again_with_the_same_numbers() {
+    fn resends_unacknowledged_commands_with_the_same_numbers() {
         let mut outbox = filled(4);
         send_all(&mut outbox);
         outbox.acknowledge(ClientSeq(1), Outcome::Done);
@@ -271,12 +272,12 @@ mod tests {
         outbox.finished();
         outbox.rewind();
         let again = send_all(&mut outbox);
-        assert_eq!(seqs(&again), [2, 4], "3 is known and isn't asked again");
+        assert_eq!(seqs(&again), [2, 4], "3 is acknowledged, so it is not resent");
         assert_eq!(again[0].unacknowledged, ClientSeq(2));
     }
 
     #[test]
-    fn no_more_is_on_the_way_than_the_cluster_keeps_outcomes_for() {
+    fn in_flight_commands_are_limited_to_the_outcomes_the_cluster_keeps() {
         let mut outbox = filled(1500);
         assert_eq!(send_all(&mut outbox).len(), limits::SESSION_RESULTS_MAX);
         outbox.acknowledge(ClientSeq(1), Outcome::Done);
@@ -285,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn what_follows_a_rename_waits_for_its_outcome() {
+    fn commands_after_a_rename_wait_for_its_outcome() {
         let mut outbox = filled(1);
         outbox.push(Ticket(2), Act::Rename { name: "bob".into() }, None);
         outbox.push(Ticket(3), post("as bob"), None);
@@ -297,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rename_whose_outcome_came_early_holds_back_what_follows_all_the_same() {
+    fn rename_acknowledged_out_of_order_still_blocks_later_commands() {
         let mut outbox = filled(1);
         outbox.push(Ticket(2), Act::Rename { name: "bob".into() }, None);
         outbox.push(Ticket(3), post("as bob"), None);
@@ -308,25 +309,25 @@ mod tests {
     }
 
     #[test]
-    fn a_resend_goes_back_to_where_the_server_can_vouch_again() {
+    fn resend_rewinds_to_the_requested_number() {
         let mut outbox = filled(5);
         send_all(&mut outbox);
         assert!(outbox.rewind_to(ClientSeq(3)));
         assert_eq!(seqs(&send_all(&mut outbox)), [3, 4, 5]);
-        assert!(!outbox.rewind_to(ClientSeq(6)), "nothing to repeat");
+        assert!(!outbox.rewind_to(ClientSeq(6)), "nothing to resend");
     }
 
     #[test]
-    fn a_gone_session_gives_back_what_was_sent_and_keeps_the_rest() {
+    fn lost_session_returns_sent_commands_and_keeps_unsent_ones() {
         let mut outbox = filled(2);
         send_all(&mut outbox);
         outbox.push(Ticket(3), post("never sent"), None);
         assert_eq!(outbox.forget_session(), [Ticket(1), Ticket(2)]);
-        assert_eq!(seqs(&send_all(&mut outbox)), [1], "a new session counts anew");
+        assert_eq!(seqs(&send_all(&mut outbox)), [1], "a new session starts at 1");
     }
 
     #[test]
-    fn a_deadline_is_told_once_and_says_whether_it_was_sent() {
+    fn timeout_is_reported_once_with_its_delivery_status() {
         let mut outbox = Outbox::default();
         outbox.push(Ticket(1), post("a"), Some(Tick(10)));
         send_all(&mut outbox);
@@ -336,6 +337,6 @@ mod tests {
         assert_eq!(outbox.expired(Tick(9), Fate::NoQuorum), []);
         assert_eq!(outbox.expired(Tick(20), Fate::NoQuorum), [(Ticket(1), Fate::Unknown), (Ticket(2), Fate::NoQuorum)]);
         assert_eq!(outbox.deadline(), Some(Tick(30)));
-        assert_eq!(send_all(&mut outbox).len(), 1, "what was said not to be sent isn't");
+        assert_eq!(send_all(&mut outbox).len(), 1, "a command reported as unsent must never be sent");
     }
 }

@@ -1,20 +1,21 @@
-//! Whether the server at the other end is alive. A process that is stopped keeps its connections, so only an answer proves life.
+//! Detects whether the server is alive. A suspended process keeps its connections open, so only a response proves that
+//! it is.
 
 use crate::limits;
 use crate::types::{Span, Tick};
 
-/// What the client expects of a connection.
+/// What the client expects from the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Expect {
     /// Nothing.
     Nothing,
-    /// Something some day: it follows a room.
+    /// Events at some point, for example because it subscribes to a room.
     News,
-    /// An answer; a silence that is longer is worth a ping.
+    /// A response. After this much silence the client sends a ping.
     Answer(Span),
 }
 
-/// The pulse of a connection.
+/// The keepalive state of a connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Pulse {
     heard: Tick,
@@ -22,44 +23,44 @@ pub struct Pulse {
     held: bool,
 }
 
-/// What the pulse says.
+/// The result of a keepalive check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Life {
-    /// All is well, or there is time.
+    /// No action is needed yet.
     Well,
-    /// Ping it now.
+    /// Send a ping now.
     Ping,
-    /// It doesn't answer.
+    /// The server is not responding.
     Dead,
 }
 
 impl Pulse {
-    /// A connection that has just shown life.
+    /// Creates the state for a connection that has just received data.
     #[must_use]
     pub fn new(now: Tick) -> Pulse {
         Pulse { heard: now, pinged: None, held: false }
     }
 
-    /// Anything from the server is a sign of life.
+    /// Records that data arrived from the server.
     pub fn heard(&mut self, now: Tick) {
         self.heard = now;
         self.pinged = None;
     }
 
-    /// A question begins after a silence that proves nothing: nobody had asked.
+    /// Restarts the silence timer for a new request. Earlier silence means nothing if no response was expected.
     pub fn asked(&mut self, now: Tick, expected: Expect) {
         if !matches!(expected, Expect::Answer(_)) && self.pinged.is_none() {
             self.heard = now;
         }
     }
 
-    /// The connection isn't read (`true`), so its silence proves nothing; or it is again.
+    /// Pauses (`true`) or resumes the checks. Silence means nothing while the connection is not read.
     pub fn hold(&mut self, now: Tick, held: bool) {
         self.held = held;
         self.heard(now);
     }
 
-    /// When to look again.
+    /// Returns when the next check is due.
     #[must_use]
     pub fn deadline(&self, expect: Expect) -> Option<Tick> {
         if self.held {
@@ -73,7 +74,7 @@ impl Pulse {
         }
     }
 
-    /// What to do now; a ping that it orders counts as sent.
+    /// Returns what to do now. A returned ping counts as sent.
     pub fn check(&mut self, now: Tick, expect: Expect) -> Life {
         match self.deadline(expect) {
             Some(deadline) if deadline <= now && self.pinged.is_some() => Life::Dead,
@@ -93,7 +94,7 @@ mod tests {
     const ANSWER: Expect = Expect::Answer(limits::CLIENT_SILENCE);
 
     #[test]
-    fn a_hung_server_is_noticed_when_an_answer_is_due() {
+    fn detects_a_hung_server_while_a_response_is_due() {
         let mut pulse = Pulse::new(Tick(0));
         let ping = Tick(0).after(limits::CLIENT_SILENCE);
         assert_eq!(pulse.check(ping, ANSWER), Life::Ping);
@@ -102,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_that_is_not_read_is_not_called_dead() {
+    fn paused_connection_is_not_declared_dead() {
         let mut pulse = Pulse::new(Tick(0));
         pulse.check(Tick::from_ms(60_000), Expect::News);
         pulse.hold(Tick::from_ms(60_000), true);
@@ -112,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_pinged_for_nothing() {
+    fn does_not_ping_when_nothing_is_expected() {
         let mut pulse = Pulse::new(Tick(0));
         assert_eq!(pulse.deadline(Expect::Nothing), None);
         assert_eq!(pulse.check(Tick::from_ms(900_000), Expect::Nothing), Life::Well);

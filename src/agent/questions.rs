@@ -1,4 +1,4 @@
-//! The program's questions until they are answered: asked again on the next connection, in the order in which they were asked.
+//! The application's pending queries. They are resent on the next connection, in their original order.
 
 use super::calls::{Event, Question, Ticket};
 use crate::limits;
@@ -6,42 +6,42 @@ use crate::rng::Rng;
 use crate::talk::{Answer, Ask, Code};
 use crate::types::{RoomId, Tick};
 
-/// A question without an answer yet.
+/// A query that has no response yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Open {
     ticket: Ticket,
     question: Question,
-    /// Of a question about accounts: by which servers know it again.
+    /// The retry key of an account request, by which servers recognize a repeat.
     once: u64,
-    /// Its id on the wire and when it was asked; `None` if not on this connection.
+    /// Its wire id and send time. `None` if it was not sent on this connection.
     asked: Option<(u64, Tick)>,
-    /// Not before this.
+    /// The earliest time to send it.
     not_before: Tick,
-    /// The next page of `Rooms` begins after this.
+    /// The next page of `Rooms` starts after this room.
     after: RoomId,
-    /// It was asked without asking for freshness, since the server has none to give.
+    /// Whether it was sent without the freshness requirement, because the server has no quorum.
     weakened: bool,
 }
 
-/// All questions without an answer yet.
+/// All queries that have no response yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Questions {
     open: Vec<Open>,
 }
 
-/// What an answer comes to.
+/// The result of handling a response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Heard {
-    /// Tell the program.
+    /// Emit this event.
     Tell(Event),
-    /// Nothing to tell.
+    /// There is nothing to emit.
     Nothing,
-    /// The server has no quorum, and the question wants one.
+    /// The server has no quorum, but the query needs one.
     NotFresh,
 }
 
 impl Questions {
-    /// Takes a question; false if there are too many.
+    /// Adds a query. Returns false if there are too many.
     pub fn add(&mut self, ticket: Ticket, question: Question, rng: &mut Rng) -> bool {
         let room = self.open.len() < limits::CLIENT_QUESTIONS_MAX;
         if room {
@@ -59,13 +59,12 @@ impl Questions {
         room
     }
 
-    /// Whether none is open.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.open.is_empty()
     }
 
-    /// Takes back a question that a server without accounts doesn't understand.
+    /// Removes a query that a server without account support would not understand, and returns its ticket.
     pub fn without_accounts(&mut self) -> Option<Ticket> {
         let is_newer =
             |open: &Open| matches!(open.question, Question::Account(_) | Question::OwnRooms | Question::Search { .. });
@@ -73,7 +72,7 @@ impl Questions {
         Some(self.open.remove(at).ticket)
     }
 
-    /// Whether any of them wants a server with a quorum.
+    /// Returns whether any query needs a server with a quorum.
     #[must_use]
     pub fn want_quorum(&self) -> bool {
         self.open
@@ -81,7 +80,7 @@ impl Questions {
             .any(|open| matches!(open.question, Question::Lookup { fresh: true, .. } | Question::Account(_)))
     }
 
-    /// The connection is another one: all are asked again.
+    /// Marks all queries for resending on a new connection.
     pub fn rewind(&mut self) {
         for open in &mut self.open {
             open.asked = None;
@@ -89,15 +88,15 @@ impl Questions {
         }
     }
 
-    /// When the next is to be asked.
+    /// Returns when the next query is due to be sent.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         let unasked = self.open.iter().filter(|open| open.asked.is_none());
         unasked.map(|open| open.not_before).min()
     }
 
-    /// The next request, if one is due; `id` is used for it. A server without a quorum isn't asked for freshness: it would
-    /// only keep the question for as long as it hopes.
+    /// Returns the next request that is due, using `id` for it. Freshness is not requested from a server without a
+    /// quorum, which would only hold the query until it times out.
     pub fn ask(&mut self, now: Tick, id: u64, quorum: bool) -> Option<Ask> {
         let due = |open: &&mut Open| open.asked.is_none() && open.not_before <= now;
         let open = self.open.iter_mut().find(due)?;
@@ -115,7 +114,7 @@ impl Questions {
         })
     }
 
-    /// What the server's answer comes to. `last_try`: no other server would know better.
+    /// Handles a response. `last_try` means that no other server is left to try.
     pub fn answered(&mut self, now: Tick, response: Answer, last_try: bool) -> Heard {
         let id = match &response {
             Answer::Room { id, .. }
@@ -140,7 +139,7 @@ impl Questions {
             Answer::Room { fresh: false, .. } if !last_try => return Heard::NotFresh,
             Answer::Room { room, fresh, .. } => Event::Room { ticket, room, fresh: fresh && !open.weakened },
             Answer::Rooms { rooms, more, .. } => {
-                // A page that doesn't lead on would be asked for for ever.
+                // A page that makes no progress would be requested forever.
                 let last = rooms.last().map(|info| info.room).filter(|&last| last > open.after);
                 let more = more && last.is_some();
                 let event = Event::Rooms { ticket, rooms, more };
@@ -190,21 +189,21 @@ mod tests {
     }
 
     #[test]
-    fn pages_are_asked_for_until_the_last() {
+    fn requests_pages_until_the_last() {
         let mut questions = Questions::default();
         questions.add(Ticket(1), Question::Rooms, &mut Rng::new(1));
         questions.ask(Tick(0), 1, true);
         let page = Answer::Rooms { id: 1, rooms: vec![info(1), info(5)], more: true };
         assert!(matches!(questions.answered(Tick(0), page, false), Heard::Tell(Event::Rooms { more: true, .. })));
         assert_eq!(questions.ask(Tick(0), 2, true), Some(Ask::Rooms { id: 2, after: RoomId(5) }));
-        // A server that says "more" without leading on doesn't keep us asking.
+        // A server that reports more pages without making progress must not cause a loop.
         let page = Answer::Rooms { id: 2, rooms: vec![info(5)], more: true };
         assert!(matches!(questions.answered(Tick(0), page, false), Heard::Tell(Event::Rooms { more: false, .. })));
         assert!(questions.is_empty());
     }
 
     #[test]
-    fn a_question_is_asked_again_on_the_next_connection_and_a_late_answer_is_ignored() {
+    fn resends_a_query_on_the_next_connection_and_ignores_a_late_response() {
         let mut questions = Questions::default();
         questions.add(Ticket(1), Question::Ping, &mut Rng::new(1));
         questions.ask(Tick(0), 1, true);

@@ -1,4 +1,4 @@
-//! Which server is of use: where commands are sent to, and the search for one that belongs to a majority.
+//! Follows redirects to the leader, and searches for a server that has a quorum.
 
 use super::calls::Event;
 use super::{Core, Link};
@@ -9,13 +9,14 @@ use crate::types::{ServerId, Span, Tick};
 /// The search for a server with a quorum.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Hunt {
-    /// Servers left for another since the search began.
+    /// The number of servers abandoned since the search began.
     pub(super) tried: usize,
-    /// All were tried: the next round begins then.
+    /// When the next round starts, after all servers were tried.
     pub(super) again: Option<Tick>,
-    /// The program knows that there is none.
+    /// Whether the application was notified that there is no quorum.
     pub(super) told: bool,
-    /// The server didn't say so itself: an answer showed it, and the server may not tell when it changes.
+    /// Whether the loss of the quorum was inferred from a response. The server did not announce it, so it may not
+    /// announce the recovery either.
     pub(super) inferred: bool,
 }
 
@@ -24,7 +25,7 @@ impl Core {
         if self.servers.prefer(leader) {
             self.leave(now);
         } else {
-            // Nothing goes here, and the leader may not be used or is this very server by now.
+            // This server accepts no commands, and the leader is either not permitted or is this same server by now.
             self.session.rewind();
             self.session.busy(now);
             if self.servers.bars(leader) && !self.hunt.told {
@@ -40,11 +41,11 @@ impl Core {
             return;
         };
         if !available && self.session.asked() {
-            // Perhaps only this request can't be answered now; a later one is worth a try.
+            // The failure may affect only this request, so a later one is worth trying.
             self.hunt.inferred = true;
             self.session.rewind();
         }
-        // What was on the way when the quorum was lost may be lost, too.
+        // Commands that were in flight when the quorum was lost may be lost too.
         let back = available && !*quorum;
         *quorum = available;
         let changed = *leader != new_leader;
@@ -60,14 +61,15 @@ impl Core {
         }
     }
 
-    /// The server has shown that it has a quorum.
+    /// Records that the server has demonstrated a quorum.
     pub(super) fn quorum_proved(&mut self) {
         self.hunt.inferred = false;
         self.quorum_is(true);
     }
 
     pub(super) fn quorum_is(&mut self, available: bool) {
-        // A server that can't answer may still believe that it has a quorum; its hello alone doesn't end the search then.
+        // A server that cannot complete requests may still claim a quorum, so its welcome alone does not end the
+        // search.
         if available && !self.hunt.inferred {
             if self.hunt.told {
                 self.tell(Event::QuorumBack);
@@ -76,13 +78,13 @@ impl Core {
         }
     }
 
-    /// The server gave an answer that shows that it has no quorum, whatever it said before.
+    /// Handles a response that shows that the server has no quorum, regardless of what it claimed.
     pub(super) fn without_quorum(&mut self, now: Tick) {
         self.link_quorum(false);
         self.hunt.inferred = true;
         self.hunt(now);
         if matches!(self.link, Link::Up { .. }) {
-            // The last resort: ask again here, and take what comes.
+            // As a last resort, ask this server again and accept a stale response.
             self.subscriptions.rewind();
             self.questions.rewind();
         }
@@ -94,12 +96,12 @@ impl Core {
         }
     }
 
-    /// Whether there is no other server to ask in this round.
+    /// Returns whether no other server is left to try in this round.
     pub(super) fn hunt_is_over(&self) -> bool {
         self.hunt.tried + 1 >= self.servers.len()
     }
 
-    /// Leaves a server without a quorum for the next one, each at most once a round.
+    /// Moves from a server without a quorum to the next one, trying each at most once per round.
     pub(super) fn hunt(&mut self, now: Tick) {
         if !matches!(self.link, Link::Up { quorum: false, .. }) || !self.wants_quorum() {
             return;
@@ -109,7 +111,7 @@ impl Core {
             self.hunt.tried = 0;
             self.servers.works();
             if self.hunt_is_over() && self.hunt.inferred {
-                // There is no other server: believe this one again.
+                // There is no other server, so trust this one again.
                 self.hunt.inferred = false;
                 self.link_quorum(true);
                 return;

@@ -1,5 +1,6 @@
-//! The agent that lives in a server, for doors whose clients keep no outbox. What they post goes through one session of the server's own: it
-//! is numbered, repeated when the leader changes, and answered when it is on the disks of a majority. Pure.
+//! A client core that runs inside a server, for protocols whose clients have no outbox. Their messages go through a
+//! session that the server owns: they are numbered, resent when the leader changes, and acknowledged once a majority
+//! has persisted them. Performs no I/O.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -9,24 +10,26 @@ use crate::limits;
 use crate::talk::{Ack, Act, Answer, Ask, Code, DedupKey, KeySecret, Notice, Outcome};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
-/// A message of a client that keeps no outbox. Its room is made if there is none.
+/// A message from a client that has no outbox. Its room is created if it does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Posting {
-    /// Under which name it stands in the room.
+    /// The author name shown in the room.
     pub author: &'static str,
     pub room: String,
     pub notice: Notice<'static>,
-    /// The same key posts only once, at whichever server.
+    /// The idempotency key. A key posts only once, through any server.
     pub dedup: Option<DedupKey>,
-    /// The key of the account for which the client speaks, under whose name the message stands then. Zeros: the server let it in.
+    /// The key of the account that the client authenticated as, whose name then becomes the author. All zeros if the
+    /// server authorized the client in another way.
     pub key: KeySecret,
-    /// From where the client comes: the rooms that an account makes are counted there.
-    /// With a cluster token it is the token's synthetic origin.
+    /// The client's network, to which rooms created by an account are charged. With a cluster token it is the token's
+    /// synthetic origin.
     pub origin: Origin,
 }
 
 impl Posting {
-    /// The act that says it in a room. What is only text is a message like any other; and so is what an older server couldn't apply.
+    /// Returns the operation that posts this in a room. A notice with only text becomes a plain message, as does one
+    /// that an older server could not apply (`is_plain`).
     fn act(&self, room: RoomId, is_plain: bool) -> Act<'static> {
         let (notice, dedup) = (&self.notice, self.dedup);
         let is_text = Notice { text: "".into(), ..notice.by_ref() } == Notice::default();
@@ -38,31 +41,32 @@ impl Posting {
     }
 }
 
-/// What the server is to do for its agent.
+/// An action that the server must perform for a proxy session.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum AgentWish {
-    /// Make a connection to the node, as one from there, and say so with [`Resident::connected`].
+    /// Open a connection to the node with this origin, and report it with [`Resident::connected`].
     Connect(Origin),
-    /// Hand this to the node as that connection's.
+    /// Pass this request to the node on that connection.
     Ask(ConnId, Ask),
-    /// That connection is gone.
+    /// Close that connection.
     Disconnect(ConnId),
-    /// Answer the client of that connection: an `Acks` of one, or `Refused` if nobody can say now what came of its message.
+    /// Respond to the client on that connection: `Acks` with one entry, or `Refused` if the message has no known
+    /// outcome.
     Tell(ConnId, Answer),
 }
 
-/// Who waits, and for what.
+/// A message whose client is waiting for the outcome.
 #[derive(Clone, Debug)]
 struct Waiting {
     asker: ConnId,
     posting: Posting,
-    /// How long.
+    /// The deadline.
     until: Tick,
     /// The room to which it was sent.
     sent: Option<RoomId>,
 }
 
-/// See above.
+/// A session through which the server posts on behalf of clients.
 #[derive(Clone, Debug)]
 pub struct Resident {
     author: &'static str,
@@ -73,29 +77,30 @@ pub struct Resident {
     last_ticket: u64,
     waiting: BTreeMap<Ticket, Waiting>,
     waiting_bytes: usize,
-    /// Rooms that were found, under the names that clients gave.
+    /// Cached room ids, keyed by the names that clients used.
     pub(super) rooms: BTreeMap<String, RoomId>,
-    /// Somebody else has the name: another is to be taken.
+    /// Whether the name is taken, so that another must be chosen.
     needs_name: bool,
-    /// When it was last given a message.
+    /// When it last received a message.
     used: Tick,
     origin: Origin,
-    /// The session has lost its name to somebody. What is on its way is refused; then another is opened.
+    /// Whether the session has lost its name to another user. Messages in flight are rejected, and then a new session
+    /// is opened.
     has_lost_name: bool,
-    /// No session could be opened: the next message tries again.
+    /// Whether opening the session failed. The next message tries again.
     is_refused: bool,
     wishes: VecDeque<AgentWish>,
 }
 
-/// What a client is told if its message may come to be stored.
+/// The error message for a client whose message may still be stored.
 const UNSURE: &str =
-    "nobody can say now whether the message was stored; send it again, with the same Idempotency-Key if it had one";
+    "the message may or may not have been stored; send it again, with the same Idempotency-Key if it had one";
 
-/// Behind a name that somebody else has taken.
+/// Appended to a name that another user has taken.
 const OTHER_NAME: char = '+';
 
 impl Resident {
-    /// An agent that opens its session with the first message.
+    /// Creates a proxy that opens its session at the first message.
     #[must_use]
     pub fn new(author: &'static str, key: KeySecret, origin: Origin, secret: [u8; 16], seed: u64) -> Resident {
         let options = Options {
@@ -129,7 +134,7 @@ impl Resident {
         }
     }
 
-    /// Whether the message is one of those that it is for.
+    /// Returns whether this session is the one for the message.
     #[must_use]
     pub fn is_for(&self, posting: &Posting) -> bool {
         // Cluster tokens share one key, and with it their idempotency keys, but each has its own sessions.
@@ -147,19 +152,19 @@ impl Resident {
         self.waiting.remove(&ticket).inspect(|waiting| self.waiting_bytes -= waiting.posting.notice.len())
     }
 
-    /// Since when nobody waits for it; `None` if somebody does.
+    /// Returns since when no client has been waiting, or `None` if one is.
     #[must_use]
     pub fn idle_since(&self) -> Option<Tick> {
         self.waiting.is_empty().then_some(self.used)
     }
 
-    /// It is needed no more: its session ends, and its connection.
+    /// Closes the session and its connection.
     pub fn close(&mut self, now: Tick) {
         self.step(now, Input::Call(Call::Close));
         self.wishes.extend(self.conn.take().map(AgentWish::Disconnect));
     }
 
-    /// Takes a message. `asker` is answered, whatever comes of it.
+    /// Posts a message. `asker` always receives a response.
     pub fn post(&mut self, now: Tick, asker: ConnId, posting: Posting) {
         self.used = now;
         if std::mem::take(&mut self.is_refused) {
@@ -167,19 +172,20 @@ impl Resident {
         }
         let is_full = self.waiting.len() >= limits::SESSION_RESULTS_MAX || !self.core.room_in_outbox();
         if is_full || self.has_lost_name {
-            return self.put_off(asker, "too many messages wait here; send it again in a moment");
+            return self.put_off(asker, "too many messages are queued on this server; retry in a moment");
         }
         self.look(now, Waiting { asker, posting, until: now.after(limits::AGENT_PATIENCE), sent: None });
     }
 
-    /// Finds the room of a message.
+    /// Resolves the room of a message.
     fn look(&mut self, now: Tick, waiting: Waiting) {
         let name = waiting.posting.room.clone();
         let room = self.rooms.get(&name).copied();
         let ticket = self.ticket(waiting);
         match (room, self.has_account()) {
             (Some(room), false) => self.say(now, ticket, room, false),
-            // Only in its session does a name mean the account's private room rather than a public one.
+            // A name resolves to the account's private room, rather than a public one, only within the account's
+            // session.
             (None, true) => self.create(now, ticket),
             // This server may lag behind a change that gave an account's cached name to a private room.
             (_, fresh) => {
@@ -197,13 +203,13 @@ impl Resident {
         self.rooms.get(&self.waiting.get(&ticket)?.posting.room).copied()
     }
 
-    /// The connection that was wished for is there.
+    /// Reports that the requested connection is open.
     pub fn connected(&mut self, now: Tick, conn: ConnId) {
         self.conn = Some(conn);
         self.step(now, Input::Connected);
     }
 
-    /// Whether a connection is the agent's own, so that the node's answers are for [`Resident::hear`].
+    /// Returns whether a connection belongs to this session, so that the node's responses go to [`Resident::hear`].
     #[must_use]
     pub fn is_own(&self, conn: ConnId) -> bool {
         self.conn == Some(conn)
@@ -217,7 +223,7 @@ impl Resident {
         self.step(now, Input::Timer);
     }
 
-    /// When [`Resident::timer`] is wanted. Nothing before the first message.
+    /// Returns when [`Resident::timer`] must be called. `None` before the first message.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         self.core.deadline().filter(|_| self.last_ticket > 0)
@@ -240,7 +246,7 @@ impl Resident {
         while let Some(output) = self.core.poll() {
             match output {
                 Output::Connect { .. } => self.wishes.push_back(AgentWish::Connect(self.origin)),
-                // The node learns of the connection when it is made.
+                // The node was already notified when the connection was opened.
                 Output::Send(Ask::Hello { .. }) => {}
                 Output::Send(ask) => self.wishes.extend(self.conn.map(|conn| AgentWish::Ask(conn, ask))),
                 Output::Disconnect => self.wishes.extend(self.conn.take().map(AgentWish::Disconnect)),
@@ -269,7 +275,7 @@ impl Resident {
             Event::Done { ticket, outcome: Outcome::Room { room, .. }, .. } => self.found(now, ticket, room),
             Event::Done { ticket, seq, outcome, .. } => {
                 let sent = self.waiting.get(&ticket).and_then(|waiting| waiting.sent);
-                // While a server is as old as the release, the log has only codes that it can read.
+                // While a server still runs the first release, the log contains only codes that it can decode.
                 let not_yet = [Code::NotYet, Code::NotYet.released()].map(Outcome::Refused);
                 match (outcome, sent) {
                     (outcome, Some(room)) if not_yet.contains(&outcome) => self.say(now, ticket, room, true),
@@ -281,22 +287,22 @@ impl Resident {
             }
             Event::TimedOut { ticket, fate } => {
                 let text = match fate {
-                    Fate::Unreached | Fate::NoQuorum => "there is no quorum now, and nothing was sent",
+                    Fate::Unreached | Fate::NoQuorum => "no quorum: the message was not sent",
                     Fate::Unknown => UNSURE,
                 };
                 self.give_up(ticket, text);
             }
             Event::Unknown { ticket } => self.give_up(ticket, UNSURE),
             Event::AskRefused { ticket, code: Code::Busy, .. } => {
-                self.give_up(ticket, "this server can't take more now");
+                self.give_up(ticket, "this server is overloaded; retry in a moment");
             }
-            // The key may not go there.
+            // The key is not authorized for that room.
             Event::AskRefused { ticket, code, .. } => self.tell(ticket, ClientSeq(0), Outcome::Refused(code)),
             Event::OpenRefused { code, .. } if code.wants_another_name() => self.needs_name = true,
             Event::OpenRefused { code, .. } if !self.options.is_guess || code == Code::SessionsFull => {
                 self.give_up_all()
             }
-            // The account, or its key, is no more since the door asked.
+            // The account or its key was removed after the protocol layer checked it.
             Event::OpenRefused { code, .. } => {
                 self.is_refused = true;
                 while let Some((&ticket, _)) = self.waiting.first_key_value() {
@@ -339,7 +345,7 @@ impl Resident {
         self.step(now, Input::Call(Call::Submit { ticket, act, deadline }));
     }
 
-    /// Opens another session. What waits was never sent: nothing has a number before there is a session.
+    /// Opens a new session. Waiting messages were never sent, because nothing is numbered before a session exists.
     fn begin_anew(&mut self, now: Tick) {
         self.wishes.extend(self.conn.take().map(AgentWish::Disconnect));
         self.seed = self.seed.wrapping_add(1);
@@ -351,11 +357,11 @@ impl Resident {
         }
     }
 
-    /// No session could be opened.
+    /// Fails all waiting messages because no session could be opened.
     fn give_up_all(&mut self) {
         self.is_refused = true;
         while let Some((&ticket, _)) = self.waiting.first_key_value() {
-            self.give_up(ticket, "this server can't take messages now; try another");
+            self.give_up(ticket, "this server cannot accept messages now; try another server");
         }
     }
 
@@ -388,17 +394,17 @@ mod tests {
 
     const ASKER: ConnId = ConnId(9);
 
-    /// The agent, and a node that answers what it is asked; acts only if it takes them.
+    /// A proxy session and a fake node, which acknowledges operations only if `takes` is set.
     struct World {
         resident: Resident,
         conns: u64,
         takes: bool,
-        /// Every act that the node was sent: its number and text.
+        /// The sequence number and text of every operation sent to the node.
         acts: Vec<(u64, String)>,
         told: Vec<Answer>,
-        /// With what the next sessions, and the next acts, are refused.
+        /// The rejections for upcoming opens (`true`) and operations (`false`).
         refuses: VecDeque<(bool, Code)>,
-        /// Under which names sessions were opened.
+        /// The names under which sessions were opened.
         names: Vec<String>,
     }
 
@@ -493,7 +499,7 @@ mod tests {
             self.run(Tick(0));
         }
 
-        /// What became of the last message.
+        /// Returns the outcome of the last message.
         fn outcome(&self) -> Option<&Outcome> {
             match self.told.last() {
                 Some(Answer::Acks(acks)) => Some(&acks[0].outcome),
@@ -509,22 +515,22 @@ mod tests {
     }
 
     #[test]
-    fn a_person_who_has_the_agents_name_keeps_it() {
+    fn picks_another_name_if_a_user_has_taken_its_own() {
         let mut world = World::new(true, &[(true, Code::NameTaken)]);
         world.post("hello");
         assert!(matches!(world.outcome(), Some(Outcome::Posted { .. })) && world.told.len() == 1, "{:?}", world.told);
         assert_eq!(world.names, ["web+"]);
-        // Taken from a session that was cut off for long.
+        // A user takes the name while the session is cut off for a long time.
         world.refuses.push_back((false, Code::NameTaken));
         world.post("two");
-        assert_eq!(world.outcome(), Some(&Outcome::Refused(Code::NameTaken)), "its client sends it again");
+        assert_eq!(world.outcome(), Some(&Outcome::Refused(Code::NameTaken)), "the client must resend");
         world.post("two");
         assert!(matches!(world.outcome(), Some(Outcome::Posted { .. })), "{:?}", world.told);
         assert_eq!(world.names, ["web+", "web++"]);
     }
 
     #[test]
-    fn a_session_that_was_refused_is_asked_for_again_with_the_next_message() {
+    fn retries_a_rejected_open_at_the_next_message() {
         let mut world = World::new(true, &[(true, Code::SessionsFull)]);
         world.post("hello");
         assert!(matches!(&world.told[..], [Answer::Refused { code: Code::Busy, .. }]), "{:?}", world.told);
@@ -533,29 +539,29 @@ mod tests {
     }
 
     #[test]
-    fn a_message_is_told_as_stored_when_it_is() {
+    fn acknowledges_a_message_once_it_is_stored() {
         let world = posted(true);
         assert_eq!(world.acts, [(1, "create".to_string()), (2, "hello".to_string())]);
         assert!(matches!(&world.told[..], [Answer::Acks(acks)] if matches!(acks[0].outcome, Outcome::Posted { .. })));
     }
 
     #[test]
-    fn what_the_server_asks_for_again_is_repeated_under_its_number() {
+    fn resends_with_the_same_sequence_number() {
         let mut world = posted(false);
         world.takes = true;
         world.resident.hear(Tick(5), Answer::Resend { from: ClientSeq(1) });
         world.run(Tick(5));
         let numbers: Vec<u64> = world.acts.iter().map(|(seq, _)| *seq).collect();
-        assert_eq!(numbers, [1, 1, 2], "the room is made once, though it was asked for twice");
+        assert_eq!(numbers, [1, 1, 2], "the create is sent twice with the same number");
         assert_eq!(world.told.len(), 1);
     }
 
     #[test]
-    fn who_waits_in_vain_is_told_so_once() {
+    fn reports_a_timeout_once() {
         let mut world = posted(false);
         let mut now = Tick(0);
         while world.told.is_empty() {
-            now = world.resident.deadline().expect("somebody waits").max(Tick(now.0 + 1));
+            now = world.resident.deadline().expect("a client is waiting").max(Tick(now.0 + 1));
             world.resident.timer(now);
             world.run(now);
         }

@@ -1,4 +1,4 @@
-//! The agents of a server, one for each name and key under which clients speak that keep no outbox. Pure.
+//! A server's proxy sessions, one for each author name and key used by clients without an outbox. Performs no I/O.
 
 use std::collections::VecDeque;
 
@@ -9,7 +9,7 @@ use crate::limits;
 use crate::talk::{Answer, Code};
 use crate::types::{AccountId, ConnId, LogIndex, Origin, Tick};
 
-/// Whose share of the sessions and queues a message uses.
+/// The owner whose share of sessions and queues a message is charged to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Owner {
     Account(AccountId),
@@ -17,16 +17,16 @@ enum Owner {
     Origin(Origin),
 }
 
-/// All of them. There is none before its first message.
+/// The pool of proxy sessions. Each is created at its first message.
 #[derive(Clone, Debug)]
 pub struct Residents {
-    /// Random; the agents' own are made from it.
+    /// A random secret from which the session secrets are derived.
     secret: [u8; 16],
     seed: u64,
     all: Vec<Resident>,
     /// The owner of each entry of `all`.
     owners: Vec<Owner>,
-    /// The rooms that they remember by name were found after this entry.
+    /// The sessions' cached room names were resolved after this entry.
     rooms_since: LogIndex,
     wishes: VecDeque<(usize, AgentWish)>,
 }
@@ -44,14 +44,15 @@ impl Residents {
         }
     }
 
-    /// That entry has renamed or deleted a room: names that were looked up before it may mean other rooms.
+    /// Clears the cached room names if `index` is new. That entry renamed or deleted a room, so names may now resolve
+    /// differently.
     pub fn forget_rooms_before(&mut self, index: LogIndex) {
         if std::mem::replace(&mut self.rooms_since, index) != index {
             self.all.iter_mut().for_each(|resident| resident.rooms.clear());
         }
     }
 
-    /// Takes a message. `asker` is answered, whatever comes of it.
+    /// Posts a message. `asker` always receives a response.
     pub fn post(&mut self, now: Tick, asker: ConnId, posting: Posting) {
         self.post_as(now, asker, posting, None);
     }
@@ -62,7 +63,7 @@ impl Residents {
         if let Some(at) = self.session_for(now, &posting, owner) {
             return self.tell(at, |resident| resident.post(now, asker, posting));
         }
-        let text = "too many messages of this account or token are waiting; retry in a moment".to_string();
+        let text = "too many messages from this account or token are queued; retry in a moment".to_string();
         self.wishes.push_back((0, AgentWish::Tell(asker, Answer::Refused { id: 0, code: Code::Busy, text })));
     }
 
@@ -90,10 +91,10 @@ impl Residents {
         among.filter_map(|at| Some((self.all[at].idle_since()?, at))).min().map(|(_, at)| at)
     }
 
-    /// Adds a session for such messages, in place of `replaced` if that is given.
+    /// Adds a session for this kind of message, in place of `replaced` if that is given.
     fn add(&mut self, now: Tick, posting: &Posting, owner: Owner, replaced: Option<usize>) -> usize {
         self.seed = self.seed.wrapping_add(1);
-        // Another secret each time: a session that a former agent has left is none of this one's.
+        // Use a new secret each time, so that the session of an earlier proxy is not resumed.
         let hash = Sha256::new().chain_update(self.secret).chain_update(self.seed.to_le_bytes()).finalize();
         let new =
             Resident::new(posting.author, posting.key, posting.origin, std::array::from_fn(|n| hash[n]), self.seed);
@@ -107,19 +108,19 @@ impl Residents {
         at
     }
 
-    /// The connection that an agent wished for is there.
+    /// Reports that the connection requested by session `which` is open.
     pub fn connected(&mut self, now: Tick, which: usize, conn: ConnId) {
         self.tell(which, |resident| resident.connected(now, conn));
     }
 
-    /// An answer of the node. Gives it back if that connection is no agent's.
+    /// Handles a response from the node. Returns it if the connection does not belong to a proxy session.
     pub fn hear(&mut self, now: Tick, conn: ConnId, answer: Answer) -> Option<Answer> {
         let Some(at) = self.all.iter().position(|resident| resident.is_own(conn)) else { return Some(answer) };
         self.tell(at, |resident| resident.hear(now, answer));
         None
     }
 
-    /// When [`Residents::timer`] is wanted.
+    /// Returns when [`Residents::timer`] must be called.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         self.all.iter().filter_map(Resident::deadline).min()
@@ -133,7 +134,7 @@ impl Residents {
         }
     }
 
-    /// What an agent wants, and which.
+    /// Returns the next action, and the index of the session that requested it.
     pub fn poll(&mut self) -> Option<(usize, AgentWish)> {
         self.wishes.pop_front()
     }

@@ -1,5 +1,5 @@
-//! The servers that a client knows, and which it tries next. A round is one attempt at each; the first round after a
-//! connection that worked costs no wait, so that a fail-over takes milliseconds, and later rounds wait longer and longer.
+//! The servers that a client knows, and which to try next. A round is one attempt at each server. The first round after
+//! a working connection has no delay, so failover takes milliseconds. Later rounds back off exponentially.
 
 use crate::limits;
 use crate::rng::Rng;
@@ -10,11 +10,11 @@ use crate::types::{ServerId, Span};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Known {
     address: String,
-    /// Who answers there, once that is known.
+    /// The id of the server at that address, once it is known.
     id: Option<ServerId>,
 }
 
-/// The servers, and the place in the round.
+/// The known servers, and the position in the current round.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Servers {
     known: Vec<Known>,
@@ -27,7 +27,7 @@ pub struct Servers {
 }
 
 impl Servers {
-    /// Begins with the addresses that were given: in their order, or in a random one.
+    /// Starts with the given addresses, in order or shuffled.
     #[must_use]
     pub fn new(addresses: &[String], in_order: bool, only: bool, mut rng: Rng) -> Servers {
         let mut known: Vec<Known> = Vec::new();
@@ -42,19 +42,18 @@ impl Servers {
         Servers { known, only, rng, current: None, preferred: None, attempts: 0, rounds: 0 }
     }
 
-    /// How many there are.
     #[must_use]
     pub fn len(&self) -> usize {
         self.known.len()
     }
 
-    /// The address of the attempt or connection that is under way.
+    /// Returns the address of the current attempt or connection.
     #[must_use]
     pub fn address(&self) -> &str {
         self.current.and_then(|at| self.known.get(at)).map_or("", |known| &known.address)
     }
 
-    /// The server at the current address has said who it is, and who the others are.
+    /// Records the id of the current server, and the other servers that it reported.
     pub fn learn(&mut self, server: ServerId, all: &[ServerAddress]) {
         if let Some(known) = self.current.and_then(|at| self.known.get_mut(at)) {
             known.id = Some(server);
@@ -71,7 +70,8 @@ impl Servers {
     }
 
     fn add(&mut self, other: &ServerAddress) -> Option<usize> {
-        // The address that the user gave is kept for a server that has said its id: it may be the one that works from here.
+        // Keep the address that the user gave for a server with a known id. It may be the only one that works from
+        // here.
         let same = |known: &Known| known.id == Some(other.id) || known.address == other.address;
         if let Some(at) = self.known.iter().position(same) {
             if let Some(known) = self.known.get_mut(at) {
@@ -86,18 +86,18 @@ impl Servers {
         Some(self.known.len() - 1)
     }
 
-    /// The next attempt goes to this server. False if it may not be used, or is the one that said so.
+    /// Makes this server the next to try. Returns false if it is not permitted, or is the current server.
     pub fn prefer(&mut self, server: &ServerAddress) -> bool {
         self.preferred = self.add(server).filter(|&at| Some(at) != self.current);
         self.preferred.is_some()
     }
 
-    /// Whether that server may not be used.
+    /// Returns whether that server is not permitted.
     pub fn bars(&mut self, server: &ServerAddress) -> bool {
         self.add(server).is_none()
     }
 
-    /// How long to rest before the next attempt, if the round is over. Asked once before each [`Servers::choose`].
+    /// Returns the backoff delay if the round is over. Call it once before each [`Servers::choose`].
     pub fn rest(&mut self) -> Option<Span> {
         if self.attempts < self.known.len().max(1) {
             return None;
@@ -105,11 +105,11 @@ impl Servers {
         self.attempts = 0;
         let longest = limits::CLIENT_BACKOFF_MIN.times(1 << self.rounds.min(16)).min(limits::CLIENT_BACKOFF_MAX);
         self.rounds = self.rounds.saturating_add(1);
-        // Between half and all of it, so that a thousand clients of a server that died don't come as one.
+        // Add jitter, so that the clients of a failed server do not all reconnect at once.
         Some(Span(self.rng.between(longest.0 / 2, longest.0)))
     }
 
-    /// Whom to try now; `None` if no server is known.
+    /// Returns the address to try now, or `None` if no server is known.
     pub fn choose(&mut self) -> Option<&str> {
         if self.known.is_empty() {
             return None;
@@ -121,7 +121,7 @@ impl Servers {
         self.known.get(at).map(|known| known.address.as_str())
     }
 
-    /// The current one works: after it, the first round costs no wait again.
+    /// Resets the backoff, because the current server works.
     pub fn works(&mut self) {
         self.attempts = 0;
         self.rounds = 0;
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn given_servers_come_first_and_in_order_then_the_learnt() {
+    fn tries_given_servers_in_order_before_discovered_ones() {
         let mut servers = Servers::new(&addresses(&["b:1", "a:1"]), true, false, Rng::new(1));
         assert_eq!(servers.choose(), Some("b:1"));
         servers.learn(
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn only_keeps_to_the_given() {
+    fn only_option_ignores_discovered_servers() {
         let mut servers = Servers::new(&addresses(&["a:1"]), true, true, Rng::new(1));
         servers.choose();
         servers.learn(ServerId::new("s1").unwrap(), &[address("s3", "c:1")]);
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_round_costs_no_wait_and_later_ones_wait_longer_within_a_bound() {
+    fn backs_off_after_the_first_round_up_to_a_limit() {
         let mut servers = Servers::new(&addresses(&["a:1", "b:1"]), true, false, Rng::new(1));
         let mut rests = Vec::new();
         for _ in 0..40 {
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_that_nobody_ordered_are_tried_in_the_order_of_the_seed() {
+    fn unordered_servers_are_shuffled_by_the_seed() {
         let all = addresses(&["a:1", "b:1", "c:1"]);
         let first = |seed| Servers::new(&all, false, false, Rng::new(seed)).choose().map(str::to_string);
         assert!((0..20).any(|seed| first(seed) != first(0)));

@@ -1,4 +1,4 @@
-//! The client's session at the cluster: opened once, attached to again on every new connection.
+//! The client's session. It is opened once, and attached to on every new connection.
 
 use sha2::{Digest, Sha256};
 
@@ -6,20 +6,21 @@ use crate::limits;
 use crate::talk::Ask;
 use crate::types::{Lamport, SessionId, Tick};
 
-/// How far the session is on this connection.
+/// The state of the session on this connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Stage {
-    /// Not asked for, and not to be before this.
+    /// Not requested yet. The request must not be sent before this time.
     Unasked(Tick),
-    /// Asked for.
+    /// Requested.
     Asked,
     /// Open: commands may be sent.
     Open,
-    /// Refused: nothing happens until the program chooses another name, or, if `passes`, has something to say once more.
+    /// Rejected. Nothing happens until the application chooses another name or, if `passes` is set, submits another
+    /// operation.
     Refused { passes: bool },
 }
 
-/// The session.
+/// The client's session and its credentials.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Session {
     name: String,
@@ -38,13 +39,13 @@ impl std::fmt::Debug for Session {
 }
 
 impl Session {
-    /// A session that isn't wanted yet.
+    /// Creates a session that is not requested until it is needed.
     #[must_use]
     pub fn new(name: String, is_guess: bool, key: [u8; 32], secret: [u8; 16]) -> Session {
         Session { name, key, secret, is_guess, wanted: false, id: None, stage: Stage::Unasked(Tick(0)) }
     }
 
-    /// It is to be opened.
+    /// Marks the session as needed.
     pub fn want(&mut self) {
         self.wanted = true;
         if self.stage == (Stage::Refused { passes: true }) {
@@ -52,7 +53,7 @@ impl Session {
         }
     }
 
-    /// It is to be opened under this name, if it isn't open yet.
+    /// Marks the session as needed, under this name unless it is already open.
     pub fn want_as(&mut self, name: String) {
         self.wanted = true;
         if self.id.is_none() {
@@ -63,19 +64,19 @@ impl Session {
         }
     }
 
-    /// Whether it is wanted, and could be had: a refused one can't.
+    /// Returns whether the session is needed, and is neither open nor rejected.
     #[must_use]
     pub fn pending(&self) -> bool {
         self.wanted && matches!(self.stage, Stage::Unasked(_) | Stage::Asked)
     }
 
-    /// Whether the server owes an answer.
+    /// Returns whether a response from the server is outstanding.
     #[must_use]
     pub fn asked(&self) -> bool {
         self.stage == Stage::Asked
     }
 
-    /// When it is to be asked for.
+    /// Returns when the request is due.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         match self.stage {
@@ -84,38 +85,37 @@ impl Session {
         }
     }
 
-    /// The session, if it was ever opened and hasn't expired.
+    /// Returns the session's id if it has been opened and has not expired.
     #[must_use]
     pub fn id(&self) -> Option<SessionId> {
         self.id
     }
 
-    /// The session, if commands may be sent on this connection.
+    /// Returns the session's id if commands may be sent on this connection.
     #[must_use]
     pub fn attached(&self) -> Option<SessionId> {
         self.id.filter(|_| self.stage == Stage::Open)
     }
 
-    /// Its name.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// It has another name.
+    /// Records a new name.
     pub fn renamed(&mut self, name: String) {
         self.name = name;
     }
 
-    /// The connection is another one.
+    /// Resets the state for a new connection.
     pub fn rewind(&mut self) {
         if !matches!(self.stage, Stage::Refused { .. }) {
             self.stage = Stage::Unasked(Tick(0));
         }
     }
 
-    /// The request that opens it or attaches to it, if one is due. The same secret again finds what an earlier `Open`, whose
-    /// answer was lost, has opened.
+    /// Returns the open or attach request, if one is due. Repeating an `Open` with the same secret finds the session
+    /// that an earlier one opened, in case its response was lost.
     pub fn ask(&mut self, now: Tick, lamport: Lamport, knows_accounts: bool) -> Option<Ask> {
         if self.deadline()? > now {
             return None;
@@ -131,7 +131,7 @@ impl Session {
         })
     }
 
-    /// It is open. Whether it is another than before, or the first.
+    /// Marks the session as open. Returns whether it is the first session or differs from the previous one.
     pub fn opened(&mut self, id: SessionId) -> bool {
         let new = self.id != Some(id);
         self.id = Some(id);
@@ -139,18 +139,18 @@ impl Session {
         new
     }
 
-    /// The server had no room: once more, a little later.
+    /// Schedules a retry because the server is busy.
     pub fn busy(&mut self, now: Tick) {
         self.stage = Stage::Unasked(now.after(limits::CLIENT_BUSY_REST));
     }
 
-    /// It can't be opened; `passes`: perhaps later.
+    /// Marks the session as rejected. `passes` means that the rejection may be temporary.
     pub fn refuse(&mut self, passes: bool) {
         self.stage = Stage::Refused { passes };
     }
 
-    /// The cluster has forgotten it. The next one has another secret, so that it can't be taken for this one; whoever knows
-    /// one secret learns nothing of those before it.
+    /// Discards an expired session. The next one gets a different secret, so that the two cannot be confused. A secret
+    /// reveals nothing about earlier ones.
     pub fn forget(&mut self) {
         self.id = None;
         self.stage = Stage::Unasked(Tick(0));

@@ -1,4 +1,5 @@
-//! The rooms that a client reads: each item once and in order, by its position, over any number of connections and servers.
+//! The client's subscriptions. Positions ensure that each room event is delivered once and in order, across any number
+//! of connections and servers.
 
 use std::collections::BTreeMap;
 
@@ -7,44 +8,46 @@ use crate::limits;
 use crate::talk::{Ask, Begin, Code, Item, RoomInfo, Until};
 use crate::types::{Position, RoomId, Seq, Tick};
 
-/// How often a server may say that a room isn't there before that is believed: one that has just come back may not know it yet.
+/// How many times a room must be reported missing before that is accepted. A server that has just returned may not know
+/// the room yet.
 const MISSING_BELIEVED: u32 = 10;
 
-/// How far a subscription is on this connection.
+/// The state of a subscription on this connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Stage {
-    /// To be asked, not before this.
+    /// Not requested yet. The request must not be sent before this time.
     Unasked(Tick),
-    /// Asked under this id.
+    /// Requested with this id.
     Asked(u64),
-    /// The server has said yes.
+    /// Confirmed by the server.
     Flowing,
 }
 
-/// A room that is read.
+/// A subscription to one room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Subscription {
     from: Begin,
     until: Until,
     stale: bool,
     stage: Stage,
-    /// The position that comes next; `None` before the first item.
+    /// The next expected position. `None` before the first event.
     next: Option<Position>,
-    /// Where an earlier subscription of the room would have gone on, until the first item: whoever asks for the last ones once
-    /// more after an outage misses none of those that came meanwhile.
+    /// Where an earlier subscription to the room would have continued. It is kept until the first event, so that
+    /// requesting the last messages again after an outage misses none that arrived during it.
     unseen: Option<Position>,
-    /// The last message's number, to tell what a gap took; `None` if it isn't known.
+    /// The number of the last message, if known. Used to report which messages a gap covers.
     seq: Option<Seq>,
     fresh: bool,
-    /// It was asked without asking for freshness.
+    /// Whether it was requested without the freshness requirement.
     weakened: bool,
     missing: u32,
-    /// The position from which it was asked again because something was missing; if that stays so, it is gone for ever.
+    /// The position from which it was requested again because events were missing. If they are still missing, they are
+    /// gone permanently.
     gap_at: Option<Position>,
 }
 
 impl Subscription {
-    /// Whether it is believed that what comes next is missing: only if it stays so when it is asked for once more.
+    /// Returns whether a gap at `next` is confirmed. The first time, it resubscribes from there instead.
     fn believes(&mut self, now: Tick, next: Position) -> bool {
         if self.gap_at != Some(next) {
             self.gap_at = Some(next);
@@ -55,23 +58,23 @@ impl Subscription {
     }
 }
 
-/// What is to be done after a server's answer.
+/// The result of handling a response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Told {
-    /// Tell the program.
+    /// Emit these events.
     Tell(Vec<Event>),
-    /// The server has no quorum, and the subscription wants one.
+    /// The server has no quorum, but the subscription needs one.
     NotFresh,
 }
 
-/// All rooms that are read.
+/// All subscriptions of a client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Subscriptions {
     rooms: BTreeMap<RoomId, Subscription>,
 }
 
-/// Where to begin so that the last `count` messages of this room are shown and nothing is missed, however often the
-/// connection is lost before the first item.
+/// Returns a starting point that yields the room's last `count` messages and misses nothing, however often the
+/// connection is lost before the first event.
 #[must_use]
 pub fn last(count: u32, info: &RoomInfo) -> Begin {
     if count == 0 {
@@ -84,7 +87,7 @@ pub fn last(count: u32, info: &RoomInfo) -> Begin {
 }
 
 impl Subscriptions {
-    /// Reads a room; false if there are too many.
+    /// Adds a subscription. Returns false if there are too many.
     pub fn add(&mut self, now: Tick, room: RoomId, from: Begin, until: Until, stale: bool) -> bool {
         let full = self.rooms.len() >= limits::SUBSCRIPTIONS_PER_CONNECTION_MAX && !self.rooms.contains_key(&room);
         if !full {
@@ -115,37 +118,37 @@ impl Subscriptions {
         !full
     }
 
-    /// Reads a room no more; whether it was read.
+    /// Removes a subscription. Returns whether it existed.
     pub fn remove(&mut self, room: RoomId) -> bool {
         self.rooms.remove(&room).is_some()
     }
 
-    /// Whether none is read.
+    /// Returns whether there are no subscriptions.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.rooms.is_empty()
     }
 
-    /// Whether any of them wants a server with a quorum.
+    /// Returns whether any subscription needs a server with a quorum.
     #[must_use]
     pub fn want_quorum(&self) -> bool {
         self.rooms.values().any(|s| !s.stale)
     }
 
-    /// Whether an answer is due.
+    /// Returns whether a response is outstanding.
     #[must_use]
     pub fn await_answer(&self) -> bool {
         self.rooms.values().any(|s| matches!(s.stage, Stage::Asked(_)) || s.until != Until::Forever)
     }
 
-    /// The connection is another one: all are asked again.
+    /// Marks all subscriptions for resending on a new connection.
     pub fn rewind(&mut self) {
         for subscription in self.rooms.values_mut() {
             subscription.stage = Stage::Unasked(Tick(0));
         }
     }
 
-    /// When the next is to be asked.
+    /// Returns when the next request is due.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         let due = |s: &Subscription| match s.stage {
@@ -155,8 +158,8 @@ impl Subscriptions {
         self.rooms.values().filter_map(due).min()
     }
 
-    /// The next request, if one is due; `id` is used for it. A server without a quorum is asked for what it has: for more it
-    /// would only keep the question for as long as it hopes.
+    /// Returns the next request that is due, using `id` for it. A server without a quorum is asked only for what it
+    /// has, because it would hold a request for fresh data until it times out.
     pub fn ask(&mut self, now: Tick, id: u64, quorum: bool) -> Option<Ask> {
         for (&room, subscription) in &mut self.rooms {
             if matches!(subscription.stage, Stage::Unasked(at) if at <= now) {
@@ -174,7 +177,7 @@ impl Subscriptions {
         None
     }
 
-    /// The answer to a request.
+    /// Handles the response to a subscribe request.
     pub fn subscribed(&mut self, now: Tick, id: u64, room: RoomId, exists: bool, fresh: bool, last_try: bool) -> Told {
         let Some(subscription) = self.rooms.get_mut(&room).filter(|s| s.stage == Stage::Asked(id)) else {
             return Told::Tell(Vec::new());
@@ -188,17 +191,18 @@ impl Subscriptions {
             subscription.missing = 0;
             return Told::Tell(Vec::new());
         }
-        // Who follows waits for a server that can know: this one may have been away when the room was made.
+        // An endless subscription waits for a fresh response, because this server may have been down when the room was
+        // created.
         subscription.missing += u32::from(fresh || subscription.until != Until::Forever);
         if subscription.missing < MISSING_BELIEVED {
             subscription.stage = Stage::Unasked(now.after(limits::CLIENT_BUSY_REST));
             return Told::Tell(Vec::new());
         }
         self.rooms.remove(&room);
-        Told::Tell(vec![refused(room, Code::NoSuchRoom, "there is no such room")])
+        Told::Tell(vec![refused(room, Code::NoSuchRoom, "no such room")])
     }
 
-    /// A request was refused. `None` if the id is none of ours.
+    /// Handles a rejection. Returns `None` if the id does not belong to a subscription.
     pub fn refused(&mut self, now: Tick, id: u64, code: Code, text: &str) -> Option<Vec<Event>> {
         let (&room, subscription) = self.rooms.iter_mut().find(|(_, s)| s.stage == Stage::Asked(id))?;
         if code == Code::Busy {
@@ -209,13 +213,13 @@ impl Subscriptions {
         Some(vec![refused(room, code, text)])
     }
 
-    /// Something in a room. What was seen already is dropped.
+    /// Handles a room event. Duplicates are dropped.
     pub fn item(&mut self, now: Tick, item: Item<'static>) -> Vec<Event> {
         let Some(subscription) = self.rooms.get_mut(&item.room) else {
             return Vec::new();
         };
-        // Between asking and the answer, what an earlier subscription had on the way may still come; with a position to
-        // compare, it is as good as any other.
+        // Events from an earlier subscription may still arrive between the request and its response. They are usable if
+        // there is a position to check them against.
         if subscription.stage != Stage::Flowing && subscription.next.is_none() {
             return Vec::new();
         }
@@ -241,7 +245,7 @@ impl Subscriptions {
         if item.seq > Seq(0) {
             subscription.seq = Some(item.seq);
         }
-        // A server that was behind began after the last message that it had.
+        // A lagging server starts after its own last message, which may be before the requested one.
         let known = matches!(subscription.from, Begin::AfterSeq(after) if Seq(0) < item.seq && item.seq <= after);
         if !known {
             events.push(Event::Item(item));
@@ -249,12 +253,12 @@ impl Subscriptions {
         events
     }
 
-    /// The server says that these items are kept no more, and goes on behind them.
+    /// Handles the server's report that a range of events is no longer retained. Delivery continues after it.
     pub fn gap(&mut self, now: Tick, room: RoomId, positions: (Position, Position), seqs: (Seq, Seq)) -> Vec<Event> {
         let Some(subscription) = self.rooms.get_mut(&room) else {
             return Vec::new();
         };
-        // As with items: what an earlier subscription had on the way is as good, if there is a position to compare.
+        // As with events, a gap from an earlier subscription is usable if there is a position to check it against.
         let next = subscription.next;
         if (subscription.stage != Stage::Flowing && next.is_none()) || next.is_some_and(|next| positions.1 < next) {
             return Vec::new();
@@ -265,7 +269,7 @@ impl Subscriptions {
         {
             return Vec::new();
         }
-        // Who asked for the last ones gets as many as there are, and misses nothing.
+        // A request for the last messages gets as many as exist, so there is no gap to report.
         let asked_for = next.is_some() || !matches!(subscription.from, Begin::Last(_));
         let first = match (subscription.seq, seqs.0) {
             (Some(seq), first) => seq.next().max(first),
@@ -280,7 +284,7 @@ impl Subscriptions {
         vec![Event::Gap { room, positions: (next.unwrap_or(positions.0), positions.1), seqs: (first, seqs.1) }]
     }
 
-    /// A subscription has come to its end.
+    /// Handles the end of a subscription.
     pub fn end(&mut self, room: RoomId) -> Vec<Event> {
         match self.rooms.get(&room) {
             Some(s) if s.stage == Stage::Flowing && s.until != Until::Forever => {
@@ -342,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_lost_connection_reading_goes_on_without_repeats_or_gaps() {
+    fn resumes_after_reconnect_without_duplicates_or_gaps() {
         let mut subscriptions = flowing(Begin::Last(10));
         assert_eq!(positions(&subscriptions.item(Tick(0), item(7))), [7]);
         assert_eq!(positions(&subscriptions.item(Tick(0), item(8))), [8]);
@@ -354,13 +358,13 @@ mod tests {
     }
 
     #[test]
-    fn the_last_messages_asked_for_after_an_outage_include_all_that_came_in_it() {
+    fn requesting_the_last_messages_after_an_outage_includes_all_missed_ones() {
         let mut subscriptions = flowing(Begin::Last(10));
         subscriptions.item(Tick(0), item(7));
         subscriptions.rewind();
         subscriptions.add(Tick(0), ROOM, Begin::Last(2), Until::Forever, false);
         answer(&mut subscriptions, 2);
-        // Fifty have come, and these would be the last two.
+        // Fifty events have arrived, and this would be the first of the last two.
         assert!(subscriptions.item(Tick(0), item(56)).is_empty());
         let request = answer(&mut subscriptions, 3);
         assert!(
@@ -368,14 +372,14 @@ mod tests {
             "{request:?}"
         );
         assert_eq!(positions(&subscriptions.item(Tick(0), item(8))), [8]);
-        // Where fewer have come, the last ones begin with what was seen.
+        // If fewer have arrived, the last messages start with one that was already seen.
         subscriptions.add(Tick(0), ROOM, Begin::Last(2), Until::Forever, false);
         answer(&mut subscriptions, 4);
         assert_eq!(positions(&subscriptions.item(Tick(0), item(8))), [8]);
     }
 
     #[test]
-    fn who_follows_waits_for_a_server_that_can_know_the_room() {
+    fn endless_subscription_waits_for_a_fresh_response_about_a_missing_room() {
         let refused = |until, fresh| {
             let mut subscriptions = Subscriptions::default();
             subscriptions.add(Tick(0), ROOM, Begin::Last(10), until, false);
@@ -387,13 +391,13 @@ mod tests {
             }
             subscriptions.is_empty()
         };
-        assert!(!refused(Until::Forever, false), "it was away when the room was made");
+        assert!(!refused(Until::Forever, false), "the server may have been down when the room was created");
         assert!(refused(Until::Forever, true));
         assert!(refused(Until::Now, false));
     }
 
     #[test]
-    fn messages_before_the_first_that_was_asked_for_are_not_shown() {
+    fn drops_messages_before_the_requested_start() {
         let mut subscriptions = flowing(Begin::AfterSeq(Seq(50)));
         let mut shown = Vec::new();
         for position in 41..=52 {
@@ -403,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hole_is_asked_for_again_and_told_only_if_it_stays() {
+    fn missing_events_are_requested_again_before_a_gap_is_reported() {
         let mut subscriptions = flowing(Begin::AfterSeq(Seq(0)));
         subscriptions.item(Tick(0), item(1));
         assert!(subscriptions.item(Tick(0), item(4)).is_empty());
@@ -427,14 +431,14 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_is_told_once_and_reading_goes_on_behind_it() {
+    fn reports_a_gap_once_and_continues_after_it() {
         let mut subscriptions = flowing(Begin::AfterSeq(Seq(3)));
         let events = gap(&mut subscriptions, (0, 20), (4, 20));
         assert_eq!(seqs(&events), Some((4, 20)));
         assert!(gap(&mut subscriptions, (0, 20), (4, 20)).is_empty());
         assert!(subscriptions.item(Tick(0), item(20)).is_empty());
         assert_eq!(positions(&subscriptions.item(Tick(0), item(21))), [21]);
-        // The connection is another one, and more is gone meanwhile: what was seen isn't lost.
+        // After a reconnect more events have been trimmed. Those already seen are not reported as lost.
         subscriptions.rewind();
         let request = answer(&mut subscriptions, 2);
         assert!(
@@ -450,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_for_the_last_ones_gets_as_many_as_there_are_and_no_gap() {
+    fn requesting_the_last_messages_reports_no_gap() {
         let mut subscriptions = flowing(Begin::Last(10));
         assert!(gap(&mut subscriptions, (0, 20), (15, 20)).is_empty());
         assert_eq!(positions(&subscriptions.item(Tick(0), item(21))), [21]);
@@ -458,7 +462,7 @@ mod tests {
     }
 
     #[test]
-    fn items_missing_before_a_gap_are_asked_for_again() {
+    fn events_missing_before_a_gap_are_requested_again() {
         let mut subscriptions = flowing(Begin::AfterSeq(Seq(0)));
         subscriptions.item(Tick(0), item(1));
         assert!(gap(&mut subscriptions, (4, 9), (0, 9)).is_empty());
@@ -469,7 +473,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_of_an_earlier_question_is_not_taken_for_the_answer() {
+    fn ignores_a_gap_from_an_earlier_subscription() {
         let mut subscriptions = Subscriptions::default();
         subscriptions.add(Tick(0), ROOM, Begin::AfterSeq(Seq(90)), Until::Forever, false);
         subscriptions.ask(Tick(0), 1, true);
@@ -479,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_room_loses_nothing_that_comes_while_the_connection_is_down() {
+    fn empty_room_loses_no_events_while_disconnected() {
         let mut info = RoomInfo {
             room: ROOM,
             name: "lobby".into(),
@@ -496,7 +500,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_does_not_know_the_room_yet_is_asked_again() {
+    fn retries_if_the_server_does_not_know_the_room_yet() {
         let mut subscriptions = flowing(Begin::Last(1));
         subscriptions.rewind();
         subscriptions.ask(Tick(0), 2, true);
@@ -507,7 +511,7 @@ mod tests {
     }
 
     #[test]
-    fn an_end_says_whether_all_that_was_committed_is_there() {
+    fn end_event_reports_freshness() {
         let mut subscriptions = Subscriptions::default();
         subscriptions.add(Tick(0), ROOM, Begin::Last(1), Until::Now, false);
         subscriptions.ask(Tick(0), 1, true);

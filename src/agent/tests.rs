@@ -1,4 +1,4 @@
-//! The core against a script of what servers do.
+//! Tests of the client core against scripted server behavior.
 
 use super::calls::Question;
 use super::*;
@@ -8,7 +8,7 @@ use crate::types::{ClientSeq, Position, RoomId, Seq, SessionId};
 const ROOM: RoomId = RoomId(1);
 const SESSION: SessionId = SessionId(77);
 
-/// A core, its clock, and everything that it told.
+/// A client core, its clock, and all events that it emitted.
 struct World {
     core: Core,
     now: Tick,
@@ -35,7 +35,7 @@ impl World {
         World { core: Core::new(options, 1), now: Tick(0), events: Vec::new() }
     }
 
-    /// Steps, keeps the events, and gives back the rest as short words.
+    /// Steps the core, stores its events, and returns its other outputs as short strings.
     fn step(&mut self, input: Input) -> Vec<String> {
         self.core.step(self.now, input);
         let mut words = Vec::new();
@@ -66,7 +66,7 @@ impl World {
         })
     }
 
-    /// Waits until the core wants to be woken, and wakes it.
+    /// Advances the clock to the core's deadline, and fires the timer.
     fn wake(&mut self) -> Vec<String> {
         let deadline = self.core.deadline().expect("a deadline");
         self.now = self.now.max(deadline);
@@ -83,7 +83,7 @@ impl World {
         self.says(Answer::Opened { session: SESSION, last: ClientSeq(0), name: "ann".into() })
     }
 
-    /// Connected to the first server, with an open session.
+    /// Returns a client that is connected to the first server and has an open session.
     fn open(servers: &[&str]) -> World {
         let mut world = World::new(servers);
         assert_eq!(world.call(Call::Open), [format!("connect {}", servers[0])]);
@@ -159,13 +159,13 @@ fn follow() -> Call {
 }
 
 #[test]
-fn a_lost_connection_moves_to_the_next_server_at_once_and_sends_the_unacknowledged_again() {
+fn fails_over_immediately_and_resends_unacknowledged_commands() {
     let mut world = World::open(&["a:1", "b:1", "c:1"]);
     assert_eq!(world.post(1), ["post 1/1 ann"]);
     assert_eq!(world.post(2), ["post 2/1 ann"]);
     world.acks(&[1]);
     assert_eq!(world.step(Input::Lost("reset".into())), ["connect b:1"]);
-    assert_eq!(world.post(3), [] as [&str; 0], "typed while disconnected: kept");
+    assert_eq!(world.post(3), [] as [&str; 0], "queued while disconnected");
     assert_eq!(world.connected(true), ["attach"]);
     assert_eq!(world.opened(), ["post 2/2 ann", "post 3/2 ann"]);
     world.acks(&[2, 3]);
@@ -173,7 +173,7 @@ fn a_lost_connection_moves_to_the_next_server_at_once_and_sends_the_unacknowledg
 }
 
 #[test]
-fn a_server_that_closes_every_connection_is_asked_more_and_more_slowly() {
+fn backs_off_from_a_server_that_closes_every_connection() {
     let mut world = World::open(&["a:1"]);
     world.post(1);
     for _ in 0..20 {
@@ -188,7 +188,7 @@ fn a_server_that_closes_every_connection_is_asked_more_and_more_slowly() {
 }
 
 #[test]
-fn acknowledgements_are_told_in_order() {
+fn reports_acknowledgements_in_order() {
     let mut world = World::open(&["a:1"]);
     for n in 1..=3 {
         world.post(n);
@@ -199,33 +199,33 @@ fn acknowledgements_are_told_in_order() {
     world.acks(&[1]);
     assert_eq!(world.done(), [1, 2, 3]);
     world.acks(&[1]);
-    assert_eq!(world.done(), [1, 2, 3], "each once");
+    assert_eq!(world.done(), [1, 2, 3], "each is reported once");
 }
 
 #[test]
-fn a_server_that_does_not_answer_is_left_for_the_next() {
+fn fails_over_from_an_unresponsive_server() {
     let mut world = World::new(&["a:1", "b:1", "c:1"]);
     assert_eq!(world.call(Call::Open), ["connect a:1"]);
     assert_eq!(world.wake(), ["disconnect", "connect b:1"], "no connection");
     assert_eq!(world.step(Input::Connected), ["hello"]);
     assert_eq!(world.wake(), ["disconnect", "connect c:1"], "no hello");
     assert_eq!(world.connected(true), ["open"]);
-    assert_eq!(world.wake(), ["ping"], "no answer to the open");
-    assert_eq!(world.wake(), ["disconnect", "connect a:1"], "no pong: it hangs");
+    assert_eq!(world.wake(), ["ping"], "no response to the open");
+    assert_eq!(world.wake(), ["disconnect", "connect a:1"], "no pong: the server hangs");
 }
 
 #[test]
-fn a_long_text_has_the_time_that_a_slow_line_takes() {
+fn long_text_extends_the_timeout_for_slow_links() {
     let mut world = World::open(&["a:1", "b:1"]);
     let text = "x".repeat(64 * 1024);
     let (room, dedup) = (ROOM, None);
     world.call(Call::Submit { ticket: Ticket(1), act: Act::Post { room, text: text.into(), dedup }, deadline: None });
     assert!(world.core.deadline() > Some(Tick::from_ms(8_000)));
-    assert_eq!(world.wake(), ["ping"], "it may hang all the same");
+    assert_eq!(world.wake(), ["ping"], "a hang is still detected");
 }
 
 #[test]
-fn a_resend_repeats_from_there_and_a_server_that_goes_on_asking_is_not_flooded() {
+fn resends_from_the_requested_number_and_backs_off() {
     let mut world = World::open(&["a:1"]);
     for n in 1..=4 {
         world.post(n);
@@ -240,7 +240,7 @@ fn a_resend_repeats_from_there_and_a_server_that_goes_on_asking_is_not_flooded()
 }
 
 #[test]
-fn what_is_never_acknowledged_is_sent_again_after_a_while() {
+fn resends_unacknowledged_commands_after_a_timeout() {
     let mut world = World::open(&["a:1"]);
     world.post(1);
     assert_eq!(world.wake(), ["ping"]);
@@ -251,18 +251,18 @@ fn what_is_never_acknowledged_is_sent_again_after_a_while() {
         world.says(Answer::Pong { id: 0 });
         words = world.wake();
     }
-    // At the same moment it may be time for another ping.
+    // Another ping may be due at the same time.
     assert_eq!(words.last().map(String::as_str), Some("post 1/1 ann"));
 }
 
 #[test]
-fn commands_go_where_the_server_sends_them() {
+fn follows_redirects_without_spinning() {
     let mut world = World::with(&["a:1", "b:1"], false);
     world.call(Call::Open);
     assert_eq!(world.connected(true), ["open"]);
     let leader = ServerAddress { id: ServerId::new("s3").unwrap(), address: "c:1".into(), ring: 2, heartbeat_port: 0 };
     assert_eq!(world.says(Answer::Redirect { leader: leader.clone() }), ["disconnect", "connect c:1"]);
-    // The leader is dead, and the followers go on naming it: the client doesn't spin.
+    // The leader is dead, but the followers keep redirecting to it. The client must not spin.
     let mut attempts = 0;
     for _ in 0..50 {
         world.step(Input::ConnectFailed("refused".into()));
@@ -277,10 +277,10 @@ fn commands_go_where_the_server_sends_them() {
 }
 
 #[test]
-fn a_server_without_a_quorum_is_left_by_whoever_has_something_to_do() {
+fn leaves_a_server_without_a_quorum_only_if_there_is_work() {
     let mut world = World::new(&["a:1", "b:1", "c:1"]);
     world.step(Input::Timer);
-    assert_eq!(world.connected(false), [] as [&str; 0], "nothing to do: it stays");
+    assert_eq!(world.connected(false), [] as [&str; 0], "an idle client stays connected");
     assert_eq!(world.post(1), ["disconnect", "connect b:1"]);
     assert_eq!(world.step(Input::ConnectFailed("refused".into())), ["connect c:1"]);
     assert_eq!(world.connected(true), ["open"]);
@@ -289,7 +289,7 @@ fn a_server_without_a_quorum_is_left_by_whoever_has_something_to_do() {
 }
 
 #[test]
-fn without_any_quorum_it_stays_with_one_sends_nothing_and_tries_again_later() {
+fn without_any_quorum_stays_connected_sends_nothing_and_retries_later() {
     let mut world = World::new(&["a:1", "b:1"]);
     world.post(1);
     assert_eq!(world.connected(false), ["disconnect", "connect b:1"]);
@@ -308,7 +308,7 @@ fn without_any_quorum_it_stays_with_one_sends_nothing_and_tries_again_later() {
 }
 
 #[test]
-fn a_quorum_that_comes_back_is_used_where_the_client_is() {
+fn uses_a_restored_quorum_on_the_current_server() {
     let mut world = World::open(&["a:1"]);
     world.says(Answer::Quorum { available: false, leader: None });
     assert_eq!(world.post(1), [] as [&str; 0]);
@@ -317,7 +317,7 @@ fn a_quorum_that_comes_back_is_used_where_the_client_is() {
 }
 
 #[test]
-fn a_deadline_tells_never_sent_from_unknown() {
+fn timeout_distinguishes_unsent_from_unknown() {
     let mut world = World::open(&["a:1"]);
     let submit = |ticket| Call::Submit {
         ticket: Ticket(ticket),
@@ -341,7 +341,7 @@ fn a_deadline_tells_never_sent_from_unknown() {
 }
 
 #[test]
-fn a_deadline_on_the_way_round_says_no_quorum_until_all_have_failed() {
+fn timeout_during_failover_reports_no_quorum_until_all_servers_fail() {
     for (failures, expected) in [(1, Fate::NoQuorum), (2, Fate::NoQuorum), (3, Fate::Unreached)] {
         let mut world = World::new(&["a:1", "b:1", "c:1"]);
         let (ticket, deadline) = (Ticket(1), Some(Tick::from_ms(60_000)));
@@ -364,7 +364,7 @@ fn a_deadline_on_the_way_round_says_no_quorum_until_all_have_failed() {
 }
 
 #[test]
-fn reading_goes_on_after_the_last_item_seen() {
+fn subscription_resumes_after_the_last_event() {
     let mut world = World::open(&["a:1", "b:1"]);
     assert_eq!(world.call(follow()), ["subscribe Last(10)"]);
     let id = world.core.last_id;
@@ -393,7 +393,7 @@ fn reading_goes_on_after_the_last_item_seen() {
 }
 
 #[test]
-fn a_hung_server_is_noticed_by_one_who_only_reads() {
+fn subscriber_detects_a_hung_server() {
     let mut world = World::new(&["a:1", "b:1"]);
     world.call(follow());
     world.connected(true);
@@ -404,7 +404,7 @@ fn a_hung_server_is_noticed_by_one_who_only_reads() {
 }
 
 #[test]
-fn a_dead_server_is_noticed_by_one_who_only_waits_for_a_quorum() {
+fn client_waiting_for_a_quorum_detects_a_dead_server() {
     let mut world = World::new(&["a:1"]);
     assert_eq!(world.post(1), ["connect a:1"]);
     world.connected(false);
@@ -413,11 +413,11 @@ fn a_dead_server_is_noticed_by_one_who_only_waits_for_a_quorum() {
             return;
         }
     }
-    panic!("it waits for ever");
+    panic!("the client waits forever");
 }
 
 #[test]
-fn after_a_rename_posts_wait_and_go_out_under_the_new_name() {
+fn posts_after_a_rename_wait_and_use_the_new_name() {
     let mut world = World::open(&["a:1"]);
     let rename = Call::Submit { ticket: Ticket(1), act: Act::Rename { name: "bob".into() }, deadline: None };
     assert_eq!(world.call(rename), ["rename 1/1"]);
@@ -426,7 +426,7 @@ fn after_a_rename_posts_wait_and_go_out_under_the_new_name() {
 }
 
 #[test]
-fn a_server_that_is_behind_does_not_take_a_new_name_back() {
+fn lagging_server_does_not_undo_a_rename() {
     let mut world = World::open(&["a:1", "b:1"]);
     world.call(Call::Submit { ticket: Ticket(1), act: Act::Rename { name: "bob".into() }, deadline: None });
     world.acks(&[1]);
@@ -437,7 +437,7 @@ fn a_server_that_is_behind_does_not_take_a_new_name_back() {
 }
 
 #[test]
-fn an_expired_session_ends_what_was_sent_as_unknown_and_never_sends_it_again() {
+fn expired_session_reports_sent_commands_as_unknown_and_never_resends_them() {
     let mut world = World::open(&["a:1", "b:1"]);
     world.post(1);
     world.post(2);
@@ -455,7 +455,7 @@ fn an_expired_session_ends_what_was_sent_as_unknown_and_never_sends_it_again() {
 }
 
 #[test]
-fn a_taken_name_is_told_and_another_can_be_tried() {
+fn reports_a_taken_name_and_accepts_another() {
     let mut world = World::new(&["a:1"]);
     world.call(Call::Open);
     world.connected(true);
@@ -467,7 +467,7 @@ fn a_taken_name_is_told_and_another_can_be_tried() {
 }
 
 #[test]
-fn closing_waits_for_what_is_on_the_way_and_then_ends_the_session() {
+fn close_waits_for_commands_in_flight_and_then_ends_the_session() {
     let mut world = World::open(&["a:1"]);
     world.post(1);
     assert_eq!(world.call(Call::Close), ["close 2/1"]);
@@ -479,7 +479,7 @@ fn closing_waits_for_what_is_on_the_way_and_then_ends_the_session() {
 }
 
 #[test]
-fn closing_ends_in_bounded_time_whatever_the_servers_do() {
+fn close_completes_in_bounded_time() {
     let mut world = World::open(&["a:1"]);
     world.post(1);
     world.call(Call::Close);
@@ -493,7 +493,7 @@ fn closing_ends_in_bounded_time_whatever_the_servers_do() {
 }
 
 #[test]
-fn what_a_server_says_out_of_turn_harms_nobody() {
+fn tolerates_unexpected_responses() {
     let mut world = World::new(&["a:1"]);
     world.step(Input::Timer);
     for response in [
@@ -514,7 +514,7 @@ fn what_a_server_says_out_of_turn_harms_nobody() {
 }
 
 #[test]
-fn servers_that_only_believe_in_their_quorum_are_each_tried_once_a_round() {
+fn servers_that_wrongly_claim_a_quorum_are_each_tried_once_per_round() {
     let mut world = World::new(&["a:1", "b:1", "c:1"]);
     world.step(Input::Timer);
     world.call(Call::Ask { ticket: Ticket(1), question: Question::Lookup { name: "ops".into(), fresh: true } });
@@ -522,7 +522,7 @@ fn servers_that_only_believe_in_their_quorum_are_each_tried_once_a_round() {
     while !world.events.iter().any(|event| matches!(event, Event::Room { .. })) {
         world.connected(true);
         welcomes += 1;
-        assert!(welcomes <= 4, "it goes round and round");
+        assert!(welcomes <= 4, "the client loops through the servers");
         let answer = |core: &Core| Answer::Room { id: core.last_id, room: None, fresh: false };
         world.says(answer(&world.core));
         world.says(answer(&world.core));
@@ -537,7 +537,7 @@ fn servers_that_only_believe_in_their_quorum_are_each_tried_once_a_round() {
 }
 
 #[test]
-fn a_server_without_a_quorum_is_asked_for_what_it_has() {
+fn requests_stale_data_from_a_server_without_a_quorum() {
     let mut world = World::new(&["a:1"]);
     world.step(Input::Timer);
     world.connected(false);

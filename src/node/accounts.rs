@@ -1,5 +1,6 @@
-//! Requests about accounts. Passwords are hashed by a thread of the server, then the change goes into the log. It is repeated until it is
-//! applied or nobody waits for it any more: a change that is given twice comes to the same. [`asks`] has the requests one by one.
+//! Account requests. A worker thread hashes passwords, and the change is then proposed to the log. It is retried until
+//! it is applied or the client stops waiting, which is safe because changes are idempotent. [`asks`] has the handler
+//! for each request.
 
 mod asks;
 mod passwords;
@@ -22,31 +23,31 @@ use crate::types::{ConnId, FeatureLevel, Origin, Span, Tick};
 use passwords::{HashJobs, Next};
 use rate_limits::{Budget, RateLimits};
 
-/// How long a change may go without being applied before it is given again.
+/// How long to wait for a change to be applied before proposing it again.
 const AGAIN: Span = Span::from_ms(1_000);
 
-/// What the hashing thread is to do. Each part takes the same time, whatever comes of it.
+/// A job for the hashing thread. Each part takes the same time regardless of its result.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct HashJob {
-    /// Whether the password is that of the hash; without a hash it is compared with one that no password has.
+    /// A password to verify, and the stored hash. Without a hash it is compared with a dummy that matches no password.
     pub check: Option<(Hidden, Option<PasswordHash>)>,
-    /// A password that needs a hash.
+    /// A new password to hash.
     pub make: Option<Hidden>,
 }
 
-/// What came of it.
+/// The result of a [`HashJob`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Hashed {
     pub is_right: bool,
     pub made: Option<PasswordHash>,
 }
 
-/// Who waits for an answer.
+/// The client that is waiting for a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Asker {
     conn: ConnId,
     id: u64,
-    /// Kept here because the connection may be gone by the time a rate limit is charged.
+    /// Stored here because the connection may be closed by the time a rate limit is charged.
     origin: Origin,
     /// See [`tickets::ticket`].
     ticket: u64,
@@ -59,17 +60,17 @@ impl Asker {
     }
 }
 
-/// A request that waits until this server has applied all that was committed. A server that lags would not know a new
-/// password, key, invitation or account.
+/// A request that waits until this server has applied all committed entries. A lagging server would not know about a
+/// new password, key, invitation or account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Deferred {
     asker: Asker,
     request: AccountAsk,
-    /// Who sent it: see [`Node::principal`].
+    /// The sender's credential: see [`Node::principal`].
     sender: (Option<KeyId>, bool),
 }
 
-/// A change on its way into the log.
+/// An account change that was proposed but is not applied yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Coming {
     asker: Asker,
@@ -78,12 +79,12 @@ struct Coming {
     until: Tick,
 }
 
-/// What is being done about accounts.
+/// The account requests in progress, and their rate limits.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Desk {
     rng: Rng,
     hashing: HashJobs,
-    /// By a number that the server assigns: several requests may wait for the same ticket.
+    /// Keyed by a server-assigned number, because several requests may wait for the same ticket.
     coming: BTreeMap<u64, Coming>,
     last_change: u64,
     limits: RateLimits,
@@ -107,7 +108,7 @@ impl Desk {
         self.coming.values().map(|coming| coming.again.min(coming.until)).min()
     }
 
-    /// The connection is gone. What is being hashed for it keeps its place until that is done.
+    /// Drops the pending changes of a closed connection. Its hash jobs keep their slots until they finish.
     pub fn forget(&mut self, conn: ConnId) {
         self.coming.retain(|_, coming| coming.asker.conn != conn);
     }
@@ -136,7 +137,7 @@ impl Node {
             _ => tickets::ticket(once, key, is_operator, &ask),
         };
         let asker = Asker { conn, id, origin: self.origin_of(conn), ticket };
-        // Sizes are checked first, so that a request that waits holds little memory.
+        // Check sizes first, so that a deferred request holds little memory.
         let checked = match &ask {
             AccountAsk::Login { .. } | AccountAsk::Register { .. } => asks::check_form(&ask),
             AccountAsk::Administer(AdminAsk::Add { .. }) => {
@@ -165,7 +166,7 @@ impl Node {
     pub(super) fn resume_account_request(&mut self, Deferred { asker, request, sender }: Deferred, fresh: bool) {
         // A leaked token must not delay its revocation by using up its account's share of waiting reads.
         let is_urgent = matches!(request, AccountAsk::RemoveKey { .. }) && self.serves();
-        // A request must not run with the rights of an identity that the connection took while it waited.
+        // A request must not run with the permissions of an identity that the connection assumed while it waited.
         let is_same_sender = sender == self.principal(asker.conn)
             || matches!(request, AccountAsk::Login { .. } | AccountAsk::Register { .. });
         if (fresh || is_urgent) && is_same_sender {
@@ -233,7 +234,7 @@ impl Node {
                 Err(Code::NameOwned)
             }
             (Next::Propose(_), _) if !hashed.is_right => Err(Code::WrongPassword),
-            // Hashing failed. Going on would leave the account without a password.
+            // Hashing failed. Continuing would leave the account without a password.
             (Next::Propose(_), _) if hashed.made.is_none() => Err(Code::Busy),
             (Next::Propose(mut command), _) => {
                 if let Change::Register { password: hash, .. }
@@ -284,13 +285,13 @@ impl Node {
         Ok(())
     }
 
-    /// Answers the requests that wait for a change that was applied.
+    /// Responds to the requests that were waiting for a change that has now been applied.
     pub(super) fn changed(&mut self, ticket: u64, result: Result<(), Code>) {
         let waiting: Vec<_> = self.desk.coming.extract_if(.., |_, coming| coming.command.ticket == ticket).collect();
         for (_, Coming { asker: Asker { conn, id, .. }, command, .. }) in waiting {
             match result {
                 Ok(()) => {
-                    // Whoever has just shown a password speaks for the account here, too.
+                    // A successful login or registration also authenticates this connection as the account.
                     if let (true, Change::AddKey { key, .. } | Change::Register { key: Some(key), .. }) =
                         (command.by.is_anonymous(), &command.change)
                     {
@@ -303,7 +304,7 @@ impl Node {
         }
     }
 
-    /// Gives changes again that may be lost, and gives up on those for which nobody waits any more.
+    /// Proposes changes again that may have been lost, and fails those that have timed out.
     pub(super) fn repeat_changes(&mut self) {
         let now = self.now.tick;
         let due = self.desk.coming.iter().filter(|(_, coming)| coming.again <= now || coming.until <= now);
@@ -312,7 +313,7 @@ impl Node {
             if coming.until <= now {
                 let Asker { conn, id, .. } = coming.asker;
                 self.desk.coming.remove(&number);
-                let text = "there is no quorum now, and nobody can say whether it was done; ask again".to_string();
+                let text = "no quorum: the change may or may not have been applied; retry the request".to_string();
                 self.reply(conn, Answer::Refused { id, code: Code::Busy, text });
                 continue;
             }

@@ -1,5 +1,5 @@
-//! From a committed entry to what it brings about: the state changes, the client is told, the items go to the room's readers. Only
-//! entries that are durable on this server are applied, so that the state never knows more than the disk.
+//! Applies committed entries: updates the state, acknowledges commands and publishes room events to subscribers. Only
+//! entries that are durable on this server are applied, so the state is never ahead of the disk.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -16,32 +16,33 @@ use crate::talk::{Ack, Act, Amendment, Answer, Item, Name, Outcome, Standing};
 use crate::types::{AccountId, GroupId, LogIndex, Part, Position, RoomId, Seq, Span, Tick};
 use crate::wire::{Error, entry};
 
-/// How long to wait before committed entries that the reader couldn't give are asked for again.
+/// How long to wait before retrying a failed read of committed entries.
 const READ_AGAIN: Span = Span::from_ms(100);
 
-/// Where applying is.
+/// Progress of applying the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Applying {
-    /// Entries that the reader gave.
+    /// Entries returned by the log reader that are not applied yet.
     entries: VecDeque<Entry>,
-    /// The reader was asked and has not answered.
+    /// Whether a read is in flight.
     asked: bool,
-    /// Not to be asked before.
+    /// The earliest time for the next read.
     not_before: Tick,
-    /// The turn's share is done, and there is more.
+    /// Whether this iteration's budget ran out with entries left to apply.
     more: bool,
-    /// What the first leader that was heard since the start had committed then. One whose disk is new, or old, knows of less for long.
+    /// The commit index in the first append received since startup. A server with an empty or outdated disk may know
+    /// only a lower one for a long time.
     aim: Option<LogIndex>,
-    /// All of that has been applied.
+    /// Whether everything up to `aim` has been applied.
     caught_up: bool,
-    /// Since when there is something committed and nothing was applied.
+    /// Since when committed entries have been waiting without any progress.
     stuck: Option<Tick>,
     /// See [`Node::rooms_changed`].
     rooms_changed: LogIndex,
     access_changes: AccessChanges,
 }
 
-/// What the commands of a batch mean for open connections. It is handled once after the batch, before anything is
+/// The effects of a batch of commands on open connections. They are handled once after the batch, before anything is
 /// delivered, so that the cost is not the product of commands and connections.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct AccessChanges {
@@ -65,37 +66,38 @@ impl Applying {
         self.more
     }
 
-    /// A message of another server came.
+    /// Notes the commit index of the first append from a leader.
     pub fn hear(&mut self, message: &ClusterMessage) {
         if let ClusterMessage::Append { commit, .. } = message {
             self.aim.get_or_insert(*commit);
         }
     }
 
-    /// So much is applied; `all`: everything that a leader knows to be committed.
+    /// Records progress. `all` is true if this server is the leader and has applied every committed entry.
     fn reached(&mut self, applied: LogIndex, all: bool) {
         self.caught_up |= all || self.aim.is_some_and(|aim| applied >= aim);
     }
 
-    /// Whether everything has been applied that was committed at the start.
+    /// Returns whether everything that was committed at startup has been applied.
     pub fn is_caught_up(&self) -> bool {
         self.caught_up
     }
 
-    /// Since when there is something committed that isn't applied, and nothing was.
+    /// Returns since when committed entries have been waiting without any progress.
     pub fn stuck_since(&self) -> Option<Tick> {
         self.stuck
     }
 }
 
 impl Node {
-    /// Returns the last entry that may have changed which room a name means to a key.
+    /// Returns the index of the last entry that may have changed which room a name resolves to for a key.
     #[must_use]
     pub fn rooms_changed(&self) -> LogIndex {
         self.applying.rooms_changed
     }
 
-    /// Applies what is committed and durable, a bounded number of commands a turn, and an entry's all together. Whether it applied any.
+    /// Applies entries that are committed and durable, up to a budget of commands per iteration. An entry is never
+    /// split. Returns whether any were applied.
     pub(super) fn apply(&mut self, turn: &mut Turn) -> bool {
         let end = self.cluster.commit().min(self.cluster.applicable());
         let before = self.state.applied();
@@ -127,7 +129,7 @@ impl Node {
         self.state.applied() > before
     }
 
-    /// The entry at `index`: from the recent ones, or from the disk.
+    /// Returns the entry at `index` if it is in memory. Otherwise starts reading it from disk.
     fn entry(&mut self, index: LogIndex, end: LogIndex, turn: &mut Turn) -> Option<Entry> {
         if let Some(entry) = self.cluster.entry(index) {
             return Some(entry.clone());
@@ -147,7 +149,7 @@ impl Node {
         None
     }
 
-    /// What was read for a state that is no more isn't taken any more.
+    /// Discards buffered and in-flight reads after the state was replaced.
     pub(super) fn forget_applying(&mut self) {
         self.readings.retain(|_, reading| *reading != Reading::Apply);
         self.applying = Applying {
@@ -167,9 +169,11 @@ impl Node {
             }
             EntryKind::Command => {
                 if let Err(error) = self.apply_commands(index, &entry.payload, turn) {
-                    // Going on without it would part the replicas.
-                    let text =
-                        format!("entry {index} can't be read ({error}): this server applies nothing more; upgrade it");
+                    // Skipping the entry would make the replicas diverge.
+                    let text = format!(
+                        "cannot decode entry {index} ({error}): this server will not apply further entries; \
+                             upgrade it"
+                    );
                     self.event(Level::Error, text.clone());
                     self.halted = Some(text);
                     return;
@@ -185,7 +189,7 @@ impl Node {
     }
 
     fn apply_commands(&mut self, index: LogIndex, payload: &[u8], turn: &mut Turn) -> Result<(), Error> {
-        // All of them or none: what can be asked must not end in the middle of an entry.
+        // Decode everything first: clients must never see the state of a partly applied entry.
         let commands: Vec<_> = entry::open(payload)?.collect::<Result<_, _>>()?;
         self.state.begin(index);
         for (part, (stamp, command)) in (0..).zip(commands) {
@@ -224,12 +228,12 @@ impl Node {
             self.consequences(index, &act.act);
         }
         match applied.result {
-            // Who may talk may have changed.
+            // The `auth` mode may have changed.
             Reply::None if matches!(command, Command::Leader(LeaderCommand::Admit { .. })) => self.admit_anew(),
             Reply::None => {}
             Reply::Account { ticket, result } => {
                 if result.is_ok() {
-                    // A key may now belong to another account, for which names mean other rooms.
+                    // A key may now belong to another account, for which names resolve to other rooms.
                     self.applying.rooms_changed = index;
                 }
                 self.applying.access_changes.accounts = true;
@@ -264,13 +268,13 @@ impl Node {
         }
     }
 
-    /// What an act changes for those who read.
+    /// Handles the effects of an operation on subscribers.
     fn consequences(&mut self, index: LogIndex, act: &Act<'_>) {
         if let Act::Gather { .. } | Act::Place { .. } | Act::Change { .. } = act {
             self.applying.rooms_changed = index;
         }
         match act {
-            // It is named after its entry.
+            // A room's id is the index of the entry that created it.
             Act::Gather { people, .. } => self.invite(RoomId(index.0), people),
             Act::Place { room, person, standing } => {
                 self.applying.access_changes.rooms.insert(*room);
@@ -281,7 +285,7 @@ impl Node {
             Act::Change { room, .. } => {
                 self.applying.access_changes.rooms.insert(*room);
             }
-            // What was encoded of the room still says it.
+            // The room's encoded events still contain the deleted text.
             Act::Amend { room, amendment: Amendment::Deleted, .. } => self.fanout.reset(self.state.end_of(*room)),
             _ => {}
         }
@@ -311,7 +315,7 @@ impl Node {
     /// Notifies accounts of the rooms to which they were invited, if they can still read them.
     fn announce_rooms(&mut self, invitations: &BTreeMap<AccountId, BTreeSet<RoomId>>) {
         for conn in self.connections.ids() {
-            // Other clients would take it for the answer to a question of theirs.
+            // Other clients would mistake the notification for a response to one of their queries.
             let codec = self.connections.get(conn).and_then(|connection| connection.codec);
             let takes_news = matches!(codec, Some(Codec::Native(2..) | Codec::Page));
             let rooms = self.account_on(conn).filter(|_| takes_news).and_then(|account| invitations.get(&account));
@@ -324,13 +328,13 @@ impl Node {
         }
     }
 
-    /// Asks the reader for the items that the fan-out wants under `wanted`.
+    /// Starts a log read for the fan-out's request with the token `wanted`.
     pub(super) fn read_items(&mut self, wanted: u64, channel: Channel, from: ReadFrom) {
         let (token, bytes_max) = (self.ask(Reading::Items(wanted, channel, from)), limits::READ_BYTES_MAX);
         self.effects.push_back(Effect::Read(ReadRequest::Items { token, room: channel.0, from, bytes_max }));
     }
 
-    /// The reader's answer for cursors: entries become items again.
+    /// Decodes the entries that were read for cursors into room events, and passes them to the fan-out.
     pub(super) fn items_read(
         &mut self,
         (token, channel, from): (u64, Channel, ReadFrom),
@@ -359,7 +363,7 @@ impl Node {
         if items.len() < found.len() {
             self.event(
                 Level::Error,
-                format!("room {}: the item at {} can't be read", channel.0, start.0 + items.len() as u64),
+                format!("room {}: cannot read the event at position {}", channel.0, start.0 + items.len() as u64),
             );
         }
         self.fanout.answer(token, channel, start, before, &items);
@@ -373,10 +377,10 @@ mod tests {
     use crate::types::Term;
 
     #[test]
-    fn a_server_that_is_being_filled_has_not_caught_up() {
+    fn server_receiving_the_log_is_not_caught_up() {
         let mut applying = Applying::default();
         applying.reached(LogIndex(0), false);
-        assert!(!applying.is_caught_up(), "no leader was heard");
+        assert!(!applying.is_caught_up(), "no append received yet");
         for commit in [100, 200] {
             applying.hear(&ClusterMessage::Append {
                 group: GroupId::ROOT,
@@ -388,9 +392,9 @@ mod tests {
                 entries: Vec::new(),
             });
             applying.reached(LogIndex(99), false);
-            assert!(!applying.is_caught_up(), "it knows of no more yet");
+            assert!(!applying.is_caught_up(), "still below the leader's commit index");
         }
         applying.reached(LogIndex(100), false);
-        assert!(applying.is_caught_up(), "under load it never has everything");
+        assert!(applying.is_caught_up(), "the first commit index counts, because later ones keep moving under load");
     }
 }

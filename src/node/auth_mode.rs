@@ -20,7 +20,8 @@ pub(super) struct AuthMode {
 impl Node {
     /// Returns the effective mode: the strictest of the replicated value and all known configurations.
     ///
-    /// The exception is a cluster with a server whose release has no accounts. It stays open, as nobody could log in.
+    /// The exception is a cluster with a server whose release has no accounts. It stays open, because no user could log
+    /// in.
     #[must_use]
     pub fn auth(&self) -> Auth {
         // A low level alone proves nothing: the disk may be new, or the log not yet replayed.

@@ -1,4 +1,4 @@
-//! Whether this server is in contact with a quorum, and what clients are told about it.
+//! Tracks whether this server is in contact with a quorum, and reports that to clients.
 //!
 //! A server without a quorum does not learn of revocations, so it serves reads only for `read_without_quorum`. After
 //! a restart that time counts from the last timestamp in its log, which an idle cluster therefore keeps current.
@@ -16,7 +16,7 @@ const STALE: &str =
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct QuorumContact {
-    /// What the log showed as committed when this process started.
+    /// The commit index recovered from the log when this process started.
     recovered: LogIndex,
     /// When this process last served with a quorum.
     last: Option<Tick>,
@@ -33,8 +33,9 @@ impl QuorumContact {
 }
 
 impl Node {
-    /// Returns whether the state is being rebuilt after a restart or the loss of the disk. It then passes through
-    /// rights that were revoked long ago. A server that cannot finish is treated like one without a quorum.
+    /// Returns whether the state is being rebuilt after a restart or the loss of the disk. During replay it temporarily
+    /// contains permissions that were revoked long ago. A server that cannot finish is treated like one without a
+    /// quorum.
     pub(super) fn is_replaying(&self) -> bool {
         let recovered = self.access.contact.recovered;
         let refills = recovered == LogIndex(0) && self.cluster.leader().is_some() && !self.applying.is_caught_up();
@@ -66,7 +67,7 @@ impl Node {
         cut_off_ms >= limit.as_ms()
     }
 
-    /// Refuses a read if this server replays its log or has been cut off for too long. Returns whether it did.
+    /// Rejects a read if this server is replaying its log or has been cut off for too long. Returns whether it did.
     pub(super) fn refuse_if_stale(&mut self, conn: ConnId, id: u64) -> bool {
         // A proxy session looks rooms up only to post in them.
         let is_client = self.connections.get(conn).is_some_and(|connection| connection.codec.is_some());
@@ -98,7 +99,7 @@ impl Node {
         let is_stale = self.is_stale() && self.is_quorum_lost();
         let was_stale = std::mem::replace(&mut self.access.contact.is_stale, is_stale);
         if is_stale && !was_stale {
-            let text = "no quorum for longer than read_without_quorum: reads are refused until it is back";
+            let text = "no quorum for longer than read_without_quorum: rejecting reads until the quorum is restored";
             self.event(Level::Warn, text.to_string());
             let mut readers = self.fanout.subscriptions();
             readers.dedup_by_key(|(conn, _)| *conn);
@@ -106,18 +107,19 @@ impl Node {
         }
     }
 
-    /// Whether clients are well served here: a leader is known, and what it commits is applied.
+    /// Returns whether this server can serve clients: it knows a leader and is applying committed entries.
     pub(super) fn serves(&self) -> bool {
         self.cluster.leader().is_some() && self.applying.is_caught_up() && !self.is_stuck()
     }
 
-    /// Whether this server has not served for so long that it is no mere change of leaders.
+    /// Returns whether this server has been unable to serve for longer than a leader change takes.
     pub(super) fn is_quorum_lost(&self) -> bool {
         let lost = |since| self.now.tick.since(since) >= limits::NO_QUORUM_NOTICE;
         !self.serves() && self.unserved.is_some_and(lost)
     }
 
-    /// Clients are told when there is another leader, and when this server has not served them for so long that others may do better.
+    /// Notifies clients when the leader changes, or when this server has been unavailable for so long that they should
+    /// try another.
     pub(super) fn tell_leader(&mut self) {
         if self.serves() {
             self.unserved = None;

@@ -1,4 +1,4 @@
-//! Commands of this server's clients: what is looked at before one is taken, and how those of a turn get to the leader.
+//! Admits commands from this server's clients, and routes each iteration's commands to the leader.
 
 use super::connections::Taken;
 use super::proposer::CommandFacts;
@@ -13,7 +13,7 @@ use crate::wire::command;
 use crate::wire::peer::PeerMessage;
 
 impl Node {
-    /// A command of the server's own, or one in another form than it came in.
+    /// Encodes and queues a command that the server generated, or that admission modified.
     pub(super) fn push_command(&mut self, command: &Command<'_>) {
         self.push(CommandFacts::of(command), |out| command::encode_into(command, out));
     }
@@ -23,7 +23,7 @@ impl Node {
         self.facts.push(facts);
     }
 
-    /// Takes an act that came on a connection; `bytes` are the act as it stands in the log.
+    /// Handles an operation from a client. `bytes` is the operation in its log encoding.
     pub(super) fn take_act(&mut self, conn: ConnId, mut act: Numbered<'_>, bytes: &[u8]) {
         let Head { session, seq, unacknowledged, .. } = act.head;
         if let Some(outcome) = self.known_outcome(conn, session, seq) {
@@ -42,9 +42,9 @@ impl Node {
                 Ok(false) => self.push(CommandFacts::of(&Command::Act(act)), |out| out.extend_from_slice(bytes)),
                 Ok(true) => self.push_command(&Command::Act(act)),
                 Err(code) => {
-                    // The number is spent, so that the acts behind it are taken.
+                    // Consume the sequence number, so that later operations are still accepted.
                     let head = Head { session, seq, unacknowledged, lamport: Lamport::default() };
-                    // Every server must be able to read the code, too.
+                    // Every server must be able to decode the error code.
                     let code = if self.state.level() > FeatureLevel::RELEASED { code } else { code.released() };
                     self.push_command(&Command::Server(ServerCommand::Skip { head, code }));
                 }
@@ -52,7 +52,7 @@ impl Node {
         }
     }
 
-    /// What became of an act that was applied before: a retry is answered at once.
+    /// Returns the outcome of an operation that was already applied, so that a retry is acknowledged immediately.
     fn known_outcome(&mut self, conn: ConnId, session: SessionId, seq: ClientSeq) -> Option<Outcome> {
         let bound = self.connections.get(conn)?.bound.as_ref()?;
         if bound.session != session {
@@ -61,7 +61,8 @@ impl Node {
         self.state.outcome(session, seq).cloned()
     }
 
-    /// Checks what can be told without applying it, and folds names. Whether the act was changed by that.
+    /// Runs the checks that are possible before apply, and normalizes names. Returns whether the operation was
+    /// modified.
     fn admit(&mut self, conn: ConnId, Numbered { head, user, act }: &mut Numbered<'_>) -> Result<bool, Code> {
         if act.level() > self.state.level() {
             let text = self.held_back(act.level());
@@ -89,7 +90,8 @@ impl Node {
         Ok(changed)
     }
 
-    /// This server's commands of the turn go where the leader is; without one they are dropped, and the clients will be asked again.
+    /// Passes this iteration's commands to the leader. Without a leader they are dropped, and clients are later asked
+    /// to resend them.
     pub(super) fn route(&mut self) {
         if self.commands.is_empty() {
             return;

@@ -9,11 +9,11 @@ use crate::doors::web::hooks::Sender;
 use crate::talk::{Act, Code, Name, Numbered, Privacy, RoomChange};
 use crate::types::{AccountId, RoomId};
 
-/// Returns the forms in which a name is compared: as it is shown, and without case.
+/// Returns the skeletons under which a name is compared: of its display form and of its case-folded form.
 fn skeletons(name: &Name) -> BTreeSet<String> {
     let skeleton = |text: &str| {
         let skeleton = unicode_security::skeleton(text).collect::<String>().to_lowercase();
-        // Clients put these around names, and the server appends `+` to a name of its own that is taken.
+        // Clients display these characters around names, and the server appends `+` if a proxy session's name is taken.
         skeleton.trim_matches([':', '@', '*', '+', '<', '>', '.', ',']).to_string()
     };
     BTreeSet::from([skeleton(&name.shown), skeleton(&name.folded)])
@@ -59,7 +59,7 @@ impl Confusables {
         index
     }
 
-    /// Follows a command that was just applied.
+    /// Updates the index after a command was applied.
     pub fn applied(&mut self, state: &State, command: &Command<'_>) {
         match command {
             Command::Account(command) => match command.change {
@@ -98,7 +98,7 @@ impl Confusables {
         let own = skeletons(name);
         let mut reserved = Sender::ALL.map(Sender::name).into_iter().chain([crate::doors::web::AUTHOR]);
         let is_reserved = reserved.any(|reserved| !skeletons(&reserved.into()).is_disjoint(&own));
-        // `*` starts the lines of events, and a colon ends a name.
+        // Clients start event lines with `*`, and put a colon after a name.
         let is_misleading = own.contains("") || name.folded.ends_with(':');
         if state.accounts().named(&name.folded).is_none() && (is_misleading || (is_reserved && !by_administrator)) {
             return Err(Code::ConfusableName);

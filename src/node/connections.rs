@@ -1,9 +1,9 @@
-//! The connections of this server's clients and what the server owes each: which session speaks on it, which commands were taken
-//! from it and not yet applied, and when the client must be asked to send them again.
+//! Per-connection state of this server's clients: the bound session, the commands that were accepted but are not
+//! applied yet, and when the client must be asked to resend them.
 //!
-//! A server keeps no copy of a command that it forwarded: the client has it in its outbox until it is acknowledged. So a command
-//! that may be lost (another leader, a link that broke, a gap in the log) is answered with *resend from n*, and whatever comes twice is
-//! recognised when it is applied.
+//! A server keeps no copy of a command that it forwarded, because the client keeps it in its outbox until it is
+//! acknowledged. If a command may have been lost (leader change, broken link, gap in the log), the server responds with
+//! *resend from n*. Duplicates are detected at apply time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,64 +16,64 @@ use crate::small_list::SmallQueue;
 use crate::talk::Head;
 use crate::types::{ClientSeq, ConnId, Origin, SessionId, Span, Tick};
 
-/// How long commands may go without any being applied before the client is asked to send them again.
+/// How long commands may be pending without progress before the client is asked to resend them.
 const STALLED: Span = Span::from_ms(2_000);
-/// How long after a gap in the log or a refused forward the client is asked to send again: once for all that come close together.
+/// The delay of a resend request after a gap in the log or a rejected forward, so that one request covers a burst.
 pub(super) const RESEND_SOON: Span = Span::from_ms(20);
 
-/// A connection that has said hello. There are thousands that say nothing: what only those need that wait for something is in a box.
+/// A connection that has sent its hello. Thousands may be idle, so state that only busy connections need is boxed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Connection {
-    /// How the items of its rooms are written; `None` for this server's own agents, which read none.
+    /// The encoding of its room events. `None` for this server's proxy sessions, which do not subscribe.
     pub codec: Option<Codec>,
-    /// The session that speaks on it.
+    /// The session bound to this connection.
     pub bound: Option<Bound>,
-    /// Who speaks on it without a session, once that is known.
+    /// The identity that authenticated without a session, if any.
     pub caller: Option<Box<Caller>>,
-    /// From where it comes.
+    /// The client's network.
     pub origin: Origin,
-    /// While it waits for something.
+    /// Present only while something is pending.
     waits: Option<Box<Waits>>,
 }
 
-/// Who speaks on a connection without a session.
+/// The identity of a connection that authenticated without a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Caller {
-    /// Whoever knows the cluster's secret.
+    /// A client that knows the cluster secret.
     Operator,
     Key(KeyId),
 }
 
-/// A session that speaks on a connection of this server.
+/// A session that is bound to a connection of this server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Bound {
     pub session: SessionId,
-    /// The number that the next command must have; 0 takes any.
+    /// The sequence number that the next command must have. Zero accepts any.
     next: ClientSeq,
-    /// Commands came that were not the next: the client may not know what it was asked for.
+    /// Whether out-of-order commands arrived, in which case the client may have missed a resend request.
     ignored: bool,
 }
 
-/// What a connection waits for.
+/// The pending work of a connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Waits {
-    /// The session that it is opening.
+    /// The session that is being opened.
     opening: Option<Box<Open>>,
-    /// When something must be done for it: the key in the timer table.
+    /// The connection's deadline, which is its key in the timer table.
     timer: Option<Tick>,
-    /// Commands that were taken and not yet applied: number and bytes.
+    /// The sequence number and size of each command that was accepted but is not applied yet.
     sent: SmallQueue<(ClientSeq, usize)>,
-    /// Bytes of these.
+    /// The total size of `sent`.
     bytes: usize,
 }
 
 impl Connection {
-    /// The session that it is opening.
+    /// Returns the session that is being opened.
     pub fn opening(&self) -> Option<&Open> {
         self.waits.as_ref()?.opening.as_deref()
     }
 
-    /// Whether the client waits for what becomes of a command.
+    /// Returns whether the client is waiting for the outcome of a command.
     pub fn waits(&self) -> bool {
         let ignored = self.bound.is_some_and(|bound| bound.ignored);
         ignored || self.waits.as_ref().is_some_and(|waits| !waits.sent.is_empty())
@@ -88,29 +88,29 @@ impl Connection {
     }
 }
 
-/// What became of an act that came.
+/// The result of checking an operation's sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Taken {
-    /// It is the next, and counts as taken.
+    /// It is the next in sequence, and was accepted.
     Next,
-    /// It was taken already, or comes before the one that was asked for.
+    /// It is a duplicate, or arrived ahead of the one that was requested.
     Ignored,
-    /// No session on this connection, or another's act.
+    /// The connection has no session, or the operation belongs to another session.
     NotOpen,
 }
 
-/// All connections that have said hello.
+/// All connections that have sent their hello.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Connections {
     conns: OrderedTable<ConnId, Connection>,
     by_session: OrderedTable<SessionId, ConnId>,
     by_secret: BTreeMap<SecretHash, ConnId>,
     timers: BTreeSet<(Tick, ConnId)>,
-    /// Bytes of all commands that were taken and not yet applied.
+    /// The total size of all commands that were accepted but are not applied yet.
     unapplied_bytes: usize,
-    /// Sessions that came, went or changed their names; the node tells others of them.
+    /// Sessions that connected, disconnected or were renamed since the last presence update.
     pub moved: BTreeSet<SessionId>,
-    /// The time that new names cost: of all together, and of each connection.
+    /// The rate limits for renames: server-wide and per connection.
     renames: (Pace<()>, Pace<ConnId>),
 }
 
@@ -129,10 +129,10 @@ impl Default for Connections {
 }
 
 impl Connections {
-    /// Whether a new name may be taken now from somebody in so many rooms. It is a short command that makes an item in each of them: so there
-    /// may be only so many in a time.
+    /// Charges a rename by a session in `rooms` rooms to the rate limits. Returns false if it exceeds them. A rename is
+    /// a small command, but creates an event in every room of the session.
     pub fn take_rename(&mut self, now: Tick, conn: ConnId, rooms: usize) -> bool {
-        // Commands on their way before it may be joins.
+        // Pending commands before it may be joins.
         let waits = self.conns.get(&conn).and_then(|conn| conn.waits.as_ref());
         let coming = waits.map_or(0, |waits| waits.sent.len().saturating_sub(1));
         let rooms = (rooms + coming).min(limits::ROOMS_PER_SESSION_MAX) as u64;
@@ -148,14 +148,13 @@ impl Connections {
 
     pub fn open(&mut self, conn: ConnId, codec: Option<Codec>, origin: Origin) {
         match self.conns.get_mut(&conn) {
-            // Over HTTP one connection may ask for rooms in one form after the other.
-            // Whoever spoke before isn't who speaks now.
+            // An HTTP connection can carry successive requests in different formats, each with its own identity.
             Some(entry) => (entry.codec, entry.caller, entry.origin) = (codec, None, origin),
             None => drop(self.conns.insert(conn, Connection { codec, bound: None, caller: None, origin, waits: None })),
         }
     }
 
-    /// Somebody has shown who speaks on the connection.
+    /// Records the identity that the connection authenticated as.
     pub fn identify(&mut self, conn: ConnId, caller: Caller) {
         if let Some(entry) = self.conns.get_mut(&conn) {
             entry.caller = Some(Box::new(caller));
@@ -166,7 +165,7 @@ impl Connections {
         self.conns.get(&conn)
     }
 
-    /// How many clients there are beside one.
+    /// Returns the number of clients other than `asker`.
     pub fn clients_beside(&self, asker: ConnId) -> usize {
         self.conns.iter().filter(|(conn, connection)| **conn != asker && connection.codec.is_some()).count()
     }
@@ -195,7 +194,7 @@ impl Connections {
         self.by_secret.get(secret).copied()
     }
 
-    /// Whether a command of this connection can be taken now, if it may have `most` on their way.
+    /// Returns whether a command from this connection can be accepted now, if at most `most` may be pending.
     pub fn has_room(&self, conn: ConnId, most: usize) -> bool {
         let waits = self.conns.get(&conn).and_then(|conn| conn.waits.as_ref());
         let full = waits.is_some_and(|waits| {
@@ -205,7 +204,7 @@ impl Connections {
         !full && self.unapplied_bytes < limits::UNAPPLIED_BYTES_MAX
     }
 
-    /// The connection is gone; what it had is nobody's.
+    /// Removes a connection and releases everything that it held.
     pub fn close(&mut self, conn: ConnId) {
         self.unbind(conn);
         self.end_opening(conn);
@@ -213,7 +212,7 @@ impl Connections {
         self.conns.remove(&conn);
     }
 
-    /// The session speaks on this connection from now on. Gives the connection of this server on which it spoke before.
+    /// Binds the session to this connection. Returns the connection on this server that it was bound to before, if any.
     pub fn bind(&mut self, conn: ConnId, session: SessionId) -> Option<ConnId> {
         let old = self.of_session(session).filter(|&old| old != conn);
         if let Some(old) = old {
@@ -241,8 +240,8 @@ impl Connections {
         self.set_timer(conn, None);
     }
 
-    /// The connection waits for an Open to be applied. Another connection on which the same client opened the same session before is
-    /// not waited for any more.
+    /// Records that the connection is waiting for an `Open` to be applied. This cancels the wait of any earlier
+    /// connection on which the client opened the same session.
     pub fn begin_opening(&mut self, now: Tick, conn: ConnId, opening: Open) {
         self.end_opening(conn);
         if let Some(before) = self.of_secret(&opening.secret) {
@@ -264,12 +263,12 @@ impl Connections {
         self.set_timer(conn, None);
     }
 
-    /// The session that spoke on the connection is no more.
+    /// Unbinds a session that no longer exists.
     pub fn forget_session(&mut self, conn: ConnId) {
         self.unbind(conn);
     }
 
-    /// Whether a command that came on the connection is the one to take; if it is, it counts as taken.
+    /// Checks a command's sequence number, and records the command as pending if it is the next one.
     pub fn take(&mut self, now: Tick, conn: ConnId, head: &Head, bytes: usize) -> Taken {
         let Head { session, seq, unacknowledged, .. } = *head;
         let Some(entry) = self.conns.get_mut(&conn) else {
@@ -278,8 +277,9 @@ impl Connections {
         let Some(bound) = entry.bound.as_mut().filter(|bound| bound.session == session) else {
             return Taken::NotOpen;
         };
-        // A server that is behind what the client has seen elsewhere asks for too much; the client begins at the lowest number whose
-        // outcome it doesn't know. Commands that were under way when it was asked have a higher one.
+        // A lagging server asks for commands that another server has already acknowledged. The client then starts at
+        // its lowest unacknowledged number. Commands that were in flight when the resend was requested have higher
+        // numbers.
         let next = bound.next;
         let expected = next == ClientSeq(0) || seq == next || (seq > next && seq == unacknowledged);
         if !expected {
@@ -298,11 +298,11 @@ impl Connections {
         Taken::Next
     }
 
-    /// The outcome of a command of the session on this connection is known: all up to it are applied.
+    /// Records that the commands of this connection's session are applied up to `seq`.
     pub fn applied(&mut self, now: Tick, conn: ConnId, seq: ClientSeq) {
         let Some(entry) = self.conns.get_mut(&conn) else { return };
         let Some(bound) = entry.bound.as_mut() else { return };
-        // What was asked for again may have been in the log after all; the client goes on behind it.
+        // A command that was requested again may have reached the log after all. The client then continues after it.
         if bound.next != ClientSeq(0) {
             bound.next = bound.next.max(seq.next());
         }
@@ -322,7 +322,7 @@ impl Connections {
         }
     }
 
-    /// The commands on this connection may be lost: ask the client at `at`, unless some are applied before.
+    /// Schedules a resend request for `at`, because the connection's commands may be lost. Progress postpones it.
     pub fn doubt(&mut self, conn: ConnId, at: Tick) {
         let Some(entry) = self.conns.get(&conn) else { return };
         let waits = entry.waits() || entry.opening().is_some();
@@ -331,14 +331,14 @@ impl Connections {
         }
     }
 
-    /// The commands of all connections may be lost.
+    /// Like [`Connections::doubt`], for all connections.
     pub fn doubt_all(&mut self, at: Tick) {
         for conn in self.ids() {
             self.doubt(conn, at);
         }
     }
 
-    /// Begins again after the session's last applied command: the client is to send from `from` on.
+    /// Discards the pending commands and expects the client to resend, starting at `from`.
     pub fn restart(&mut self, now: Tick, conn: ConnId, from: ClientSeq) {
         let Some(entry) = self.conns.get_mut(&conn) else { return };
         let Some(bound) = entry.bound.as_mut() else { return };
@@ -350,12 +350,12 @@ impl Connections {
         self.set_timer(conn, Some(now.after(STALLED)));
     }
 
-    /// When the next connection is due.
+    /// Returns the earliest deadline of any connection.
     pub fn deadline(&self) -> Option<Tick> {
         self.timers.first().map(|&(at, _)| at)
     }
 
-    /// A connection that is due; its timer is off.
+    /// Returns a connection whose deadline has passed, and clears its timer.
     pub fn pop_due(&mut self, now: Tick) -> Option<ConnId> {
         let &(at, conn) = self.timers.first()?;
         if at > now {
@@ -365,11 +365,11 @@ impl Connections {
         Some(conn)
     }
 
-    /// Without a timer it waits for nothing, and the box goes.
+    /// Sets or clears a connection's timer, and frees its boxed state if nothing is pending.
     pub fn set_timer(&mut self, conn: ConnId, at: Option<Tick>) {
         let Some(entry) = self.conns.get_mut(&conn) else { return };
         let old = entry.timer();
-        // All that is applied in a turn puts it off to the same moment.
+        // All commands that are applied in one iteration set the same deadline.
         if old != at {
             if let Some(old) = old {
                 self.timers.remove(&(old, conn));
@@ -414,20 +414,20 @@ mod tests {
     }
 
     #[test]
-    fn commands_under_way_when_the_client_was_asked_again_are_not_taken() {
+    fn ignores_commands_that_were_in_flight_at_a_resend_request() {
         let mut connections = bound();
         for seq in 5..=8 {
             assert_eq!(take(&mut connections, seq, 5), Taken::Next);
         }
         connections.restart(NOW, CONN, ClientSeq(5));
-        assert_eq!(take(&mut connections, 9, 5), Taken::Ignored, "sent before the client knew");
+        assert_eq!(take(&mut connections, 9, 5), Taken::Ignored, "sent before the resend request arrived");
         assert_eq!(take(&mut connections, 5, 5), Taken::Next);
-        assert_eq!(take(&mut connections, 5, 5), Taken::Ignored, "taken already");
+        assert_eq!(take(&mut connections, 5, 5), Taken::Ignored, "duplicate");
         assert_eq!(take(&mut connections, 6, 5), Taken::Next);
     }
 
     #[test]
-    fn a_server_that_is_behind_takes_what_the_client_still_has() {
+    fn lagging_server_accepts_the_oldest_unacknowledged_command() {
         let mut connections = bound();
         connections.restart(NOW, CONN, ClientSeq(3));
         // The client knows the outcomes up to 6 from another server.
@@ -436,18 +436,18 @@ mod tests {
     }
 
     #[test]
-    fn what_was_in_the_log_after_all_is_not_waited_for() {
+    fn does_not_wait_for_a_resend_of_applied_commands() {
         let mut connections = bound();
         for seq in 5..=7 {
             assert_eq!(take(&mut connections, seq, 5), Taken::Next);
         }
         connections.restart(NOW, CONN, ClientSeq(5));
         connections.applied(NOW, CONN, ClientSeq(6));
-        assert_eq!(take(&mut connections, 7, 5), Taken::Next, "5 and 6 are answered from the state");
+        assert_eq!(take(&mut connections, 7, 5), Taken::Next, "5 and 6 are acknowledged from the state");
     }
 
     #[test]
-    fn a_session_that_is_opened_again_on_another_connection_is_answered_there() {
+    fn repeated_open_is_answered_on_the_new_connection() {
         let mut connections = bound();
         connections.open(ConnId(2), Some(Codec::FIRST), Origin(0));
         let opening =
@@ -459,7 +459,7 @@ mod tests {
     }
 
     #[test]
-    fn one_connection_does_not_take_the_room_of_all() {
+    fn one_connection_cannot_use_the_whole_byte_budget() {
         let mut connections = bound();
         let half = limits::UNAPPLIED_BYTES_PER_CONNECTION_MAX / 2;
         for seq in 1..=2 {
@@ -472,13 +472,13 @@ mod tests {
     }
 
     #[test]
-    fn new_names_of_one_leave_time_for_those_of_others() {
+    fn one_connection_cannot_use_the_whole_rename_budget() {
         let mut connections = bound();
         let rooms = limits::ROOMS_PER_SESSION_MAX;
         let taken = (0..100).filter(|_| connections.take_rename(NOW, CONN, rooms)).count();
         assert!((1..5).contains(&taken), "{taken}");
         assert!(connections.take_rename(NOW, ConnId(2), rooms));
-        // One who joins rooms in the same breath is as dear as if it were in them.
+        // Pending joins cost as much as rooms that were already joined.
         let mut connections = bound();
         for seq in 1..=rooms as u64 + 1 {
             take(&mut connections, seq, 1);
@@ -489,7 +489,7 @@ mod tests {
     }
 
     #[test]
-    fn few_commands_are_taken_from_each_while_many_answers_wait() {
+    fn caller_can_lower_the_limit_on_pending_commands() {
         let mut connections = bound();
         take(&mut connections, 1, 1);
         assert!(!connections.has_room(CONN, 1));
@@ -497,7 +497,7 @@ mod tests {
     }
 
     #[test]
-    fn another_session_is_not_spoken_for() {
+    fn rejects_commands_of_another_session() {
         let mut connections = bound();
         let other = connections.take(NOW, CONN, &Head { session: SessionId(8), ..head(1, 1) }, 100);
         assert_eq!(other, Taken::NotOpen);
@@ -505,7 +505,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_taken_is_bounded_and_what_is_applied_makes_room() {
+    fn pending_commands_are_bounded_and_applying_frees_capacity() {
         let mut connections = bound();
         for seq in 1..=limits::SESSION_RESULTS_MAX as u64 {
             assert!(connections.has_room(CONN, MOST));
@@ -520,7 +520,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_is_noticed_and_progress_puts_it_off() {
+    fn stall_timer_is_postponed_by_progress() {
         let mut connections = bound();
         take(&mut connections, 1, 1);
         take(&mut connections, 2, 1);
@@ -535,11 +535,11 @@ mod tests {
         connections.applied(later, CONN, ClientSeq(2));
         assert_eq!(connections.deadline(), None);
         connections.doubt(CONN, later);
-        assert_eq!(connections.deadline(), None, "nothing waits");
+        assert_eq!(connections.deadline(), None, "nothing is pending");
     }
 
     #[test]
-    fn a_session_that_goes_on_elsewhere_leaves_its_old_connection() {
+    fn rebinding_a_session_unbinds_its_old_connection() {
         let mut connections = bound();
         take(&mut connections, 1, 1);
         connections.open(ConnId(2), Some(Codec::FIRST), Origin(0));
@@ -548,6 +548,10 @@ mod tests {
         assert_eq!(connections.unapplied_bytes, 0);
         assert_eq!(take(&mut connections, 2, 1), Taken::NotOpen);
         connections.close(CONN);
-        assert_eq!(connections.of_session(SESSION), Some(ConnId(2)), "the old connection's end changes nothing");
+        assert_eq!(
+            connections.of_session(SESSION),
+            Some(ConnId(2)),
+            "closing the old connection must not unbind the session"
+        );
     }
 }

@@ -20,7 +20,7 @@ pub(super) fn has_share(own: usize, used: usize, capacity: usize) -> bool {
     own + used < capacity
 }
 
-/// The users of the waiting reads, by the token of the read.
+/// The users who hold waiting reads, keyed by the read's token.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct ReadSlots {
     holders: BTreeMap<u64, User>,

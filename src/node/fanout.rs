@@ -1,12 +1,14 @@
-//! Fan-out: a subscriber is a cursor. What happens in a room is encoded once into the room's tail of recent bytes; a subscriber is a
-//! position in that stream, and what it gets is a slice of the shared bytes. One that fell behind the tail reads blocks from the
-//! log, which all who are at the same place share. So a slow reader costs its cursor, not a queue.
+//! Fan-out of room events to subscribers. Each event is encoded once, into the room's tail of recent bytes. A
+//! subscriber is a cursor into that stream and receives slices of the shared bytes. A cursor that falls behind the tail
+//! reads blocks from the log, which are shared by all cursors at the same position. A slow subscriber therefore costs a
+//! cursor, not a queue.
 //!
-//! What isn't kept any more is a gap: when the reader's answer begins later than a cursor stands, the cursor jumps there, and before the
-//! items it is handed a frame of its own that says so.
+//! Events that retention has removed form a gap. If a log read starts after the cursor's position, the cursor jumps
+//! there, and its client receives a gap frame before the events.
 //!
-//! A cursor always stands between two items: when a connection takes only a part of an item, [`Fanout::taken`] gives the rest away to
-//! be kept with the connection's own output, at most one item. So a tail may be cut, and private answers sent, at any time.
+//! A cursor is always between two events. If a connection accepts only part of an event, [`Fanout::taken`] hands over
+//! the remainder, at most one event, for the connection's own output buffer. So a tail can be trimmed, and other
+//! responses sent, at any time.
 
 mod block;
 mod cursor;
@@ -28,10 +30,10 @@ use crate::small_list::SmallList;
 use crate::talk::Item;
 use crate::types::{ConnId, Lamport, Position, RoomId, Seq};
 
-/// A room as it is written for some of its readers: those with the same codec share its encoded items.
+/// A room in one encoding. Subscribers with the same codec share its encoded events.
 pub type Channel = (RoomId, Codec);
 
-/// A slice that was handed out and not yet taken.
+/// A slice that was offered to a connection and is not consumed yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Offer {
     conn: ConnId,
@@ -42,14 +44,14 @@ struct Offer {
     to: usize,
 }
 
-/// A question that the reader should be asked.
+/// A read that should be sent to the log reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Wanted {
-    /// By which the answer is told.
+    /// Identifies the response.
     pub token: u64,
-    /// For whom.
+    /// The channel to read events for.
     pub channel: Channel,
-    /// Where to begin.
+    /// Where to start.
     pub from: ReadFrom,
 }
 
@@ -57,50 +59,50 @@ pub struct Wanted {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Fanout {
     streams: BTreeMap<Channel, Stream>,
-    /// The cursors of a connection; the one at the front has the next turn. Most follow one room.
+    /// The cursors of each connection, in round-robin order. Most connections have only one.
     cursors: OrderedTable<ConnId, SmallList<Cursor>>,
     offer: Option<Offer>,
-    /// Bytes of all tails and blocks.
+    /// The total size of all tails and blocks.
     bytes: usize,
-    /// Counts uses of blocks and questions to the reader.
+    /// A counter for block use times and read tokens.
     clock: u64,
-    /// Questions that wait until the reader has answered others.
+    /// Reads that are queued until the log reader has capacity.
     wanted: VecDeque<Wanted>,
-    /// Questions that the reader has.
+    /// Tokens of the reads in flight.
     reading: BTreeSet<u64>,
-    /// Questions that the reader can't answer before the log is mended.
+    /// Tokens of the reads that cannot complete until the log is repaired.
     put_off: BTreeSet<u64>,
-    /// Connections for which there may be something; some stand here more than once.
+    /// Connections that may have something to send. May contain duplicates.
     ready: Vec<ConnId>,
-    /// Those in which something new stands: all their subscribers are ready.
+    /// Channels with new events. All their subscribers are ready.
     fresh: Vec<Channel>,
     done: BTreeSet<(ConnId, RoomId)>,
-    /// Items that connections have taken.
+    /// The number of events that connections have consumed.
     delivered: u64,
 }
 
 impl Fanout {
-    /// How many items were sent to readers.
+    /// Returns the number of events sent to subscribers.
     #[must_use]
     pub fn delivered(&self) -> u64 {
         self.delivered
     }
 
-    /// Whether anybody subscribes to the room, so that its items must be encoded.
+    /// Returns whether the room has subscribers, so that its events must be encoded.
     #[must_use]
     pub fn has(&self, room: RoomId) -> bool {
         self.streams.range(all_of(room)).next().is_some()
     }
 
-    /// How many rooms a connection subscribes to beside this one.
+    /// Returns the number of other rooms that a connection subscribes to.
     #[must_use]
     pub fn subscriptions_beside(&self, conn: ConnId, room: RoomId) -> usize {
         let cursors = self.cursors.get(&conn).into_iter().flat_map(|cursors| cursors.iter());
         cursors.filter(|cursor| cursor.channel.0 != room).count()
     }
 
-    /// Sends a room's items to a connection: from `from` on, up to `end`. `room` is its name and its last item now. Takes the place of
-    /// an earlier subscription of the connection to the room.
+    /// Subscribes a connection to a room's events from `from` up to `end`, replacing any earlier subscription to that
+    /// room. `name` and `last` are the room's name and current last position.
     pub fn subscribe(
         &mut self,
         conn: ConnId,
@@ -144,7 +146,7 @@ impl Fanout {
         self.ready.push(conn);
     }
 
-    /// Who follows which rooms.
+    /// Returns all subscriptions.
     pub fn subscriptions(&self) -> Vec<(ConnId, RoomId)> {
         let all = self.cursors.iter();
         all.flat_map(|(conn, cursors)| cursors.iter().map(|cursor| (*conn, cursor.channel.0))).collect()
@@ -160,10 +162,10 @@ impl Fanout {
         self.streams.range(all_of(room)).flat_map(|(_, stream)| stream.subscribers.keys().copied()).collect()
     }
 
-    /// Ends a subscription at once.
+    /// Ends a subscription immediately.
     pub fn unsubscribe(&mut self, conn: ConnId, room: RoomId) {
         self.offer = None;
-        // The end of this one must not be taken for that of its successor.
+        // The end of this subscription must not be mistaken for the end of its replacement.
         self.done.remove(&(conn, room));
         let Some(cursors) = self.cursors.get_mut(&conn) else { return };
         let ended = cursors.iter().map(|cursor| cursor.channel).find(|channel| channel.0 == room);
@@ -171,14 +173,14 @@ impl Fanout {
         if cursors.is_empty() {
             self.cursors.remove(&conn);
         }
-        // If this one waited for the reader, another may ask now.
+        // If this cursor was waiting for a read, another cursor of the connection can start one now.
         self.ready.push(conn);
         if let Some(channel) = ended {
             self.leave(conn, channel);
         }
     }
 
-    /// The connection is gone.
+    /// Removes all subscriptions of a connection.
     pub fn forget(&mut self, conn: ConnId) {
         self.offer = None;
         self.ready.retain(|ready| *ready != conn);
@@ -201,19 +203,19 @@ impl Fanout {
         }
     }
 
-    /// Something new stands in a room: it goes into the tails, and the room's subscribers are ready.
+    /// Appends a new event to the room's tails, and marks its subscribers as ready.
     pub fn publish(&mut self, item: &Item<'_>) {
         let most = limits::TAIL_BYTES_MAX.min(limits::BLOCKS_BYTES_MAX / 2 / self.streams.len().max(1));
         for (&channel, stream) in self.streams.range_mut(all_of(item.room)) {
-            assert_eq!(stream.tail.next(), item.position, "a room's items come in order");
+            assert_eq!(stream.tail.next(), item.position, "room events must be published in order");
             let before = stream.tail.weight();
             stream.tail.push(channel.1, &stream.name, item);
             if stream.tail.weight() > most {
-                // Half is kept, so that the move of bytes is rare.
+                // Trim to half, so that bytes are rarely moved.
                 stream.tail.trim(most / 2);
             }
             self.bytes = self.bytes + stream.tail.weight() - before;
-            // Once a turn, not once an item.
+            // Once per iteration, not once per event.
             if !std::mem::replace(&mut stream.is_fresh, true) {
                 self.fresh.push(channel);
             }
@@ -223,14 +225,14 @@ impl Fanout {
         }
     }
 
-    /// What was read or heard may not be shown any more: everything but what is yet to come is to be read again.
+    /// Drops all cached events, because retention may have removed some of them. Cursors read them from the log again.
     pub fn trim(&mut self) {
         let rooms: Vec<_> = self.streams.iter().map(|(&(room, _), it)| (room, it.tail.next().previous())).collect();
         self.reset(rooms);
     }
 
-    /// The rooms begin anew behind these last positions, which may be later than where they were. Cursors go on from where they are,
-    /// through the reader.
+    /// Restarts the rooms' tails after the given last positions, which may be later than the current ones. Cursors keep
+    /// their positions and continue through the log reader.
     pub fn reset(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position)>) {
         self.offer = None;
         for (room, last) in rooms {
@@ -245,8 +247,8 @@ impl Fanout {
         }
     }
 
-    /// What was asked for can't be read now, and is to be asked for again until it can. Those who wait may ask for other rooms meanwhile.
-    /// False if nobody waits for it any more.
+    /// Marks a read as blocked: it failed, and the caller will retry it until it succeeds. Waiting connections may read
+    /// other rooms in the meantime. Returns false if no cursor is waiting for it any more.
     pub fn put_off(&mut self, token: u64, channel: Channel) -> bool {
         self.reading.remove(&token);
         if !self.awaits(channel, token) {
@@ -261,7 +263,8 @@ impl Fanout {
         true
     }
 
-    /// The reader's answer: consecutive items from `start` on, perhaps none; the room has had so many messages before.
+    /// Handles the result of a read: zero or more consecutive events from `start`. `before` is the number of messages
+    /// in the room before them.
     pub fn answer(&mut self, token: u64, channel: Channel, start: Position, before: Seq, items: &[Item<'_>]) {
         self.reading.remove(&token);
         self.put_off.remove(&token);
@@ -300,7 +303,8 @@ impl Fanout {
         self.evict(Some((channel, start)));
     }
 
-    /// Drops the blocks that were unused for longest until all fit; the one just read stays, or nobody would get on.
+    /// Evicts the least recently used blocks until the rest fit. The block that was just read stays, to guarantee
+    /// progress.
     fn evict(&mut self, kept: Option<(Channel, Position)>) {
         while self.bytes > limits::BLOCKS_BYTES_MAX {
             let oldest = self
@@ -317,7 +321,7 @@ impl Fanout {
         }
     }
 
-    /// Tails of rooms in which nothing happens any more give way too: their items are in the log.
+    /// Also trims the tails of inactive rooms. Their events can be read from the log.
     fn trim_tails(&mut self) {
         let most = limits::BLOCKS_BYTES_MAX / 2 / self.streams.len().max(1);
         for stream in self.streams.values_mut() {
@@ -327,8 +331,8 @@ impl Fanout {
         }
     }
 
-    /// Looks for the next whole items for a connection; [`Fanout::offered`] has them. If there are none, the connection will be among
-    /// the ready ones when there are.
+    /// Finds the next whole events for a connection, which [`Fanout::offered`] then returns. If there are none, the
+    /// connection is reported as ready when there are.
     pub fn offer(&mut self, conn: ConnId) {
         let is_merged =
             self.cursors.get(&conn).is_some_and(|cursors| cursors.len() > 1 && cursors[0].channel.1.is_merged());
@@ -338,13 +342,13 @@ impl Fanout {
             self.offer_in_turn(conn);
         }
         if self.wanted.len() > 2 * self.cursors.len() {
-            // Most are of subscriptions that have ended, or begun anew.
+            // Most of these belong to subscriptions that have ended or been replaced.
             let wanted = std::mem::take(&mut self.wanted);
             self.wanted = wanted.into_iter().filter(|it| self.awaits(it.channel, it.token)).collect();
         }
     }
 
-    /// The rooms of the connection take turns.
+    /// Serves the connection's rooms round-robin.
     fn offer_in_turn(&mut self, conn: ConnId) {
         let cursors = self.cursors.get_mut(&conn).map(|cursors| &mut **cursors);
         let cursors = cursors.unwrap_or_default();
@@ -361,20 +365,20 @@ impl Fanout {
             })?;
             Some(Offer { conn, channel, cursor: index, source, from, to })
         });
-        // One question at a time: what is read for all rooms at once would have made room for other blocks long before it is sent.
+        // Read one room at a time. Blocks read for all rooms at once would be evicted long before they are sent.
         if let Some((index, from)) = missing
             && (cursors.iter()).all(|cursor| cursor.waits == 0 || self.put_off.contains(&cursor.waits))
             && let Some(stream) = self.streams.get_mut(&cursors[index].channel)
         {
             stream.ask(conn, &mut cursors[index], from, &mut self.clock, &mut self.wanted);
             if self.put_off.contains(&cursors[index].waits) {
-                // Others asked that before, and there is no answer yet: the next room has its turn.
+                // Another connection started the same read and it is blocked, so try the next room.
                 self.offer_in_turn(conn);
             }
         }
     }
 
-    /// The connection is sent what was made first in any of its rooms. Where a cursor has to wait for the log, all do.
+    /// Serves the connection's rooms merged in Lamport order. If one cursor has to wait for the log, all of them wait.
     fn offer_merged(&mut self, conn: ConnId) {
         self.offer = None;
         while let Some(cursors) = self.cursors.get_mut(&conn) {
@@ -404,13 +408,13 @@ impl Fanout {
                 }
                 Ok(None) if cursor.is_done() => drop(self.done.insert((conn, channel.0))),
                 Ok(None) => {}
-                // Other blocks have taken its place meanwhile.
+                // The block was evicted in the meantime.
                 Err(from) => return stream.ask(conn, cursor, from, &mut self.clock, &mut self.wanted),
             }
         }
     }
 
-    /// The slice that [`Fanout::offer`] found.
+    /// Returns the slice that [`Fanout::offer`] found.
     #[must_use]
     pub fn offered(&self) -> Option<&[u8]> {
         let offer = self.offer.as_ref()?;
@@ -421,7 +425,7 @@ impl Fanout {
         bytes.get(offer.from..offer.to)
     }
 
-    /// Whether there is a question to the reader, or a subscription that has come to its end.
+    /// Returns whether a read can be started or a subscription has ended.
     #[must_use]
     pub fn has_news(&self) -> bool {
         self.may_ask() || !self.done.is_empty()
@@ -435,8 +439,8 @@ impl Fanout {
         self.streams.get(&offer.channel)?.block(offer.source)
     }
 
-    /// The connection has taken `n` bytes of the slice that was offered. What is left of the item that was cut into is appended to
-    /// `rest`: the connection keeps it and sends it before anything else.
+    /// Records that the connection consumed `n` bytes of the offered slice. The remainder of a partly consumed event is
+    /// appended to `rest`, which the connection must send before anything else.
     pub fn taken(&mut self, conn: ConnId, n: usize, rest: &mut Vec<u8>) {
         let Some(offer) = self.offer.take().filter(|offer| offer.conn == conn) else {
             return;
@@ -459,11 +463,11 @@ impl Fanout {
         if cursors[offer.cursor].is_done() {
             self.done.insert((conn, offer.channel.0));
         }
-        // The other cursors of the connection have their turn before this one's next.
+        // Serve the connection's other cursors before this one again.
         cursors.rotate_left(offer.cursor + 1);
     }
 
-    /// As [`Fanout::taken`], of what a cursor was told of a gap. It keeps its turn: the items behind the gap come next.
+    /// Like [`Fanout::taken`], for a gap frame. The cursor stays first, so the events after the gap come next.
     fn gap_taken(&mut self, offer: &Offer, n: usize, rest: &mut Vec<u8>) {
         let cursor = self.cursors.get_mut(&offer.conn).and_then(|cursors| cursors.get_mut(offer.cursor));
         if let Some(cursor) = cursor.filter(|_| n > 0)
@@ -476,7 +480,7 @@ impl Fanout {
         }
     }
 
-    /// Subscriptions that have come to their end since the last call; they are gone now.
+    /// Removes and returns the subscriptions that have ended since the last call.
     pub fn drain_done(&mut self) -> BTreeSet<(ConnId, RoomId)> {
         let done = std::mem::take(&mut self.done);
         for &(conn, room) in &done {
@@ -485,7 +489,7 @@ impl Fanout {
         done
     }
 
-    /// Connections for which there may be something since the last call, ascending, each once.
+    /// Returns the connections that may have something new to send, sorted and deduplicated.
     pub fn drain_ready(&mut self) -> Vec<ConnId> {
         for channel in self.fresh.drain(..) {
             if let Some(stream) = self.streams.get_mut(&channel) {
@@ -498,7 +502,7 @@ impl Fanout {
         std::mem::take(&mut self.ready)
     }
 
-    /// Whether anybody still waits for an answer of the reader. If nobody does, it is forgotten that it was asked.
+    /// Returns whether any cursor is still waiting for a read. If none is, the read is forgotten.
     fn awaits(&mut self, channel: Channel, token: u64) -> bool {
         let awaits = self.streams.get_mut(&channel).is_some_and(|stream| {
             stream.asked.retain(|asked| asked.token != token || !asked.waiting.is_empty());
@@ -514,8 +518,8 @@ impl Fanout {
         !self.wanted.is_empty() && self.reading.len() < limits::READER_QUESTIONS_MAX
     }
 
-    /// The next question to the reader. It has only a few at a time: what other servers and this one need of the log waits behind them, and
-    /// what is read for all at once would be given up before it is sent.
+    /// Returns the next read to start. Only a few are in flight at a time, because reads for replication and apply
+    /// queue behind them, and because blocks read for everyone at once would be evicted before they are sent.
     pub fn next_wanted(&mut self) -> Option<Wanted> {
         while self.may_ask() {
             let wanted = self.wanted.pop_front()?;
@@ -528,7 +532,7 @@ impl Fanout {
     }
 }
 
-/// The channels of a room.
+/// Returns the range of all channels of a room.
 fn all_of(room: RoomId) -> RangeInclusive<Channel> {
     (room, Codec::FIRST)..=(room, Codec::LAST)
 }

@@ -1,4 +1,4 @@
-//! What the node tells monitoring.
+//! The node's metrics.
 
 use std::collections::BTreeMap;
 
@@ -10,23 +10,23 @@ use crate::log::disk::Space;
 use crate::talk::{Answer, Code, Outcome};
 use crate::types::{LogIndex, Tick};
 
-/// What is counted while the process runs.
+/// Counters since the process started.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Counted {
     acknowledged: u64,
     refused: BTreeMap<&'static str, u64>,
     pub leaders: u64,
-    /// Entries that couldn't be read: now, ever, and those that are there again.
+    /// Unreadable entries: currently (`holes`), in total (`lost`), and those that were repaired (`mended`).
     holes: u64,
     lost: u64,
     mended: u64,
-    /// The entry whose way to a commit is being timed, and since when.
+    /// The entry whose commit latency is being measured, and the start time.
     timed: Option<(LogIndex, Tick)>,
     commits: Times,
 }
 
 impl Counted {
-    /// A client is told something.
+    /// Counts a response to a client.
     pub fn told(&mut self, answer: &Answer) {
         let code = match answer {
             Answer::Acks(acks) => {
@@ -42,13 +42,13 @@ impl Counted {
             Answer::Refused { code, .. } | Answer::OpenRefused { code, .. } => *code,
             _ => return,
         };
-        // An outcome says that again.
+        // This rejection is reported again as the command's outcome, and is counted then.
         if code != Code::NotYet {
             self.refuse(code);
         }
     }
 
-    /// Messages of this server's clients that are stored.
+    /// Returns the number of messages acknowledged to this server's clients.
     pub fn acknowledged(&self) -> u64 {
         self.acknowledged
     }
@@ -59,7 +59,7 @@ impl Counted {
 }
 
 impl Node {
-    /// Looks at what has changed in a turn. One entry at a time is followed to its commit.
+    /// Updates the counters at the end of an iteration. Commit latency is sampled one entry at a time.
     pub(super) fn measure(&mut self) {
         let holes = self.cluster.holes() as u64;
         let counted = &mut self.counted;
@@ -81,45 +81,61 @@ impl Node {
         }
     }
 
-    /// Writes what is known here.
+    /// Writes the node's metrics.
     pub fn figures(&self, page: &mut Page) {
         let (cluster, counted) = (&self.cluster, &self.counted);
         let leads = cluster.role() == ReplicaRole::Leader;
-        page.gauge("syncnet_ready", "1 if clients are served here.", u8::from(self.serves()));
-        page.gauge("syncnet_leader", "1 if this server leads.", u8::from(leads));
-        page.gauge("syncnet_term", "The term, which grows with each election.", cluster.term());
-        page.counter("syncnet_leader_changes_total", "Leaders that came or went.", counted.leaders);
-        page.gauge("syncnet_feature_level", "The feature level that is in force.", self.state.level().0);
-        page.gauge("syncnet_feature_level_supported", "The highest that this program has.", levels::OURS.0);
-        page.gauge("syncnet_log_last_index", "The last entry of the log.", cluster.last().index);
-        page.gauge("syncnet_log_commit_index", "The last entry known to be on a majority.", cluster.commit());
-        page.gauge("syncnet_log_applied_index", "The last entry that was applied.", self.state.applied());
+        page.gauge("syncnet_ready", "1 if this server is serving clients.", u8::from(self.serves()));
+        page.gauge("syncnet_leader", "1 if this server is the leader.", u8::from(leads));
+        page.gauge("syncnet_term", "Current term, which increases with each election.", cluster.term());
+        page.counter(
+            "syncnet_leader_changes_total",
+            "Leader changes, including the loss of a leader.",
+            counted.leaders,
+        );
+        page.gauge("syncnet_feature_level", "Feature level in effect.", self.state.level().0);
+        page.gauge(
+            "syncnet_feature_level_supported",
+            "Highest feature level that this binary supports.",
+            levels::OURS.0,
+        );
+        page.gauge("syncnet_log_last_index", "Index of the last log entry.", cluster.last().index);
+        page.gauge("syncnet_log_commit_index", "Index of the last entry known to be committed.", cluster.commit());
+        page.gauge("syncnet_log_applied_index", "Index of the last applied entry.", self.state.applied());
         let behind = |(server, durable): (_, LogIndex)| (server, cluster.commit().0.saturating_sub(durable.0));
-        let help = "Committed entries that another server's disk lacks; the leader knows.";
+        let help = "Committed entries that a follower has not persisted. Reported by the leader.";
         page.each("gauge", "syncnet_follower_lag_entries", help, "server", cluster.followers().map(behind));
         page.times(
             "syncnet_commit_seconds",
-            "From the leader's log to a majority of disks, sampled.",
+            "Time from the leader's append until a majority has persisted the entry (sampled).",
             &counted.commits,
         );
-        page.gauge("syncnet_log_unreadable_entries", "Entries that can't be read, and are fetched.", counted.holes);
-        page.counter("syncnet_log_entries_lost_total", "Entries that were found unreadable.", counted.lost);
-        page.counter("syncnet_log_entries_repaired_total", "Entries that are readable again.", counted.mended);
+        page.gauge(
+            "syncnet_log_unreadable_entries",
+            "Log entries that are unreadable and being fetched from other servers.",
+            counted.holes,
+        );
+        page.counter("syncnet_log_entries_lost_total", "Log entries that were found to be unreadable.", counted.lost);
+        page.counter(
+            "syncnet_log_entries_repaired_total",
+            "Unreadable log entries that were repaired.",
+            counted.mended,
+        );
         if let Some(Space { free, .. }) = self.keeping.room() {
-            page.gauge("syncnet_disk_free_bytes", "Free space for the data.", free);
+            page.gauge("syncnet_disk_free_bytes", "Free space on the data disk.", free);
         }
         let help = "Fill level of the tables that evict old entries when full, from 0 to 1.";
         page.each("gauge", "syncnet_cache_used_ratio", help, "of", self.state.cache_usage().map(ratio));
-        page.gauge("syncnet_messages", "Messages in all rooms, ever.", self.state.messages());
-        let help = "Messages that clients of this server were told are stored.";
+        page.gauge("syncnet_messages", "Total number of messages ever posted in all rooms.", self.state.messages());
+        let help = "Messages acknowledged to clients of this server.";
         page.counter("syncnet_messages_acknowledged_total", help, counted.acknowledged);
-        let help = "Messages, and whatever else happens in a room, that were sent to readers of it.";
+        let help = "Messages and other room events sent to subscribers.";
         page.counter("syncnet_items_delivered_total", help, self.fanout.delivered());
-        page.each("counter", "syncnet_refusals_total", "Refused requests.", "reason", &counted.refused);
+        page.each("counter", "syncnet_refusals_total", "Rejected requests.", "reason", &counted.refused);
         self.access.rejections.write_metrics(page);
     }
 
-    /// What fills up, and how far, as parts of one.
+    /// Returns the fill level of each bounded queue and table, from 0 to 1.
     pub fn fullness(&self) -> impl Iterator<Item = (&'static str, f64)> {
         let queues = [
             ("unapplied_bytes", self.connections.unapplied_bytes(), limits::UNAPPLIED_BYTES_MAX),

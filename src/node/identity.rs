@@ -1,4 +1,4 @@
-//! Who speaks on a connection, and what they may. Every request asks here before it is answered.
+//! Authentication and authorization of connections. Every request is checked here before it is handled.
 
 use super::Node;
 use super::auth_mode::AuthMode;
@@ -14,10 +14,10 @@ use crate::doors::Codec;
 use crate::talk::{Act, Auth, Code};
 use crate::types::{AccountId, ConnId, FeatureLevel, Origin, RoomId, SessionId};
 
-/// From this level on there are accounts.
+/// The feature level that introduced accounts.
 pub(super) const ACCOUNTS: FeatureLevel = FeatureLevel(5);
-/// What somebody hears who comes from where nobody may.
-pub const KEPT_OUT: &str = "nobody may connect from your network; ask an administrator of the cluster";
+/// The error message for a client from a banned network.
+pub const KEPT_OUT: &str = "connections from your network are banned; contact a cluster administrator";
 
 /// The part of access control that is local to this server.
 #[derive(Clone, Debug, Default)]
@@ -29,7 +29,7 @@ pub(super) struct AccessControl {
 }
 
 impl Node {
-    /// Applies to open connections what has changed without a request. Runs before anything is delivered.
+    /// Applies changes that no request triggered to open connections. Runs before anything is delivered.
     pub(super) fn enforce_access(&mut self) {
         self.enforce_auth();
         self.track_quorum_contact();
@@ -83,18 +83,18 @@ impl Node {
         may(self.auth_on(conn, person), person, Wish::Enter)
     }
 
-    /// From where a connection comes.
+    /// Returns the network that a connection comes from.
     pub(super) fn origin_of(&self, conn: ConnId) -> Origin {
         self.connections.get(conn).map_or(Origin(0), |connection| connection.origin)
     }
 
-    /// Whether nobody may connect from there.
+    /// Returns whether the origin is banned.
     #[must_use]
     pub fn keeps_out(&self, origin: Origin) -> bool {
         !origin.is_cluster_token() && self.state.bans().keep_out(origin, self.now.wall_ms)
     }
 
-    /// The account that speaks on a connection. Most clusters have none.
+    /// Returns the account that a connection authenticates as. Most clusters have no accounts.
     #[must_use]
     pub fn account_on(&self, conn: ConnId) -> Option<AccountId> {
         if self.state.accounts().is_unused() {
@@ -106,7 +106,7 @@ impl Node {
         }
     }
 
-    /// The key with which somebody speaks on a connection.
+    /// Returns the key that a connection authenticates with.
     pub(super) fn key_of(&self, conn: ConnId) -> Option<KeyId> {
         let connection = self.connections.get(conn)?;
         match (&connection.caller, &connection.bound) {
@@ -126,7 +126,8 @@ impl Node {
         }
         match (self.key_of(conn), connection.map(|connection| connection.codec)) {
             (Some(key), _) => self.state.accounts().person(&key, self.now.wall_ms),
-            // An agent of this server. Or somebody whom the web door let in; it alone asks without a hello.
+            // A proxy session, or a client that the HTTP API has authenticated. Only these send requests without a
+            // hello.
             (None, None | Some(None | Some(Codec::Web(_)))) => Person::Agent,
             (None, Some(Some(Codec::Native(_) | Codec::Page))) => Person::Guest,
         }
@@ -137,11 +138,11 @@ impl Node {
         may(self.auth_on(conn, person), person, wish)
     }
 
-    /// A room, for somebody who may read it. One that they may not know of isn't there for them; and one that isn't there may be asked for by whoever
-    /// may read any.
+    /// Returns a room if the connection may read it. A room that is hidden from the caller is reported as missing
+    /// (`None`), and a missing room is not an error for a caller who may read any room.
     ///
     /// # Errors
-    /// Why they may not read it.
+    /// Returns the reason why the caller may not read the room.
     pub(super) fn room_for(&self, conn: ConnId, room: RoomId) -> Result<Option<&Room>, Code> {
         let Some(room) = self.state.room(room) else { return self.may_read_any(conn).map(|()| None) };
         match self.may(conn, Wish::Read(room.into())) {
@@ -151,7 +152,7 @@ impl Node {
         }
     }
 
-    /// The same of the room that they mean by a name.
+    /// Like [`Node::room_for`], for the room that a name resolves to for this caller.
     pub(super) fn room_named_for(&self, conn: ConnId, folded: &str) -> Result<Option<&Room>, Code> {
         let resolved = self.state.rooms().lookup(self.person(conn), folded);
         let found = resolved.ok().flatten();
@@ -176,26 +177,28 @@ impl Node {
         rooms.filter(|room| may(auth, person, Wish::Read((*room).into())).is_ok()).map(|room| room.id).collect()
     }
 
-    /// Whether there may be a room that somebody may read.
+    /// Checks that the connection is allowed to read at least some rooms.
     pub(super) fn may_read_any(&self, conn: ConnId) -> Result<(), Code> {
         match self.may(conn, Wish::Read(Place::named(""))) {
-            // The key is bound to some rooms.
+            // The key is restricted to specific rooms.
             Err(Code::NotPermitted) => Ok(()),
             other => other,
         }
     }
 
-    /// Who may talk has changed. Strangers who may not know what they were told before begin anew, and show a key if they have one.
+    /// Handles a change of the `auth` mode. Clients that may no longer see the cluster information they were sent are
+    /// disconnected, so that they reconnect and present a key if they have one.
     pub(super) fn admit_anew(&mut self) {
         for conn in self.connections.ids() {
             if self.may(conn, Wish::Look).is_err() {
-                self.fatal(conn, "this cluster asks now who you are");
+                self.fatal(conn, "authentication is now required; log in to continue");
             }
         }
         self.review();
     }
 
-    /// Ends the connections that follow a room without the right to read it. Their clients come again, and are told why.
+    /// Closes connections that subscribe to a room they may no longer read. Their clients learn the reason when they
+    /// reconnect.
     fn review_readers(&mut self) {
         for (conn, room) in self.fanout.subscriptions() {
             self.review_reader(conn, room);
@@ -222,11 +225,12 @@ impl Node {
     pub(super) fn review_reader(&mut self, conn: ConnId, room: RoomId) {
         if !matches!(self.room_for(conn, room), Ok(Some(_))) {
             self.fanout.forget(conn);
-            self.fatal(conn, "what this connection may read has changed");
+            self.fatal(conn, "the read permissions of this connection have changed");
         }
     }
 
-    /// Also ends connections from banned networks, and tells clients whose session was ended.
+    /// Rechecks all connections: ends streams that lost access, closes connections from banned networks, and notifies
+    /// clients whose session was ended.
     pub(super) fn review(&mut self) {
         self.end_revoked_streams();
         // A guest may have logged in since it subscribed.

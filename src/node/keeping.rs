@@ -1,5 +1,5 @@
-//! What the node has the housekeeper do, and what comes of it: checkpoints of its own and of the leader, what retention gives up, holes that
-//! were found in the log.
+//! The node's side of log maintenance: it issues jobs to the maintenance worker and handles the results. This covers
+//! local checkpoints, checkpoints from the leader, retention, and unreadable entries in the log.
 
 use std::collections::BTreeMap;
 
@@ -12,51 +12,52 @@ use crate::log::ReadRequest;
 use crate::log::disk::Space;
 use crate::types::{Blob, LogIndex, ServerId, Span, Tick};
 
-/// How long to wait before something is asked for again that couldn't be read: others may have filled the hole by then.
+/// How long to wait before retrying a failed read. Other servers may have supplied the missing entries by then.
 const READ_AGAIN: Span = Span::from_ms(100);
 
-/// What is going on at the housekeeper.
+/// The state of log maintenance.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Keeping {
-    /// Commands that were applied since one was due.
+    /// Commands applied since the last checkpoint was due.
     commands: u64,
-    /// A checkpoint that is due: the entry, and the digest of the state there.
+    /// The checkpoint that is due: its entry, and the digest of the state at that entry.
     due: Option<(LogIndex, u64)>,
-    /// There is one checkpoint only, and the log begins behind the first entry: another is made at the next entry, for one may be damaged.
+    /// Whether there is only one checkpoint and the log no longer starts at entry 1. A second is then created at the
+    /// next entry, in case the first gets corrupted.
     alone: bool,
-    /// One is being made.
+    /// Whether a checkpoint is being created.
     making: bool,
-    /// The last entry that may be removed, as it was last said.
+    /// The last removable entry, as last reported to the worker.
     trim_told: LogIndex,
-    /// For whom pieces of checkpoints are read.
+    /// The follower that each checkpoint chunk is being read for, by token.
     pieces: BTreeMap<u64, ServerId>,
-    /// The last token of these.
+    /// The last token in `pieces`.
     piece: u64,
-    /// Questions of cursors that couldn't be answered, to be asked again.
+    /// Failed reads for cursors, to be retried.
     again: Vec<ReadRequest>,
-    /// When.
+    /// When to retry them.
     again_at: Option<Tick>,
-    /// The place that was last reported as damaged, so that the log isn't filled with it.
+    /// The last corruption message, so that repeats do not flood the server log.
     reported: Option<String>,
-    /// There is too little space on the disk to lead.
+    /// Whether there is too little disk space to be the leader.
     cramped: bool,
-    /// The room there, once it is known.
+    /// The disk space, once it is known.
     space: Option<Space>,
 }
 
 impl Keeping {
-    /// When something is to be asked for again.
+    /// Returns when failed reads must be retried.
     pub fn deadline(&self) -> Option<Tick> {
         self.again_at
     }
 
-    /// The room on the disk, once it is known.
+    /// Returns the disk space, once it is known.
     pub fn room(&self) -> Option<Space> {
         self.space
     }
 
-    /// So many commands more were applied, up to the end of an entry: whether a checkpoint is to be made there. `every` is how many commands
-    /// there are between two; an entry without any counts as one.
+    /// Counts the commands of an applied entry, and returns whether a checkpoint is due at that entry. `every` is the
+    /// number of commands between checkpoints. An entry without commands counts as one.
     pub fn is_due(&mut self, commands: usize, every: u64) -> bool {
         self.commands += commands as u64;
         let is_time = self.commands >= every;
@@ -66,14 +67,15 @@ impl Keeping {
         is_time | std::mem::take(&mut self.alone)
     }
 
-    /// A checkpoint is to be made at an entry, where the state has this digest. While one is being made, only the last place counts.
+    /// Schedules a checkpoint at an entry where the state has this digest. While one is being created, only the latest
+    /// request is kept.
     pub fn checkpoint_due(&mut self, index: LogIndex, digest: u64) {
         self.due = Some((index, digest));
     }
 
-    /// Tells of what is kept that it has changed.
+    /// Handles a change of the retained log and checkpoints.
     fn held(&mut self, before: &Holdings, now: &Holdings) {
-        // Not each time that one is tried in vain.
+        // Only if the oldest checkpoint changed, so that a failed attempt does not trigger another.
         if before.marks.first().map(|mark| mark.index) != now.marks.first().map(|mark| mark.index) {
             self.alone = now.marks.len() == 1 && now.first > LogIndex(1);
         }
@@ -81,7 +83,7 @@ impl Keeping {
 }
 
 impl Node {
-    /// Asks again what couldn't be read.
+    /// Retries failed reads when they are due.
     pub(super) fn read_again(&mut self) {
         if self.keeping.again_at.is_none_or(|at| self.now.tick < at) {
             return;
@@ -92,7 +94,7 @@ impl Node {
         }
     }
 
-    /// Has done what has become due in this turn.
+    /// Issues the maintenance jobs that became due in this iteration.
     pub(super) fn keep(&mut self) {
         if !self.keeping.making
             && let Some((index, digest)) = self.keeping.due.take()
@@ -100,7 +102,7 @@ impl Node {
             self.keeping.making = true;
             self.effects.push_back(Effect::Keep(KeepJob::Make { index, digest }));
         }
-        // Nothing goes before a majority has the same state behind it.
+        // Nothing is removed until a majority has confirmed the same state at that index or later.
         let index = self.state.trimmed().min(self.cluster.agreed());
         if index > self.keeping.trim_told {
             self.keeping.trim_told = index;
@@ -109,9 +111,10 @@ impl Node {
         }
     }
 
-    /// What isn't on the disk any more nobody can ask for; and what a checkpoint covers of which nothing can be read any more nobody needs,
-    /// though the segment that has it stays. Others may have removed it, and couldn't mend it. A checkpoint behind which there are
-    /// entries that can be read is none to begin with: who got it would lack them.
+    /// Tells the consensus module which entries this server still offers. That excludes entries that are no longer on
+    /// disk. It also excludes those covered by the oldest checkpoint once retention hides all of them, even if their
+    /// segment remains: other servers may have removed them and could not repair them. A checkpoint that covers visible
+    /// entries cannot be the starting point, because its recipient would lack those entries.
     fn forget_unneeded(&mut self) {
         let trimmed = self.state.trimmed();
         let oldest = self.holdings.marks.first().map(|mark| mark.index);
@@ -119,7 +122,7 @@ impl Node {
         self.cluster.kept_from(self.now, self.holdings.first.max(unneeded.next()));
     }
 
-    /// A follower needs a piece of a checkpoint of ours.
+    /// Reads a chunk of a local checkpoint for a follower.
     pub(super) fn read_piece(&mut self, follower: ServerId, id: Option<CheckpointId>, offset: u64) {
         self.keeping.piece += 1;
         let token = self.keeping.piece;
@@ -127,31 +130,31 @@ impl Node {
         self.effects.push_back(Effect::Keep(KeepJob::Read { token, id, offset }));
     }
 
-    /// The leader sends us a piece of a checkpoint.
+    /// Stores a chunk of a checkpoint from the leader.
     pub(super) fn store_piece(&mut self, id: CheckpointId, offset: u64, bytes: Blob) {
         self.effects.push_back(Effect::Keep(KeepJob::Store { id, offset, bytes }));
     }
 
-    /// The housekeeper has something to say.
+    /// Handles a report from the maintenance worker.
     pub(super) fn kept(&mut self, kept: Kept) {
         let now = self.now;
         match kept {
             Kept::Made { id } => {
                 self.keeping.making = false;
-                self.event(Level::Debug, format!("a checkpoint was made at entry {}", id.at.index));
+                self.event(Level::Debug, format!("created a checkpoint at entry {}", id.at.index));
             }
             Kept::Unmade { index, why } => {
                 self.keeping.making = false;
-                // The log has begun anew behind it meanwhile: nobody needs it any more.
+                // If the log was restarted after that entry in the meantime, the checkpoint is no longer needed.
                 let is_void = index <= self.cluster.base().index;
                 let level = if is_void { Level::Debug } else { Level::Warn };
-                self.event(level, format!("no checkpoint could be made at entry {index}: {why}"));
+                self.event(level, format!("cannot create a checkpoint at entry {index}: {why}"));
             }
             Kept::Differs { index, live, made } => {
                 self.keeping.making = false;
                 let text = format!(
-                    "the state that the log makes at entry {index} (digest {made:016x}) is not the one in memory ({live:016x}): this server \
-                     applies nothing more; start it again"
+                    "the state rebuilt from the log at entry {index} (digest {made:016x}) differs from the \
+                         state in memory ({live:016x}): this server will not apply further entries; restart it"
                 );
                 self.event(Level::Error, text.clone());
                 self.halted = Some(text);
@@ -174,8 +177,8 @@ impl Node {
         }
     }
 
-    /// So much is free on the disk. A server whose disk is about to be full doesn't lead: its followers can go on without it, but not
-    /// under it.
+    /// Handles a disk space report. A server whose disk is almost full must not be the leader: the cluster can continue
+    /// without it, but not with it as the leader.
     fn space(&mut self, space: Space) {
         self.keeping.space = Some(space);
         let free = space.free;
@@ -188,18 +191,22 @@ impl Node {
         let mib = |bytes: u64| bytes >> 20;
         if cramped {
             let text = format!(
-                "the disk has {} MiB left, less than {}: this server leads no more until there is space",
+                "low disk space ({} MiB free, {} MiB required): this server will not be the leader until \
+                     space is freed",
                 mib(free),
                 mib(enough)
             );
             self.event(Level::Warn, text);
         } else {
-            self.event(Level::Info, format!("the disk has {} MiB left: enough to lead", mib(free)));
+            self.event(
+                Level::Info,
+                format!("disk space recovered ({} MiB free): this server can be the leader again", mib(free)),
+            );
         }
         self.cluster.set_room(self.now, !cramped);
     }
 
-    /// What was asked of the reader can't be read now.
+    /// Handles a failed log read.
     pub(super) fn unreadable(&mut self, reading: Reading, holes: &[Hole], what: String) {
         let now = self.now;
         self.damaged(holes, what);
@@ -209,7 +216,7 @@ impl Node {
             }
             Reading::Apply => self.applying.answer(now.tick, Vec::new()),
             Reading::Search(conn) => self.search_failed(conn),
-            // Who waited for it may have gone, and it may stay like this for ever.
+            // The waiting subscribers may have left, and the entries may stay unreadable forever.
             Reading::Items(asked, channel, _) if !self.fanout.put_off(asked, channel) => {}
             Reading::Items(_, (room, _), from) => {
                 let token = self.ask(reading);
@@ -220,7 +227,7 @@ impl Node {
         }
     }
 
-    /// Something in the log can't be read. What others hold is fetched from them.
+    /// Reports corruption in the log. Entries that other servers have are fetched from them.
     pub(super) fn damaged(&mut self, holes: &[Hole], what: String) {
         let what = match what.strip_prefix("damaged: ") {
             Some(_) => what,
@@ -233,16 +240,16 @@ impl Node {
         self.cluster.damaged(self.now, holes);
     }
 
-    /// A checkpoint of the leader takes the place of what this server has applied.
+    /// Replaces the applied state with a checkpoint from the leader.
     fn install(&mut self, id: CheckpointId, members: Entry, state: State) {
         if id.at.index <= self.state.applied() {
-            // Overtaken: the entries came after all.
+            // The checkpoint is obsolete, because the entries arrived in the meantime.
             let (index, taken) = (id.at.index, false);
             return self.effects.push_back(Effect::Keep(KeepJob::Begun { index, taken }));
         }
         self.event(
             Level::Info,
-            format!("a checkpoint of the leader was taken over: the log begins after entry {}", id.at.index),
+            format!("installed a checkpoint from the leader: the log now starts after entry {}", id.at.index),
         );
         if !self.cluster.checkpoint_installed(self.now, id, members) {
             let (index, taken) = (id.at.index, false);
@@ -256,13 +263,14 @@ impl Node {
         self.fanout.reset(rooms.iter().map(|&(room, position, _)| (room, position)));
         let (index, taken) = (id.at.index, true);
         self.effects.push_back(Effect::Keep(KeepJob::Begun { index, taken }));
-        // As at the leader, which made it there: places that are the same everywhere let another go on with a transfer.
+        // Restart the count as the leader did. With checkpoints at the same entries everywhere, another server can
+        // resume a transfer.
         (self.keeping.due, self.keeping.commands) = (None, 0);
         self.effects.push_back(Effect::Seed(rooms));
         self.effects.push_back(Effect::Trim(self.state.trimmed()));
-        // What became of commands in between is in the state now.
+        // The new state contains the outcomes of the skipped commands.
         self.connections.doubt_all(self.now.tick);
-        // So are the rights that readers have lost.
+        // It may also have revoked subscribers' permissions.
         self.review();
     }
 }

@@ -1,11 +1,25 @@
-//! The pure heart: cluster, chat and the sessions of this server's clients in one state machine. [`Node::step`] takes something that
-//! happened, [`Node::poll`] drains what should happen next, [`Node::deadline`] says when it wants to be woken. Mutate, then drain to
-//! the end, then mutate: what belongs together (the entries of a turn, the acknowledgements of a connection) leaves together,
-//! because it is gathered when draining begins. It opens no socket or file, reads no clock, draws no random number but from the
-//! seed that it was given. May call `cluster`, `chat`, `wire` and the shapes of `log`.
+//! The server's sans-IO core: consensus, chat state and client sessions in one state machine. [`Node::step`] takes an
+//! input, [`Node::poll`] returns the resulting effects, and [`Node::deadline`] returns when it needs a timer input.
 //!
-//! Reading order: `seam` (what goes in and out), this file (the turn), `connections` (what is owed to each client), `requests` and `commands` (what clients ask),
-//! `identity` (who speaks, and what they may), `accounts`, `rooms`, `search`, `applying` (from committed entry to acknowledgement and item), `keeping` (checkpoints, damage), `past` (what is remembered of the cluster), `presence` (who is connected), `proposer` (what the leader adds), [`fanout`] (cursors).
+//! After feeding inputs, drain all effects before feeding more. Effects are gathered when draining begins, which
+//! batches the entries of an iteration and the acknowledgements of a connection. The node opens no sockets or files,
+//! reads no clock, and derives all randomness from its seed. It may use `cluster`, `chat`, `wire` and the data types of
+//! `log`.
+//!
+//! Suggested reading order:
+//!
+//! - `seam`: inputs and effects.
+//! - This file: one iteration.
+//! - `connections`: per-client state.
+//! - `requests`, `commands`: client requests.
+//! - `identity`: authentication and authorization.
+//! - `accounts`, `rooms`, `search`: requests on these topics.
+//! - `applying`: from a committed entry to acknowledgements and room events.
+//! - `keeping`: checkpoints and corruption.
+//! - `past`: cluster history.
+//! - `presence`: who is connected.
+//! - `proposer`: what the leader adds.
+//! - [`fanout`]: delivery to subscribers.
 
 mod accounts;
 mod applying;
@@ -53,21 +67,22 @@ use crate::types::{
 };
 use crate::wire::peer::PeerMessage;
 
-/// How long the commit position waits for records to ride along with.
+/// How long a new commit index waits for records to be written with, before it is written alone.
 const COMMIT_ALONE: Span = Span::from_ms(30);
-/// A server that applies nothing for so long although there is something committed (its disk hangs) doesn't serve its clients.
+/// A server that has committed entries but applies none for this long, for example because its disk hangs, stops
+/// serving clients.
 const APPLIES_STUCK: Span = Span::from_ms(500);
 
-/// What the reader was asked for.
+/// The purpose of a pending log read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Reading {
-    /// Entries for another server: for the next append, or because it can't read its own.
+    /// Entries for another server, either for the next append or because its own copy is unreadable.
     Follower(ServerId, ReadPurpose, LogIndex),
-    /// Committed entries to be applied: after a start.
+    /// Committed entries to apply after a restart.
     Apply,
-    /// A room's items for cursors; the fan-out's token.
+    /// Room events for cursors, with the fan-out's token.
     Items(u64, fanout::Channel, ReadFrom),
-    /// Messages that the client of this connection looks for.
+    /// A search by the client of this connection.
     Search(ConnId),
 }
 
@@ -84,16 +99,16 @@ pub struct Node {
     fanout: fanout::Fanout,
     proposer: proposer::Proposer,
     keeping: keeping::Keeping,
-    /// What is kept of the log.
+    /// The retained log range and checkpoints.
     holdings: Holdings,
     applying: applying::Applying,
     questions: requests::Questions,
     searches: BTreeMap<ConnId, search::Searching>,
     desk: accounts::Desk,
     confusables: confusables::Confusables,
-    /// Commands of this server's clients that go to the leader this turn.
+    /// Commands from this server's clients to send to the leader in this iteration.
     commands: Pieces,
-    /// What the leader must know of each of these.
+    /// The stamping metadata of each entry of `commands`.
     facts: Vec<proposer::CommandFacts>,
     acks: BTreeMap<ConnId, Vec<Ack>>,
     readings: BTreeMap<u64, Reading>,
@@ -101,24 +116,24 @@ pub struct Node {
     appended: AppendId,
     persisted: AppendId,
     commit_logged: LogIndex,
-    /// Items that the log writer hasn't been told of.
+    /// The number of room events not yet reported to the log writer.
     items: usize,
-    /// When the commit position goes to the log even if nothing else does.
+    /// When to write the commit index even if there are no records.
     commit_due: Option<Tick>,
     effects: VecDeque<Effect>,
-    /// Something has changed since the effects were gathered.
+    /// Whether anything has changed since effects were last gathered.
     dirty: bool,
-    /// The feature levels that the other servers' programs supported when they were last linked to this one.
+    /// The feature level that each other server supported when it was last connected.
     levels: BTreeMap<ServerId, FeatureLevel>,
-    /// The leader that clients were told of, and whether there is a quorum: believed until it can be known.
+    /// The leader and quorum status last announced to clients. A quorum is assumed until it can be determined.
     told: (Option<ServerId>, bool),
-    /// Since when clients are not served here.
+    /// Since when this server has been unable to serve clients.
     unserved: Option<Tick>,
     touch_at: Tick,
-    /// How far people have read here, until the log knows.
+    /// Read markers from this server's clients that are not applied yet.
     marks: BTreeMap<(AccountId, RoomId), Seq>,
     marks_at: Option<Tick>,
-    /// Why nothing more is applied: an entry that this program doesn't understand.
+    /// Why this server has stopped applying entries, for example one that this binary cannot decode.
     halted: Option<String>,
     stopping: bool,
     stopped: bool,
@@ -130,10 +145,10 @@ pub struct Node {
 }
 
 impl Node {
-    /// A server that has recovered its log.
+    /// Creates a node from its recovered log.
     ///
     /// # Errors
-    /// How the members in the log differ from the configuration.
+    /// Returns a description of the difference if the members in the log do not match the configuration.
     pub fn new(setup: Setup, now: Now) -> Result<Node, String> {
         let Setup { config, me, directory, boot, recovered, state, replaced, seed } = setup;
         let touch_at = now.tick.after(config.chat.touch_interval);
@@ -187,7 +202,7 @@ impl Node {
         })
     }
 
-    /// Takes something that happened.
+    /// Handles one input.
     pub fn step(&mut self, now: Now, input: Input) {
         self.now = now;
         self.dirty = true;
@@ -202,7 +217,7 @@ impl Node {
                 self.tell_all_presence(server);
                 self.announce_auth(server, version);
                 if self.told.0 == Some(server) {
-                    // What was forwarded over the old link may not have arrived.
+                    // Commands forwarded over the old link may have been lost.
                     self.connections.doubt_all(now.tick.after(connections::RESEND_SOON));
                 }
             }
@@ -230,14 +245,14 @@ impl Node {
         }
     }
 
-    /// Takes an act of a client; `bytes` are the act as it stands in the log.
+    /// Handles an operation from a client. `bytes` is the operation in its log encoding.
     pub fn act(&mut self, now: Now, conn: ConnId, act: Numbered<'_>, bytes: &[u8]) {
         self.now = now;
         self.dirty = true;
         self.take_act(conn, act, bytes);
     }
 
-    /// The next thing that should happen; drain to the end before the next step.
+    /// Returns the next effect. Drain all effects before the next step.
     pub fn poll(&mut self) -> Option<Effect> {
         if self.effects.is_empty() && self.dirty {
             self.dirty = false;
@@ -246,7 +261,7 @@ impl Node {
         self.effects.pop_front()
     }
 
-    /// When [`Input::Timer`] should come at the latest.
+    /// Returns the latest time at which [`Input::Timer`] must be delivered.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         if self.dirty || !self.effects.is_empty() || self.applying.has_more() {
@@ -275,45 +290,45 @@ impl Node {
         all.into_iter().flatten().min()
     }
 
-    /// The next whole items for a connection, one behind the other; the connection sends what it can and says so with
-    /// [`Node::taken`]. `None`: nothing now, [`Effect::Deliver`] comes when there is.
+    /// Returns the next whole encoded events for a connection. The connection sends what it can and reports that with
+    /// [`Node::taken`]. After `None`, [`Effect::Deliver`] signals when there is more.
     pub fn pump(&mut self, conn: ConnId) -> Option<&[u8]> {
         self.fanout.offer(conn);
-        // A question to the reader may have come of it.
+        // This may have queued a log read.
         self.dirty |= self.fanout.has_news();
         self.fanout.offered()
     }
 
-    /// The connection has taken `n` bytes of what [`Node::pump`] gave. The rest of the item that was cut into is given back, to be kept
-    /// by the connection and sent before anything else.
+    /// Records that the connection consumed `n` bytes of what [`Node::pump`] returned. Returns the remainder of a
+    /// partly consumed event, which the connection must send before anything else.
     pub fn taken(&mut self, conn: ConnId, n: usize) -> &[u8] {
         self.rest.clear();
         self.fanout.taken(conn, n, &mut self.rest);
-        // A subscription may have come to its end.
+        // A subscription may have ended.
         self.dirty |= self.fanout.has_news();
         &self.rest
     }
 
-    /// Whether the next request of a connection may be handed in now; ask again next turn.
+    /// Returns whether the connection's next request can be accepted now. If not, check again in the next iteration.
     #[must_use]
     pub fn accepts_commands(&self, conn: ConnId, most: usize) -> bool {
         let leads = self.cluster.role() == ReplicaRole::Leader;
         self.connections.has_room(conn, most) && (!leads || self.proposer.has_room(limits::HELD_BYTES_MAX / 2))
     }
 
-    /// Who this server is, for datagrams and handshakes.
+    /// Returns this server's identity for datagrams and handshakes.
     #[must_use]
     pub fn sender(&self) -> SenderIdentity {
         self.cluster.sender()
     }
 
-    /// The replicated state, to be looked at.
+    /// Returns the replicated state.
     #[must_use]
     pub fn state(&self) -> &State {
         &self.state
     }
 
-    /// The replicated log, to be looked at.
+    /// Returns the consensus state, including the replicated log.
     #[must_use]
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
@@ -366,8 +381,8 @@ impl Node {
         }
     }
 
-    /// Lets everything come to rest, then gathers what should happen: appends first, then what depends on nothing, in an order that
-    /// is the same for the same inputs.
+    /// Runs until nothing changes, then gathers the effects in a deterministic order: appends first, then those that
+    /// depend on nothing.
     fn settle(&mut self) {
         let mut records = Vec::new();
         let mut turn = Turn::default();
@@ -400,7 +415,7 @@ impl Node {
             self.send_acks(conn);
         }
         self.deliver();
-        // An answer may have left a command behind.
+        // Handling a response may have queued another command.
         self.dirty = !self.commands.is_empty();
         if self.stopping && !self.stopped && self.cluster.stopped(self.now) {
             self.stopped = true;
@@ -444,8 +459,8 @@ impl Node {
     fn append(&mut self, records: Vec<Record>) {
         let commit = self.cluster.commit();
         if records.is_empty() {
-            // It rides along with records; alone it goes only when there are none for a while, so that a lone message doesn't wake the
-            // writer twice.
+            // The commit index is normally written with records. It is written alone only after a delay, so that a
+            // single message does not wake the writer twice.
             if commit == self.commit_logged {
                 return;
             }
@@ -453,7 +468,7 @@ impl Node {
             if self.now.tick < due {
                 return;
             }
-            // Behind a disk that hangs they would pile up.
+            // These appends would pile up if the disk hangs.
             if self.persisted < self.appended {
                 self.commit_due = Some(self.now.tick.after(COMMIT_ALONE));
                 return;
@@ -497,7 +512,7 @@ impl Node {
                 self.items_read((token, channel, from), (start, before), &items)
             }
             (Reading::Search(conn), ReadAnswer::Found { found, next, .. }) => self.found(conn, &found, next),
-            (_, answer) => panic!("the reader answered another question: {answer:?}"),
+            (_, answer) => panic!("log reader response does not match its request: {answer:?}"),
         }
     }
 
@@ -511,7 +526,7 @@ impl Node {
         self.effects.push_back(Effect::Reply(conn, response));
     }
 
-    /// What cursors have come to: connections with something to send, questions to the reader, ends.
+    /// Emits the fan-out's effects: log reads, ended subscriptions, and connections with something to send.
     fn deliver(&mut self) {
         while let Some(wanted) = self.fanout.next_wanted() {
             self.read_items(wanted.token, wanted.channel, wanted.from);
@@ -531,13 +546,13 @@ impl Node {
             self.proposer.close();
         }
         if self.cluster.leader().is_some() {
-            // Commands that went to another leader, or to none, may be lost.
+            // Commands that were sent to another leader, or dropped for lack of one, may be lost.
             self.connections.doubt_all(self.now.tick);
             self.retry_due();
         }
     }
 
-    /// Asks the clients whose commands may be lost, and whose time has come.
+    /// Sends resend requests to the clients whose deadline has passed.
     fn retry_due(&mut self) {
         while let Some(conn) = self.connections.pop_due(self.now.tick) {
             self.retry(conn);
@@ -545,14 +560,14 @@ impl Node {
     }
 }
 
-/// What a settling node gathers, to be said in the right order.
+/// The results that one iteration collects, to be emitted in the right order.
 #[derive(Default)]
 struct Turn {
-    /// Items for the room index.
+    /// Events for the room index.
     refs: Vec<ItemRef>,
-    /// Effects that come after appends and index.
+    /// Effects that must follow the appends and index updates.
     later: VecDeque<Effect>,
-    /// How many commands were applied.
+    /// The number of commands applied.
     applied: usize,
     /// The sum of their [`Node::extra_cost`].
     extra_cost: usize,

@@ -1,20 +1,20 @@
-//! How much of something anybody may do in a time. What is done counts as time, and nobody may be further ahead of the clock than a burst.
+//! A keyed rate limiter (GCRA). Each action costs time, and a key may run ahead of the clock by at most the burst.
 
 use std::collections::BTreeMap;
 
 use crate::types::{Span, Tick};
 
-/// How many may be remembered before those are forgotten whose time has come.
+/// The number of keys above which expired ones are pruned.
 const KEPT: usize = 64;
 
-/// The pace of each of many.
+/// A rate limiter with a separate budget for each key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Pace<K> {
-    /// How far ahead of the clock each may be.
+    /// How far ahead of the clock a key may run.
     burst: Span,
-    /// Until when each has used up its time.
+    /// The time up to which each key has spent its budget.
     until: BTreeMap<K, Tick>,
-    /// How many were left when some were last forgotten.
+    /// The number of keys that remained after the last pruning.
     left: usize,
 }
 
@@ -24,19 +24,19 @@ impl<K: Ord> Pace<K> {
         Pace { burst, until: BTreeMap::new(), left: 0 }
     }
 
-    /// How long somebody must wait before more; `None` if it may go on now.
+    /// Returns how long the key must wait, or `None` if it may proceed now.
     #[must_use]
     pub fn wait(&self, now: Tick, who: &K) -> Option<Span> {
         let ahead = self.until.get(who).map_or(Span(0), |until| until.since(now));
         (ahead > self.burst).then(|| Span(ahead.0 - self.burst.0))
     }
 
-    /// Somebody begins anew.
+    /// Resets the key's budget.
     pub fn forgive(&mut self, who: &K) {
         self.until.remove(who);
     }
 
-    /// Somebody does what costs so much time.
+    /// Charges `cost` to the key.
     pub fn spend(&mut self, now: Tick, who: K, cost: Span) {
         if cost == Span(0) {
             return;
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_is_ahead_of_the_clock_waits_and_nobody_else() {
+    fn only_a_key_that_exceeds_its_burst_waits() {
         let (second, now) = (Span::from_ms(1000), Tick::from_ms(5000));
         let mut pace = Pace::new(Span::from_ms(2000));
         let mut done = 0;
@@ -63,7 +63,7 @@ mod tests {
             pace.spend(now, "ann", second);
             done += 1;
         }
-        assert_eq!(done, 3, "the burst, and the one that goes beyond it");
+        assert_eq!(done, 3, "the burst, plus the action that exceeds it");
         assert_eq!(pace.wait(now, &"ann"), Some(second));
         assert_eq!(pace.wait(now, &"bob"), None);
         assert_eq!(pace.wait(now.after(second), &"ann"), None);
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn those_whose_time_has_come_are_forgotten() {
+    fn prunes_expired_keys() {
         let mut pace = Pace::new(Span(0));
         for n in 0..10_000u64 {
             pace.spend(Tick(n * 1000), n, Span(5000));

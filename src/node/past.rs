@@ -1,5 +1,5 @@
-//! What this server remembers of its cluster: who led, who was away, how much was written. It is kept in memory, within limits. Other servers
-//! may remember it otherwise, for each saw it from where it stands.
+//! Cluster history as this server observed it: leaders, outages and write activity. It is kept in memory and is
+//! bounded. Other servers may have observed a different history.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -13,24 +13,24 @@ use crate::limits;
 use crate::talk::{Answer, Code, Doing, Happening, Past, Sample, Shift};
 use crate::types::{AppendId, ConnId, LogIndex, Now, RingPosition, ServerId, Span, Tick};
 
-/// How often it looks at the others while the leader stays the same.
+/// How often peer status is polled while the leader stays the same.
 const LOOK: Span = Span::from_ms(100);
-/// Whoever is back so soon was hardly away: a link broke, and was made again.
+/// An absence shorter than this is just a reconnect of the link, and is not recorded.
 const FLICKER: Span = Span::from_ms(300);
-/// A leader may be replaced before it is noticed that it is gone, but not by more than this.
+/// A leader may be replaced before its failure is detected, but by no more than this.
 const NOTICED_LATE: Span = Span::from_ms(5_000);
 
-/// How the cluster is, as this server sees it now.
+/// This server's current view of the cluster.
 struct View {
     me: ServerId,
-    /// What this server does when it doesn't lead.
+    /// This server's activity when it is not the leader.
     own: Doing,
     leader: Option<ServerId>,
     commit: LogIndex,
     others: Vec<Sight>,
-    /// Whether the leader before has just handed over.
+    /// Whether the previous leader has just transferred leadership.
     was_handed_over: bool,
-    /// The places on the ring.
+    /// The ring position of each server.
     ring: BTreeMap<ServerId, RingPosition>,
 }
 
@@ -39,32 +39,32 @@ pub(super) struct Memory {
     since_ms: u64,
     looked_at: Option<Tick>,
     leader: Option<ServerId>,
-    /// The last server that led, also while nobody does.
+    /// The most recent leader. Unlike `leader`, it stays set while there is none.
     last_leader: Option<ServerId>,
-    /// When there was another leader, or none any more.
+    /// When the leader last changed or was lost.
     turned_at: Tick,
     servers: BTreeMap<ServerId, Seen>,
     changes: VecDeque<Shift>,
     events: VecDeque<Event>,
     samples: VecDeque<Sample>,
-    /// Who wanted that server to lead, and when.
+    /// The last requested leadership transfer: target, requester and time.
     wanted: Option<(ServerId, String, Tick)>,
     /// The write that is being timed.
     writing: Option<(AppendId, Tick)>,
-    /// Since the last sample.
+    /// The number of timed writes since the last sample.
     writes: u64,
     write_time: Span,
     sampled_at: Tick,
-    /// Messages that were acknowledged then.
+    /// The number of acknowledged messages at the last sample.
     acknowledged: u64,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Seen {
     does: Doing,
-    /// Since when nothing is heard of it.
+    /// Since when the server has been unreachable.
     gone_at: Option<Tick>,
-    /// The entry with which it has all that it had missed.
+    /// The index that it must reach to have caught up.
     wants: Option<LogIndex>,
 }
 
@@ -79,12 +79,12 @@ struct Event {
 enum What {
     Started,
     Gone {
-        /// It had said that it would stop.
+        /// Whether it announced its shutdown.
         was_stopped: bool,
         led: bool,
-        /// Who leads in its place, and how long nobody did.
+        /// Its successor as leader, and how long there was no leader.
         heir: Option<(ServerId, Span)>,
-        /// How many servers more there were than a majority.
+        /// How many more servers were reachable than a majority needs.
         spare: i64,
     },
     Back {
@@ -92,27 +92,27 @@ enum What {
         missed: u64,
         has_all: bool,
     },
-    /// Another leads, though this one is still there.
+    /// Another server became the leader while this one was still reachable.
     Passed {
         to: ServerId,
-        /// It has handed over, for this reason if that is known.
+        /// Set if leadership was transferred. Contains the reason, if that is known.
         why: Option<String>,
         pause: Span,
     },
 }
 
 impl Memory {
-    /// Whether it is time to look at the others.
+    /// Returns whether it is time to poll peer status.
     fn is_due(&self, now: Tick, leader: Option<ServerId>) -> bool {
         leader != self.leader || self.looked_at.is_none_or(|at| now.since(at) >= LOOK)
     }
 
-    /// An append goes to the disk.
+    /// Starts timing an append, unless one is already being timed.
     pub fn writes(&mut self, now: Tick, id: AppendId) {
         self.writing.get_or_insert((id, now));
     }
 
-    /// All appends up to this one are on the disk.
+    /// Records that all appends up to `id` are durable.
     pub fn wrote(&mut self, now: Tick, id: AppendId) {
         if let Some((_, since)) = self.writing.take_if(|(timed, _)| *timed <= id) {
             self.writes += 1;
@@ -151,7 +151,7 @@ impl Memory {
         }
     }
 
-    /// Notices whether another server has come, gone, or caught up.
+    /// Records whether a peer has disappeared, returned or caught up.
     fn look_at(&mut self, now: Now, view: &View, other: &Sight, spare: i64) {
         let server = other.server;
         let first = Seen { does: Doing::Silent, gone_at: Some(now.tick), wants: None };
@@ -165,7 +165,7 @@ impl Memory {
             }
             (Some(gone_at), Some((last, said_at))) if other.is_here && (is_new || said_at > gone_at) => {
                 seen.gone_at = None;
-                // What is on its way to every follower isn't missing.
+                // Entries that are still in flight to every follower do not count as missed.
                 let missed = view.commit.0.saturating_sub(last.0);
                 let is_behind = missed > limits::CAUGHT_UP_ENTRIES || (missed > 0 && !is_new);
                 seen.wants = is_behind.then_some(view.commit);
@@ -191,7 +191,7 @@ impl Memory {
         }
     }
 
-    /// A server is gone.
+    /// Records that a server has disappeared.
     fn lose(&mut self, now: Now, other: &Sight, spare: i64) {
         let (server, was_stopped) = (other.server, other.is_stopping);
         let before = self.events.iter_mut().rev().find(|event| event.server == server);
@@ -207,7 +207,7 @@ impl Memory {
         self.push(now, server, What::Gone { was_stopped, led, heir: None, spare });
     }
 
-    /// There is another leader, or none any more.
+    /// Records that the leader has changed or was lost.
     fn turn(&mut self, now: Now, view: &View) {
         let pause = if self.leader.is_none() { now.tick.since(self.turned_at) } else { Span(0) };
         (self.leader, self.turned_at) = (view.leader, now.tick);
@@ -215,7 +215,7 @@ impl Memory {
         let Some(old) = self.last_leader.replace(leader).filter(|old| *old != leader) else { return };
         let of_old = self.events.iter_mut().rev().find(|event| event.server == old);
         if let Some(Event { what: What::Gone { led: true, heir, .. }, .. }) = of_old {
-            // Who took over from an heir that went, too, is told of the heir.
+            // Keep the first successor. If that one fails too, its own event names the next.
             heir.get_or_insert((leader, pause));
             return;
         }
@@ -223,10 +223,10 @@ impl Memory {
         let is_fresh = |at: Tick| now.tick.since(at) < NOTICED_LATE;
         let wanted = self.wanted.take().filter(|(to, _, at)| *to == leader && is_fresh(*at));
         let why = match wanted {
-            Some((_, who, _)) => format!(" because {who} asked"),
-            None if is_stopping => " because it stops".to_string(),
+            Some((_, who, _)) => format!(" at the request of {who}"),
+            None if is_stopping => " before shutting down".to_string(),
             None if !view.was_handed_over => String::new(),
-            None if view.ring.get(&leader) > view.ring.get(&old) => ", which is higher on the ring".to_string(),
+            None if view.ring.get(&leader) > view.ring.get(&old) => ", which has a higher ring position".to_string(),
             None => String::new(),
         };
         let why = (!why.is_empty() || view.was_handed_over).then_some(why);
@@ -240,7 +240,7 @@ impl Memory {
         self.events.push_back(Event { at, server, what });
     }
 
-    /// Notes what a server does, if that is new.
+    /// Records a server's activity if it has changed.
     fn does(&mut self, now: Now, server: ServerId, does: Doing) {
         let is_known = self.changes.iter().any(|change| change.server == server);
         let seen = self.servers.entry(server).or_insert(Seen { does, gone_at: None, wants: None });
@@ -255,7 +255,7 @@ impl Memory {
         }
     }
 
-    /// The changes since a time, and before them that of each server which was in force then.
+    /// Returns the changes since a time, preceded by the last earlier change of each server.
     fn changes_since(&self, since_ms: u64) -> VecDeque<Shift> {
         let mut older = BTreeSet::new();
         let mut changes = VecDeque::new();
@@ -267,7 +267,7 @@ impl Memory {
         changes
     }
 
-    /// Measures what was done since the last time, if that is long enough ago.
+    /// Takes a sample of throughput and write latency, if one is due.
     fn sample(&mut self, now: Now, acknowledged: u64) {
         let passed = now.tick.since(self.sampled_at);
         if passed < limits::PAST_SAMPLE {
@@ -289,7 +289,7 @@ impl Memory {
 }
 
 impl Node {
-    /// Looks at what has changed around this server.
+    /// Updates the cluster history.
     pub(super) fn remember(&mut self) {
         let leader = self.cluster.leader();
         if !self.memory.is_due(self.now.tick, leader) {
@@ -309,7 +309,7 @@ impl Node {
         self.memory.sample(self.now, self.counted.acknowledged());
     }
 
-    /// What this server remembers since a time.
+    /// Returns the cluster history since a time.
     #[must_use]
     pub fn past(&self, asked_ms: u64) -> Past {
         let Memory { since_ms, samples, events, .. } = &self.memory;
@@ -328,33 +328,34 @@ impl Node {
         }
     }
 
-    /// Lets another server lead, because somebody wants it.
+    /// Handles a request to transfer leadership.
     pub(super) fn hand_over(&mut self, conn: ConnId, id: u64, to: ServerId) {
         if let Err(code) = self.may(conn, Wish::Steer) {
             return self.refuse(conn, id, code);
         }
-        // Older servers don't know that somebody may choose.
+        // Older servers do not support choosing the leader.
         if self.state.level() < ACCOUNTS {
             let text = self.held_back(ACCOUNTS);
             return self.reply(conn, Answer::Refused { id, code: Code::NotYet, text });
         }
         let text = match self.cluster.leader() {
-            Some(leader) if leader != self.me => format!("{leader} leads: ask it"),
+            Some(leader) if leader != self.me => format!("this server is not the leader; send the request to {leader}"),
             _ if self.now.tick.since(self.memory.turned_at) < limits::HAND_OVER_REST => {
-                format!("the lead has just changed; try again in {} seconds", limits::HAND_OVER_REST.as_ms() / 1000)
+                format!("the leader has just changed; try again in {} seconds", limits::HAND_OVER_REST.as_ms() / 1000)
             }
             _ => {
                 let who = match self.person(conn) {
                     Person::Account(account, _) => account.name.shown.to_string(),
                     Person::Operator => "an operator".to_string(),
-                    Person::Agent | Person::Guest => "somebody".to_string(),
+                    Person::Agent | Person::Guest => "a user".to_string(),
                 };
-                if self.cluster.hand_over(self.now, to, &format!("{who} asked")) {
+                if self.cluster.hand_over(self.now, to, &format!("requested by {who}")) {
                     self.memory.wanted = Some((to, who, self.now.tick));
                     return self.reply(conn, Answer::Done { id });
                 }
                 format!(
-                    "{to} can't take over now: it must be there, have all entries and reach the others, and nobody else may be taking over"
+                    "cannot transfer leadership to {to}: it must be reachable, up to date and connected to \
+                         the other servers, and no other transfer may be in progress"
                 )
             }
         };
@@ -363,43 +364,43 @@ impl Node {
 }
 
 impl std::fmt::Display for What {
-    /// In a sentence or two, without the server's name.
+    /// Describes the event in a few sentences, without the server's name.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            What::Started => f.write_str("Was started. It doesn’t know what happened before."),
+            What::Started => f.write_str("Started. Earlier history is not available."),
             What::Gone { was_stopped, led, heir, spare } => {
-                f.write_str(if *was_stopped { "Was stopped. " } else { "Went silent. " })?;
+                f.write_str(if *was_stopped { "Shut down. " } else { "Became unreachable. " })?;
                 match heir {
-                    Some((heir, pause)) => write!(f, "{heir} leads, after {} without a leader. ", took(*pause))?,
-                    None if *led => f.write_str("It led, and nobody does since. ")?,
-                    None if *spare >= 0 => f.write_str("It only followed, so nothing changed. ")?,
+                    Some((heir, pause)) => write!(f, "{heir} became the leader after {} without one. ", took(*pause))?,
+                    None if *led => f.write_str("It was the leader, and no new leader has been elected. ")?,
+                    None if *spare >= 0 => f.write_str("It was a follower, so service was not affected. ")?,
                     None => {}
                 }
                 match spare {
-                    ..0 => f.write_str("Nothing new is stored until another server is back."),
-                    0 => f.write_str("No other server may fail."),
-                    1 => f.write_str("One more may fail."),
-                    more => write!(f, "{more} more may fail."),
+                    ..0 => f.write_str("No new messages can be stored until another server is back."),
+                    0 => f.write_str("The cluster cannot tolerate another failure."),
+                    1 => f.write_str("The cluster can tolerate 1 more failure."),
+                    more => write!(f, "The cluster can tolerate {more} more failures."),
                 }
             }
-            What::Back { away, missed: 0, .. } => write!(f, "Came back after {}. It had missed nothing.", took(*away)),
+            What::Back { away, missed: 0, .. } => write!(f, "Reconnected after {}. It missed no entries.", took(*away)),
             What::Back { away, missed, has_all } => {
                 let entries = if *missed == 1 { "the entry".to_string() } else { format!("the {missed} entries") };
-                let (verb, had) = if *has_all { ("fetched", "had ") } else { ("fetches", "") };
-                write!(f, "Came back after {} and {verb} {entries} that it {had}missed.", took(*away))
+                let (verb, had) = if *has_all { ("fetched", "had ") } else { ("is fetching", "") };
+                write!(f, "Reconnected after {} and {verb} {entries} that it {had}missed.", took(*away))
             }
             What::Passed { to, why, pause } => {
                 match why {
-                    None => write!(f, "Leads no more: {to} does."),
-                    Some(why) => write!(f, "Handed the lead to {to}{why}."),
+                    None => write!(f, "Lost leadership to {to}."),
+                    Some(why) => write!(f, "Transferred leadership to {to}{why}."),
                 }?;
-                write!(f, " The pause was {}.", took(*pause))
+                write!(f, " Time without a leader: {}.", took(*pause))
             }
         }
     }
 }
 
-/// A time in the largest unit that tells something.
+/// Formats a duration in the largest unit that is still informative.
 fn took(span: Span) -> String {
     match span.as_ms() {
         0 => "less than 1 ms".to_string(),

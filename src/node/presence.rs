@@ -1,5 +1,5 @@
-//! Who is connected, at whichever server. The servers tell each other what has changed, and all of it when a link comes up. Nothing of it is in
-//! the log: of a server that is away, nobody is there.
+//! Tracks which users are connected to any server. Servers send each other changes, and the full set when a link comes
+//! up. Presence is not in the log: the users of an unreachable server count as offline.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,23 +12,24 @@ use crate::limits;
 use crate::types::{ConnId, ServerId, SessionId, Tick};
 use crate::wire::peer::PeerMessage;
 
-/// Names as they are compared.
+/// Case-folded names.
 type Names = BTreeSet<Arc<str>>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Presence {
-    /// The name under which each session here was counted.
+    /// The name under which each local session was counted.
     counted: BTreeMap<SessionId, Arc<str>>,
-    /// How many sessions here have each name; never 0.
+    /// The number of local sessions with each name. Never 0.
     here: BTreeMap<Arc<str>, u32>,
-    /// The names at the other servers that are linked.
+    /// The names at each other server that is connected.
     elsewhere: BTreeMap<ServerId, Names>,
-    /// When changes may be told next.
+    /// The earliest time for the next update.
     rests_until: Tick,
 }
 
 impl Presence {
-    /// Counts a session under the name that it has now, if it is here. Gives the names that may have come or gone.
+    /// Counts a session under its current name, or removes it if `name` is `None`. Returns the names whose presence may
+    /// have changed.
     fn count(&mut self, session: SessionId, name: Option<Arc<str>>) -> [Option<Arc<str>>; 2] {
         let before = match &name {
             Some(name) => self.counted.insert(session, Arc::clone(name)),
@@ -50,7 +51,7 @@ impl Presence {
 }
 
 impl Node {
-    /// When the others are to be told who has come and gone.
+    /// Returns when the next presence update must be sent.
     pub(super) fn presence_due(&self) -> Option<Tick> {
         (!self.connections.moved.is_empty()).then_some(self.presence.rests_until)
     }
@@ -73,18 +74,18 @@ impl Node {
         self.effects.extend(links.into_iter().map(|server| Effect::Peer(server, message.clone())));
     }
 
-    /// The name of a session, if it is connected to this server.
+    /// Returns the name of a session if it is connected to this server.
     fn name_here(&self, session: SessionId) -> Option<Arc<str>> {
         self.connections.of_session(session)?;
         self.state.session(session).map(|session| Arc::clone(&session.name.folded))
     }
 
-    /// Whether that server's program knows of it.
+    /// Returns whether that server's binary supports presence.
     fn tells_presence(&self, server: ServerId) -> bool {
         self.levels.get(&server).is_some_and(|level| *level >= ACCOUNTS)
     }
 
-    /// A link has come up: the other side knows nothing.
+    /// Sends the full set of names over a new link.
     pub(super) fn tell_all_presence(&mut self, server: ServerId) {
         self.presence.elsewhere.remove(&server);
         if self.tells_presence(server) {
@@ -103,7 +104,7 @@ impl Node {
         for name in gone {
             names.remove(name);
         }
-        // No server has more clients.
+        // No server can have more clients than this.
         while names.len() > limits::CONNECTIONS_MAX {
             names.pop_last();
         }
@@ -113,16 +114,16 @@ impl Node {
         self.presence.elsewhere.remove(&server);
     }
 
-    /// The people of a room: those who are connected, and those who aren't and may come back.
+    /// Returns a room's members: those who are online, and those who are offline but may return.
     pub(super) fn people_in(&self, asker: ConnId, room: &Room) -> (Vec<String>, Vec<String>) {
-        // Version 1 has one list, of all who have joined.
+        // Protocol version 1 has a single list of everyone who has joined.
         if self.connections.get(asker).is_some_and(|connection| connection.codec == Some(Codec::Native(1))) {
             return (self.state.users_in(room.id), Vec::new());
         }
         let uncounted = self.connections.moved.iter().filter_map(|session| self.name_here(*session)).collect();
         let alive: Vec<ServerId> =
             self.cluster.sights().filter(|sight| sight.is_here).map(|sight| sight.server).collect();
-        // A server of an earlier release doesn't tell who is there.
+        // Servers of earlier releases do not report presence.
         let is_told = alive.iter().all(|server| self.tells_presence(*server));
         let others: Vec<&Names> =
             alive.iter().filter_map(|server| self.presence.elsewhere.get(server)).chain([&uncounted]).collect();
@@ -137,7 +138,7 @@ impl Node {
         (here, away)
     }
 
-    /// The names of those who are connected here, and of those that another server has named.
+    /// Returns the names of the users connected to the given server, as far as this server knows.
     #[must_use]
     pub fn present(&self, at: ServerId) -> Vec<Arc<str>> {
         if at == self.me {

@@ -1,6 +1,6 @@
-//! What a leader does with commands: it holds them until it may propose, stamps them with Lamport time, clock and log age, and proposes
-//! what only the leader may: releases and expiries that are due, the settings, retention, and the feature level. On a server that doesn't
-//! lead it holds nothing.
+//! The leader's handling of commands. It queues them until it can propose, and stamps them with Lamport time,
+//! wall-clock time and log age. It also proposes the leader-only commands: due name releases and session expiries,
+//! settings, retention and the feature level. On other servers the queue is empty.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,43 +17,44 @@ use crate::talk::{Act, Auth};
 use crate::types::{Blob, ClientSeq, FeatureLevel, Lamport, LogIndex, Now, Pieces, SessionId, Span, Tick};
 use crate::wire::{command, entry};
 
-/// How many releases and expiries are proposed at once.
+/// The maximum number of name releases and session expiries proposed at once.
 const DUE_MAX: usize = 256;
 
-/// Commands on their way into the log.
+/// Commands that are waiting to be proposed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Proposer {
-    /// While this server leads and has applied the first entry of its term: only then it knows the clocks that it must not fall behind.
+    /// Set while this server is the leader and has applied the first entry of its term. Only then does it know the
+    /// clock values that it must not fall behind.
     stamper: Option<Stamper>,
-    /// Commands that can't be proposed yet, in the order in which they came.
+    /// Commands that cannot be proposed yet, in arrival order.
     held: VecDeque<(Blob, CommandFacts)>,
     held_bytes: usize,
-    /// Payloads between stamping and proposing; empty otherwise.
+    /// Payloads between stamping and proposing. Otherwise empty.
     stamped: Pieces,
 }
 
-/// The entry that was stamped last, as long as other commands may go into it.
+/// The most recently stamped entry, while more commands can be added to it.
 #[derive(Clone, Copy, Debug, Default)]
 struct OpenEntry {
     commands: usize,
     bytes: usize,
 }
 
-/// What must be known of a command to stamp it.
+/// The metadata needed to stamp a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct CommandFacts {
-    /// Its session, and its number there, if it is a session's.
+    /// Its session and sequence number, if it belongs to a session.
     number: Option<(SessionId, ClientSeq)>,
-    /// The highest timestamp that its client had seen.
+    /// The highest Lamport time that its client had seen.
     seen: Lamport,
-    /// Whether it may share an entry with others.
+    /// Whether it can share an entry with other commands.
     shares: bool,
 }
 
 impl CommandFacts {
     pub fn of(command: &Command<'_>) -> CommandFacts {
         let head = command.head();
-        // What makes a room or a session is named after its entry, and so has one of its own.
+        // A new room or session takes its id from the entry's index, so its command needs its own entry.
         let (seen, shares) = match command {
             Command::Open(open) => (open.lamport, false),
             Command::Account(_) => (Lamport(0), false),
@@ -72,24 +73,25 @@ struct Stamper {
     stamp: Stamp,
     /// When the log's age was last advanced.
     aged: Tick,
-    /// The last release, expiry or setting that was proposed: no more before it is applied.
+    /// The index of the last leader-only command. No more are proposed until it is applied.
     proposed: LogIndex,
 }
 
 impl Proposer {
-    /// Whether a command of so many bytes can be held.
+    /// Returns whether a command of this size fits in the queue.
     pub fn has_room(&self, bytes: usize) -> bool {
         self.held_bytes + bytes <= limits::HELD_BYTES_MAX
     }
 
-    /// Holds a command until [`work`](Proposer::work). Only what every replica can read enters the log: `facts` is what was read of it.
+    /// Queues a command until [`work`](Proposer::work). `facts` comes from decoding it, which ensures that only
+    /// commands that every replica can decode enter the log.
     pub fn hold(&mut self, command: Blob, facts: CommandFacts) {
         self.held_bytes += command.len();
         self.held.push_back((command, facts));
     }
 
-    /// As [`hold`](Proposer::hold), of a command from another server. What can't be read, isn't another's to give, or not every server can
-    /// apply yet is dropped: its client will be asked again.
+    /// Like [`hold`](Proposer::hold), for a command from another server. It is dropped if it is malformed, leader-only,
+    /// or not yet supported by all servers. Its client will be asked to resend.
     pub fn hold_forwarded(&mut self, command: Blob, level: FeatureLevel) {
         let facts = match command::decode(&command) {
             Ok(Command::Act(act)) if act.act.level() > level => return,
@@ -100,13 +102,13 @@ impl Proposer {
         self.hold(command, facts);
     }
 
-    /// This server doesn't lead: nothing is held, the clients send again.
+    /// Drops the queue after losing leadership. Clients will resend.
     pub fn close(&mut self) {
         *self = Proposer::default();
     }
 
-    /// Proposes what it may, several commands in an entry. `supported` is the feature level that every server's program supports. `auth` is
-    /// the mode to replicate. Whether it proposed anything.
+    /// Proposes as many commands as possible, batched into entries. `supported` is the feature level that all servers
+    /// support, and `auth` is the mode to replicate. Returns whether anything was proposed.
     pub fn work(
         &mut self,
         now: Now,
@@ -124,7 +126,7 @@ impl Proposer {
         let clock = state.clock();
         let stamper = self.stamper.get_or_insert(Stamper { stamp: clock, aged: now.tick, proposed: LogIndex(0) });
         let mut worked = false;
-        // All that there is room for, stamped in one piece of memory, and many to an entry.
+        // Stamp as many commands as fit into one buffer, with many commands per entry.
         let (room, mut taken) = (cluster.room_for_proposals(), 0);
         let mut open = OpenEntry::default();
         let bytes_max = entry_bytes_max(config);
@@ -132,7 +134,7 @@ impl Proposer {
             && let Some((bytes, facts)) = self.held.pop_front()
         {
             self.held_bytes -= bytes.len();
-            // The server that its client speaks to gets to the outcome by itself.
+            // Skip duplicates. The client's server finds the outcome in its own state.
             let is_applied = |(session, seq)| state.session(session).is_some_and(|session| seq <= session.last);
             if facts.number.is_some_and(is_applied) {
                 continue;
@@ -184,19 +186,19 @@ impl Proposer {
         worked
     }
 
-    /// When something will be due that the leader must propose.
+    /// Returns when the next leader-only command is due.
     pub fn deadline(&self, config: &Config, state: &State, holdings: &Holdings) -> Option<Tick> {
         let stamper = self.stamper.as_ref().filter(|stamper| state.applied() >= stamper.proposed)?;
         let trim = next_trim(config.log.retention, holdings, state);
         let due_ms = state.next_due().into_iter().chain(trim).min()?;
         let wait = Span::from_ms(due_ms.saturating_sub(stamper.stamp.age_ms));
-        // Age advances by a bounded step a time, so the clock must be looked at that often.
+        // The log age advances by a bounded step, so the clock must be read at least that often.
         Some(stamper.aged.after(wait.min(limits::AGE_STEP_MAX).max(Span::from_ms(10))))
     }
 }
 
 impl OpenEntry {
-    /// Whether one more command may go into it.
+    /// Returns whether another command fits in this entry.
     fn takes(self, bytes: usize, bytes_max: usize) -> bool {
         (1..limits::ENTRY_COMMANDS_MAX).contains(&self.commands) && self.bytes + bytes <= bytes_max
     }
@@ -205,13 +207,13 @@ impl OpenEntry {
 impl Stamper {
     fn age(&mut self, now: Tick) {
         let step = now.since(self.aged).min(limits::AGE_STEP_MAX);
-        // What is less than a millisecond is kept for the next time.
+        // Carry fractions of a millisecond over to the next call.
         self.stamp.age_ms += step.as_ms();
         self.aged = if step == limits::AGE_STEP_MAX { now } else { self.aged.after(Span::from_ms(step.as_ms())) };
     }
 
-    /// The stamp of the next command, whose client had seen that timestamp. Whether it is the one that the command has anyway if it stands in
-    /// the entry of the one before.
+    /// Advances the stamp for a command whose client had seen the Lamport time `seen`. Returns whether the result
+    /// equals the implicit stamp that the command would get in the previous command's entry.
     fn stamp(&mut self, now: Now, seen: Lamport) -> bool {
         let before = self.stamp;
         self.age(now.tick);
@@ -224,7 +226,8 @@ impl Stamper {
     }
 }
 
-/// Bytes of commands that share an entry. Segments so small that it matters are for tests.
+/// Returns the size limit for commands that share an entry. The segment size lowers it only in tests with tiny
+/// segments.
 fn entry_bytes_max(config: &Config) -> usize {
     let part = usize::try_from(config.log.segment_size / 8).unwrap_or(usize::MAX);
     part.min(limits::ENTRY_COMMANDS_BYTES_MAX)
@@ -237,15 +240,16 @@ fn settings(config: &Config) -> Settings {
     }
 }
 
-/// The checkpoints at which something could be given up that is shown yet, ascending. What this server hasn't applied can't be: a
-/// command for it would come to less than it asks for, and be proposed again.
+/// Returns the checkpoints that retention could advance to, in ascending order. Those beyond the applied index are
+/// excluded: such a command would trim less than requested, and be proposed again.
 fn marks<'a>(holdings: &'a Holdings, state: &State) -> impl DoubleEndedIterator<Item = &'a Mark> {
     let (trimmed, applied) = (state.trimmed(), state.applied());
     let fits = move |mark: &&Mark| trimmed < mark.index && mark.index <= applied;
     holdings.marks.iter().filter(fits)
 }
 
-/// Up to where entries are to be given up at that log age, if that is more than was before. Only what is in a checkpoint can be.
+/// Returns the index to trim to at this log age, if it is beyond the last trim. Only entries covered by a checkpoint
+/// can be trimmed.
 fn trim_due(retention: Retention, holdings: &Holdings, age_ms: u64, state: &State) -> Option<LogIndex> {
     let mut newest_first = marks(holdings, state).rev();
     let mark = match retention {
@@ -256,8 +260,8 @@ fn trim_due(retention: Retention, holdings: &Holdings, age_ms: u64, state: &Stat
     mark.map(|mark| mark.index)
 }
 
-/// The log age at which [`trim_due`] next has something because of age. Because of size it has something only when the holdings
-/// change, and then the node works anyway.
+/// Returns the log age at which age-based retention is next due in [`trim_due`]. Size-based retention becomes due only
+/// when the retained log changes, which wakes the node anyway.
 fn next_trim(retention: Retention, holdings: &Holdings, state: &State) -> Option<u64> {
     let Retention::Age(span) = retention else { return None };
     let ages = marks(holdings, state).map(|mark| mark.age_ms.saturating_add(span.as_ms()));

@@ -50,7 +50,7 @@ impl Rejections {
 }
 
 impl Node {
-    /// Records a rejection if the answer reports one.
+    /// Records a credential rejection if the response reports one.
     pub(super) fn trace_refusal(&mut self, conn: ConnId, answer: &Answer) {
         let (Answer::Refused { code, .. } | Answer::OpenRefused { code, .. }) = answer else { return };
         let kind = match code {

@@ -1,5 +1,6 @@
-//! What clients ask, and how it is answered: sessions, commands, looking around, subscriptions. Questions that must not be answered
-//! from the past wait until a majority has confirmed the leader, and until this server has applied what was committed then.
+//! Dispatches client requests: sessions, commands, queries and subscriptions. Queries that must not return stale data
+//! use the read index: they wait until a majority has confirmed the leader, and this server has applied everything that
+//! was committed at that point.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,19 +25,19 @@ use crate::talk::{
 use crate::types::{ConnId, Lamport, LogIndex, Origin, RoomId, Seq, ServerId, SessionId, Span, Tick};
 use crate::wire::{auth, command};
 
-/// How long a question that nobody could answer rests before it is asked again.
+/// How long to wait before retrying a query for which no leader could be confirmed.
 const ASK_AGAIN: Span = Span::from_ms(250);
 
-/// Rooms in one answer: with the longest names and topics they fill half a frame.
+/// The number of rooms per response. With the longest names and topics they fill half a frame.
 const ROOMS_PER_PAGE: usize =
     limits::CLIENT_FRAME_BYTES_MAX / 2 / (limits::TOPIC_BYTES_MAX + limits::DIRECT_NAME_BYTES_MAX + 64);
 
-/// A question whose answer must know everything that was committed when it was asked.
+/// A query whose response must reflect everything that was committed when it arrived.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Question {
     Lookup {
         id: u64,
-        /// As it is compared.
+        /// Case-folded.
         name: Arc<str>,
     },
     Subscribe {
@@ -49,41 +50,40 @@ pub(super) enum Question {
         session: SessionId,
         secret: [u8; 16],
     },
-    /// By somebody who may not, as far as this server knows.
+    /// An open that this server's possibly stale state does not authorize.
     Open(Box<Open>),
     Identify(KeyId),
     Account(Box<Deferred>),
 }
 
-/// The questions that wait.
+/// The queries that are waiting.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Questions {
-    /// For the leader to be confirmed, by the token of the question to the cluster.
+    /// Waiting for the leader to be confirmed, keyed by the token of the read index request.
     asked: BTreeMap<u64, (ConnId, Question)>,
-    /// For this index to be applied.
+    /// Waiting for this index to be applied.
     confirmed: BTreeMap<(LogIndex, u64), (ConnId, Question)>,
-    /// Sessions that a connection wants to go on with, to be asked for again: nobody could confirm a leader. What it wanted last is all that
-    /// counts.
+    /// Attach requests to retry because no leader could be confirmed. Only a connection's latest request is kept.
     again: BTreeMap<ConnId, (SessionId, [u8; 16])>,
-    /// When.
+    /// When to retry them.
     again_at: Option<Tick>,
-    /// Also of cancelled reads for which the cluster still waits.
+    /// Includes canceled reads that the consensus module is still waiting for.
     slots: ReadSlots,
 }
 
 impl Questions {
-    /// How many wait to be answered.
+    /// Returns the number of waiting queries.
     pub fn len(&self) -> usize {
         self.slots.used()
     }
 
-    /// When some are to be asked again.
+    /// Returns when the next retry is due.
     pub fn deadline(&self) -> Option<Tick> {
         self.again_at
     }
 
-    /// The connection has said since what it wants of that room. What it wanted before must not come true later: a question that waits may
-    /// be answered behind one that was asked after it.
+    /// Cancels a waiting subscribe that a newer request for the same room supersedes. Otherwise it could complete after
+    /// the newer request and override it.
     fn forget_subscribe(&mut self, conn: ConnId, room: RoomId) {
         let is_outdated = |(of, question): &(ConnId, Question)| {
             *of == conn && matches!(question, Question::Subscribe { room: wanted, .. } if *wanted == room)
@@ -99,8 +99,8 @@ impl Questions {
     }
 }
 
-/// Returns the id of a request that reads replicated data at once. Lookups and subscriptions may wait for an election
-/// first, and are checked when they are answered.
+/// Returns the id of a request that reads replicated data immediately. Lookups and subscriptions may wait for an
+/// election first, and are checked when they complete.
 fn immediate_read(ask: &Ask) -> Option<u64> {
     match ask {
         Ask::Rooms { id, .. } | Ask::OwnRooms { id } | Ask::Who { id, .. } | Ask::Search { id, .. } => Some(*id),
@@ -117,7 +117,7 @@ impl Node {
             return;
         }
         match ask {
-            // The door knows how the client is written to: `Input::ClientCame`.
+            // The protocol layer handles the hello, and reports the codec with `Input::ClientCame`.
             Ask::Hello { .. } => {}
             Ask::Act(act) => {
                 let mut bytes = Vec::new();
@@ -153,7 +153,7 @@ impl Node {
                 self.fanout.unsubscribe(conn, room);
             }
             Ask::Status { id } => {
-                // Balancers and monitors ask the web door, which has tokens of its own.
+                // Load balancers and monitors use the HTTP API, which has its own tokens.
                 if let Err(code) = self.may(conn, Wish::Look) {
                     return self.refuse(conn, id, code);
                 }
@@ -197,7 +197,7 @@ impl Node {
         let knows_accounts = self.state.level() >= ACCOUNTS;
         match admission::fold_user(name) {
             Ok(name) => {
-                // Agents without another's key have one that nobody can show.
+                // Proxy sessions without a user's key get a key id that no client can present.
                 let key = if is_agent && key == [0; 32] { KeyId::AGENTS } else { auth::key_id(&key) };
                 let secret = auth::secret_hash(&secret);
                 let mut open = Open { name, key, secret, lamport, is_guess: false, origin: Origin(0) };
@@ -217,9 +217,9 @@ impl Node {
     }
 
     fn handle_lookup(&mut self, conn: ConnId, id: u64, name: &str, fresh: bool) {
-        // Everybody knows that there is a record.
+        // The existence of the audit log is public.
         let is_record = name == RECORD;
-        // A question that waits holds no more than a name, however long the one that was asked for.
+        // A waiting query stores only a valid name, however long the requested one was.
         let folded = if is_record { Ok(Name::from(RECORD)) } else { admission::fold_room(name) };
         if let Err(code) = self.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded)) {
             return self.refuse(conn, id, code);
@@ -261,8 +261,8 @@ impl Node {
         if let Err(code) = self.may_read_any(conn) {
             return self.refuse(conn, id, code);
         }
-        // A server that is behind doesn't know the newest rooms: that there is none is said only by one who can know. A
-        // private room takes the same way, or the speed of the answer would tell of it.
+        // A lagging server does not know the newest rooms, so only an up-to-date one may report a room as missing. A
+        // private room takes the same path, or the response time would reveal it.
         if until == Until::Now || (!ends && matches!(self.room_for(conn, room), Ok(None))) {
             self.ask_fresh(conn, Question::Subscribe { id, room, from, ends });
         } else {
@@ -271,7 +271,7 @@ impl Node {
     }
 
     pub(super) fn gone(&mut self, conn: ConnId) {
-        // Whoever it was may come back at another server.
+        // The user may reconnect to another server, so propose read markers soon.
         self.marks_at = self.marks_at.min(Some(self.now.tick.after(limits::MARKS_SOON)));
         self.connections.close(conn);
         self.fanout.forget(conn);
@@ -286,7 +286,7 @@ impl Node {
         self.welcome(conn);
     }
 
-    /// Says where the client is. A stranger finds out that there is a cluster, and nothing else.
+    /// Sends the cluster information. An unauthorized client learns only that there is a cluster.
     fn welcome(&mut self, conn: ConnId) {
         let is_known = self.may(conn, Wish::Look).is_ok();
         let known = |is_known: bool, text: &str| if is_known { text.to_string() } else { String::new() };
@@ -302,22 +302,22 @@ impl Node {
         self.reply(conn, welcome);
     }
 
-    /// Somebody shows a key without opening a session.
+    /// Authenticates a connection with a key, without opening a session.
     fn identify(&mut self, conn: ConnId, key: &KeySecret) {
-        // Without a secret anybody can compute the operator key, so only a direct local connection may use it.
+        // Without a secret anyone can compute the operator key, so only a direct local connection may use it.
         let is_trusted = !self.config.secrets.is_empty() || self.origin_of(conn) == Origin(0);
         if is_trusted && auth::is_operator(&self.config.name, &self.config.secrets, &key.0) {
             self.set_caller(conn, Caller::Operator);
             return self.welcome(conn);
         }
         let id = auth::key_id(&key.0);
-        // Where there are no accounts it makes no difference.
+        // Without accounts the key makes no difference.
         let is_plain = self.state.accounts().is_unused() && self.auth() == Auth::Open;
         if is_plain || self.state.accounts().key(&id).is_some() {
             self.set_caller(conn, Caller::Key(id));
             return self.welcome(conn);
         }
-        // It may have been given a moment ago, at another server.
+        // The key may have just been issued through another server.
         self.ask_fresh(conn, Question::Identify(id));
     }
 
@@ -326,17 +326,17 @@ impl Node {
         self.effects.push_back(Effect::Close(conn));
     }
 
-    /// What was asked or done under that number can't be.
+    /// Rejects the request or operation with this id.
     pub(super) fn refuse(&mut self, conn: ConnId, id: u64, code: Code) {
         self.reply(conn, Answer::Refused { id, code, text: code.to_string() });
     }
 
-    /// The connection doesn't get the session that it wants.
+    /// Rejects a request to open or attach to a session.
     pub(super) fn refuse_session(&mut self, conn: ConnId, code: Code) {
         self.reply(conn, Answer::OpenRefused { code, text: code.to_string() });
     }
 
-    /// Where clients reach the servers.
+    /// Returns the client addresses of all servers.
     pub(super) fn addresses(&self) -> Vec<ServerAddress> {
         let servers = self.config.servers.iter();
         servers
@@ -349,7 +349,7 @@ impl Node {
             .collect()
     }
 
-    /// How this server is.
+    /// Returns this server's status.
     pub(super) fn status_row(&self, asker: ConnId) -> StatusRow {
         let me = self.config.server(self.me);
         StatusRow {
@@ -380,13 +380,13 @@ impl Node {
 
     // --- Sessions -------------------------------------------------------------------------------
 
-    /// Sends the client to the leader if that is how commands are routed. Whether it did. An agent is at home here, and a page
-    /// talks to whichever server it reaches: what they say is forwarded.
+    /// Redirects the client to the leader if the routing mode requires it. Returns whether it did. Proxy sessions and
+    /// the web UI are never redirected: their commands are forwarded.
     pub(super) fn redirect(&mut self, conn: ConnId) -> bool {
         let codec = self.connections.get(conn).map(|connection| connection.codec);
         let stays = matches!(codec, Some(None | Some(Codec::Page)));
         let leads = self.cluster.role() == ReplicaRole::Leader;
-        // A stranger isn't told where the leader is.
+        // Do not reveal the leader's address to an unauthorized client.
         if self.config.routing == Routing::Forward || leads || stays || self.may(conn, Wish::Look).is_err() {
             return false;
         }
@@ -412,7 +412,7 @@ impl Node {
             self.connections.end_opening(conn);
             return self.refuse_session(conn, code);
         }
-        // One session at a time: a connection can't fill the table of sessions, which are kept for long.
+        // Allow one session at a time, so that a connection cannot fill the table of long-lived sessions.
         let connection = self.connections.get(conn);
         let bound = connection.and_then(|connection| connection.bound.as_ref()).map(|bound| bound.session);
         let has_one = bound.is_some_and(|bound| self.state.session(bound).is_some());
@@ -422,7 +422,7 @@ impl Node {
         if has_one || opens_another {
             let code = Code::Busy;
             let text =
-                "this connection has a session, or is opening one: close it before another is opened".to_string();
+                "this connection already has a session or is opening one: close it before opening another".to_string();
             return self.reply(conn, Answer::OpenRefused { code, text });
         }
         self.connections.begin_opening(self.now.tick, conn, opening.clone());
@@ -433,7 +433,7 @@ impl Node {
         self.push_command(&Command::Open(opening));
     }
 
-    /// Goes on with a session that this server knows. Whether it could be told.
+    /// Attaches the connection to an existing session. Returns false if this server cannot decide yet.
     fn attach(&mut self, conn: ConnId, session: SessionId, secret: [u8; 16], fresh: bool) -> bool {
         // Clients start reading as soon as they have their session.
         if !fresh && self.is_replaying() {
@@ -444,14 +444,14 @@ impl Node {
         };
         if known.secret == auth::secret_hash(&secret) {
             if let Err(code) = self.may_enter(conn, &known.key) {
-                // A server that is behind may not know yet that the key has logged in.
+                // A lagging server may not know yet that the key has logged in.
                 if fresh {
                     self.refuse_session(conn, code);
                 }
                 return fresh;
             }
             self.bind(conn, session);
-            // It has been silent: its name may be near release.
+            // The session has been inactive, so its name may be about to be released.
             self.push_command(&Command::Server(ServerCommand::Touch { server: self.me, sessions: vec![session] }));
         } else {
             let is_known = self.may(conn, Wish::Look).is_ok();
@@ -464,22 +464,22 @@ impl Node {
         true
     }
 
-    /// The session speaks on this connection from now on.
+    /// Binds the session to this connection.
     pub(super) fn bind(&mut self, conn: ConnId, session: SessionId) {
         let Some(known) = self.state.session(session) else {
             return;
         };
         let (last, name) = (known.last, known.name.shown.to_string());
         if let Some(old) = self.connections.bind(conn, session) {
-            self.fatal(old, "the session goes on at another connection");
+            self.fatal(old, "the session was resumed on another connection");
         }
-        // What is known of an earlier session of the connection is said before.
+        // Send the acknowledgements of the connection's previous session first.
         self.send_acks(conn);
         self.reply(conn, Answer::Opened { session, last, name });
         self.review_identity(conn);
     }
 
-    /// Commands of a connection may be lost: ask the client to send them again.
+    /// Asks the client to resend, because its commands may be lost.
     pub(super) fn retry(&mut self, conn: ConnId) {
         let Some(door) = self.connections.get(conn) else { return };
         if let Some(opening) = door.opening().cloned() {
@@ -506,7 +506,7 @@ impl Node {
         }
     }
 
-    /// Sends the acknowledgements that were gathered for a connection, in frames that fit.
+    /// Sends the acknowledgements collected for a connection, split to fit into frames.
     pub(super) fn send_acks(&mut self, conn: ConnId) {
         let mut acks = self.acks.remove(&conn).unwrap_or_default();
         while !acks.is_empty() {
@@ -515,7 +515,7 @@ impl Node {
         }
     }
 
-    /// Tells the log which sessions are connected here.
+    /// Records in the log which sessions are connected to this server.
     pub(super) fn touch(&mut self) {
         let sessions: Vec<SessionId> = self.connections.sessions().collect();
         for sessions in sessions.chunks(limits::TOUCH_SESSIONS_MAX) {
@@ -524,11 +524,11 @@ impl Node {
         }
     }
 
-    // --- Questions ------------------------------------------------------------------------------
+    // --- Queries --------------------------------------------------------------------------------
 
     pub(super) fn ask_fresh(&mut self, conn: ConnId, question: Question) {
         let user = self.user_of(conn);
-        // Who waits for what has been missing for long only waits longer.
+        // If the quorum has been missing for a long time, waiting would only delay the response.
         if self.is_quorum_lost() || !self.questions.slots.admits(user) {
             return self.answer(conn, question, false);
         }
@@ -541,7 +541,7 @@ impl Node {
         }
     }
 
-    /// Asks again what nobody could answer, for those who are still there.
+    /// Retries the attach requests that could not be decided, for connections that are still open.
     pub(super) fn ask_again(&mut self) {
         if self.questions.again_at.is_none_or(|at| self.now.tick < at) {
             return;
@@ -569,7 +569,7 @@ impl Node {
         }
     }
 
-    /// Answers the questions for which enough is applied, and all if that has stopped.
+    /// Completes the queries whose read index is applied, or all of them if the quorum is lost.
     pub(super) fn answer_questions(&mut self) {
         let lost = self.is_quorum_lost();
         while let Some(first) = self.questions.confirmed.first_entry()
@@ -605,7 +605,7 @@ impl Node {
             Question::Identify(key) => {
                 let is_of_web = |codec: Option<Codec>| matches!(codec, Some(Codec::Web(_)));
                 let codec = self.connections.get(conn).map(|connection| connection.codec);
-                // The door has let nobody in for it.
+                // The HTTP API has not authenticated this client in any other way.
                 if codec.is_some_and(is_of_web) && self.state.accounts().key(&key).is_none() {
                     return self.refuse(conn, 0, if fresh { Code::LoginNeeded } else { Code::Busy });
                 }
@@ -617,8 +617,8 @@ impl Node {
                 } else if fresh {
                     self.refuse_session(conn, Code::NoSuchSession);
                 } else {
-                    // Nobody can tell whether the session is one. Ask again; if there is no quorum, the client was told so and tries
-                    // elsewhere meanwhile.
+                    // It is unknown whether the session exists, so retry. If there is no quorum, the client has been
+                    // notified and tries other servers in the meantime.
                     self.questions.again.insert(conn, (session, secret));
                     self.questions.again_at.get_or_insert(self.now.tick.after(ASK_AGAIN));
                 }

@@ -16,7 +16,7 @@ use crate::types::{ConnId, Now, Span, Tick};
 pub(super) struct StreamKeys {
     /// A connection has several keys only if it changed its identity between subscriptions.
     by_connection: BTreeMap<ConnId, Vec<KeyId>>,
-    /// None of the keys expires earlier. In milliseconds since 1970.
+    /// The earliest expiry of any of the keys, in Unix milliseconds.
     next_expiry_ms: Option<u64>,
 }
 
@@ -84,7 +84,7 @@ impl Node {
         }
         for conn in self.connections.ids() {
             if self.person(conn) == Person::Operator {
-                self.end_streams(conn, "the cluster secret has changed: connect again");
+                self.end_streams(conn, "the cluster secret has changed: reconnect to authenticate again");
             }
         }
     }

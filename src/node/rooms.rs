@@ -1,4 +1,4 @@
-//! What people are told of rooms, and how far they have read.
+//! Room information for clients, and read markers.
 
 use std::collections::BTreeSet;
 
@@ -10,13 +10,13 @@ use crate::talk::{Privacy, RoomInfo};
 use crate::types::{ConnId, RoomId, Seq};
 
 impl Node {
-    /// What is told of a room to whoever speaks on a connection.
+    /// Returns a room's information as the connection's user sees it.
     pub(super) fn info(&self, conn: ConnId, room: &Room) -> RoomInfo {
         let (marks, group) = (self.state.marks(), room.group.as_deref());
         let is_private = room.privacy() != Privacy::Everybody;
         let person = self.account_on(conn);
         let unread = person.map_or((0, 0), |person| {
-            // Where everybody may come, only those miss something who have been there.
+            // A public room has unread messages only for users who have read it before.
             let seen = marks.of(person, room.id).or(is_private.then_some(Seq(0))).unwrap_or(room.seq);
             (room.seq.0 - seen.0, marks.mentions(person, room.id) as u64)
         });
@@ -34,7 +34,7 @@ impl Node {
         }
     }
 
-    /// Those of a private room's people who have no session there.
+    /// Returns the members of a private room who have no session in it.
     pub(super) fn absent_from(&self, room: &Room) -> Vec<String> {
         let here: BTreeSet<&str> = room.users().collect();
         let names =
@@ -42,7 +42,7 @@ impl Node {
         names.filter(|name| !here.contains(name)).take(limits::WHO_USERS_MAX).map(str::to_string).collect()
     }
 
-    /// Somebody has read so far. It goes into the log with what others have read.
+    /// Records a read marker. Markers are proposed to the log in batches.
     pub(super) fn seen(&mut self, conn: ConnId, room: RoomId, seq: Seq) {
         let Some(person) = self.account_on(conn) else { return };
         if !matches!(self.room_for(conn, room), Ok(Some(_))) || self.marks.len() >= limits::MARKS_MAX {
@@ -53,16 +53,16 @@ impl Node {
         self.marks_at.get_or_insert(self.now.tick.after(limits::MARKS_INTERVAL));
     }
 
-    /// Gives what people have read to the log, again and again until it is applied.
+    /// Proposes the pending read markers, and repeats that until they are applied.
     pub(super) fn log_marks(&mut self) {
         if self.marks_at.is_none_or(|at| self.now.tick < at) {
             return;
         }
         let state = &self.state;
-        // What is beyond the last message was never there.
+        // Clamp markers to the room's last message.
         self.marks.retain(|(person, room), seq| {
             *seq = (*seq).min(state.room(*room).map_or(Seq(0), |room| room.seq));
-            // A marker that apply would drop must not be proposed for ever.
+            // A marker that apply would drop must not be proposed forever.
             let is_storable = state.accounts().get(*person).is_some() && state.marks().has_share(*person, *room);
             is_storable && state.marks().of(*person, *room).unwrap_or_default() < *seq
         });

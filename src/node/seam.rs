@@ -1,4 +1,4 @@
-//! The seam of the node: what goes in, what comes out, what it is made from.
+//! The node's interface: its setup, inputs and effects.
 
 use std::sync::Arc;
 
@@ -13,121 +13,124 @@ use crate::talk::{Answer, Ask};
 use crate::types::{AppendId, Boot, ConnId, DirectoryId, Level, LogIndex, Origin, Position, RoomId, Seq, ServerId};
 use crate::wire::peer::PeerMessage;
 
-/// What a node is made from.
+/// Everything needed to create a node.
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// The cluster's configuration.
     pub config: Arc<Config>,
-    /// Which of its servers this is.
+    /// This server's id.
     pub me: ServerId,
-    /// Its data directory.
+    /// The id of its data directory.
     pub directory: DirectoryId,
-    /// How often that has been started.
+    /// The number of times a server has started with that directory.
     pub boot: Boot,
-    /// What its log holds.
+    /// The recovered log.
     pub recovered: Recovered,
-    /// The state of its last checkpoint; [`State::new`] if there is none.
+    /// The state from the latest checkpoint, or [`State::new`] if there is none.
     pub state: State,
-    /// Whether its directory is new in the place of one that was lost or can't be trusted.
+    /// Whether the directory replaces one that was lost or cannot be trusted.
     pub replaced: bool,
-    /// For whatever is decided at random.
+    /// The seed for all random decisions.
     pub seed: u64,
 }
 
-/// Something that happened.
+/// An input to the node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Input {
-    /// A client has said hello on this connection, which comes from there; the items of its rooms are to be written like this.
+    /// A client sent its hello. Carries the encoding for its room events, and its network.
     ClientCame(ConnId, Codec, Origin),
-    /// The same of an agent of this server, which reads no rooms.
+    /// A proxy session connected. It does not subscribe to rooms.
     AgentCame(ConnId, Origin),
-    /// A client's connection has a request.
+    /// A request from a client.
     Client(ConnId, Ask),
-    /// A client's connection is gone.
+    /// A client's connection was closed.
     ClientGone(ConnId),
-    /// The handshake with a server is done.
+    /// The handshake with a peer completed.
     LinkUp {
-        /// The server.
+        /// The peer.
         server: ServerId,
-        /// Its data directory.
+        /// The id of its data directory.
         directory: DirectoryId,
-        /// How often that has been started.
+        /// The number of times a server has started with that directory.
         boot: Boot,
-        /// The highest version of the peer protocol that both speak.
+        /// The highest peer protocol version that both sides support.
         version: u16,
     },
-    /// The link to a server is gone.
+    /// The link to a peer was closed.
     LinkDown {
-        /// The server.
+        /// The peer.
         server: ServerId,
     },
-    /// A link has brought bytes, but no whole frame yet: what is large takes a while.
+    /// A link received part of a frame. This shows that the peer is alive while a large frame arrives.
     Heard(ServerId),
-    /// A frame of a link.
+    /// A message from a peer.
     Peer(ServerId, PeerMessage),
-    /// A datagram, checked: of our cluster, authentic, not a repetition.
+    /// A verified datagram: it is from this cluster, authentic, and not a replay.
     Datagram(ServerId, DirectoryId, Datagram),
     /// All appends up to this one are durable.
     Persisted(AppendId),
-    /// The reader has an answer.
+    /// A response from the log reader.
     Read(ReadAnswer),
-    /// The housekeeper has something to say.
+    /// A report from the maintenance worker.
     Kept(Kept),
-    /// Whoever knows one of these sees to the cluster from now on.
+    /// The reloaded cluster secrets. A client that knows one of them is an operator.
     Secrets(Vec<Secret>),
-    /// What came of a password.
+    /// The result of a password hash job.
     Hashed(u64, Hashed),
-    /// The deadline has come, or a turn begins without anything else.
+    /// The deadline has passed, or an iteration starts without any other input.
     Timer,
-    /// Stop in good order: hand over leadership, then say [`Effect::Stopped`].
+    /// Shut down gracefully: transfer leadership, then emit [`Effect::Stopped`].
     Stop,
 }
 
-/// Something that should happen. Nothing of this touches the node again.
+/// An action for the server to perform. Performing it never calls back into the node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Effect {
-    /// Hand this to the log writer.
+    /// Pass this to the log writer.
     Append(Append),
-    /// Hand this to the reader, before any later question.
+    /// Add these events to the log reader's index, before any later read.
     Index(Vec<ItemRef>),
-    /// Ask the reader.
+    /// Send this request to the log reader.
     Read(ReadRequest),
-    /// The rooms begin anew at these last positions and numbers, and nothing before is kept: a checkpoint was installed. Before any later question.
+    /// A checkpoint was installed: rooms restart at these last positions and message numbers, and nothing earlier is
+    /// retained. Must precede any later read.
     Seed(Vec<(RoomId, Position, Seq)>),
-    /// What stands in entries up to this one isn't shown any more. Before any later question.
+    /// Hide the contents of entries up to this index. Must precede any later read.
     Trim(LogIndex),
-    /// Something for the housekeeper.
+    /// Pass this job to the maintenance worker.
     Keep(KeepJob),
-    /// Have passwords hashed on another thread, and say with [`Input::Hashed`] what came of it. There are at most `limits::HASHES_MAX` at a time.
+    /// Run a password job on another thread, and report the result with [`Input::Hashed`]. At most `limits::HASHES_MAX`
+    /// are in flight.
     Hash(u64, HashJob),
-    /// Send this to a server, if the link is there.
+    /// Send this to a peer, if its link is up.
     Peer(ServerId, PeerMessage),
-    /// Send this datagram to everybody, or to the one server that it is for.
+    /// Send this datagram to all servers, or to the one that it is addressed to.
     Datagram(Datagram),
-    /// Answer a client.
+    /// Send a response to a client.
     Reply(ConnId, Answer),
-    /// Tell a client what this process has used, which only the system knows: the answer to its question of this id.
+    /// Respond to the query with this id with the resource usage of the process, which only the operating system knows.
     Usage(ConnId, u64),
-    /// The subscriptions of these connections may have something: call [`Node::pump`](crate::node). All of a turn in one, for a message in a
-    /// large room is for thousands.
+    /// These connections may have events to send: call [`Node::pump`](crate::node). There is one such effect per
+    /// iteration, because a message in a large room concerns thousands of connections.
     Deliver(Vec<ConnId>),
-    /// Close the connection once its answers are sent.
+    /// Close the connection after its responses are sent.
     Close(ConnId),
-    /// Something that the operator should read.
+    /// Write a line to the server log.
     Event(Event),
-    /// The node has nothing more to do.
+    /// The node has finished shutting down.
     Stopped,
-    /// The cluster's first entry has come or was found to differ from the configuration: the process must end, with this message.
+    /// The cluster's first entry differs from the configuration. The process must exit with this message.
     Misconfigured(String),
-    /// This directory's word doesn't count any more: the process must begin anew with another, and be filled by the others. In words why.
+    /// This data directory can no longer be trusted. The process must restart with a new one, and fetch the data from
+    /// the other servers. Carries the reason.
     Renounce(String),
 }
 
-/// Something that the operator should read: a line of the log, with its level.
+/// A line for the server log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Event {
-    /// How important it is.
+    /// The severity.
     pub level: Level,
-    /// What happened, in words.
+    /// The message.
     pub text: String,
 }

@@ -1,4 +1,4 @@
-//! Looks for messages in all rooms that whoever asks may read, as far back as the log goes.
+//! Searches the retained messages of all rooms that the client may read.
 
 use std::sync::Arc;
 
@@ -12,10 +12,10 @@ use crate::types::{ConnId, Lamport, LogIndex, RoomId};
 use crate::wire::entry;
 use crate::wire::search::Sought;
 
-/// A search that isn't done.
+/// A search in progress.
 #[derive(Clone, Debug)]
 pub(super) struct Searching {
-    /// By which its client knows it.
+    /// The client's request id.
     id: u64,
     user: User,
     sought: Arc<Sought>,
@@ -24,7 +24,7 @@ pub(super) struct Searching {
 }
 
 impl Node {
-    /// Begins a search. `before` is where an earlier answer ended.
+    /// Starts a search. `before` is where the previous page ended.
     pub(super) fn search(&mut self, conn: ConnId, id: u64, search: &Search, before: Option<Lamport>) {
         let bytes = search.words.iter().chain(&search.user).map(String::len).sum::<usize>();
         if search.words.len() > SEARCH_WORDS_MAX || bytes > SEARCH_WORDS_BYTES_MAX {
@@ -62,8 +62,8 @@ impl Node {
         self.effects.push_back(Effect::Read(ReadRequest::Search { token, sought, end }));
     }
 
-    /// The reader has looked through some of the log. Nobody learns how much there was that they may not read: an answer ends with what they may, or
-    /// with the log.
+    /// Handles a batch of results from the log reader. A page ends only at a readable hit or at the end of the log, so
+    /// the client cannot learn how many matches it may not read.
     pub(super) fn found(&mut self, conn: ConnId, found: &[(RoomId, FoundItem)], next: Option<LogIndex>) {
         let Some(mut searching) = self.searches.remove(&conn) else { return };
         if self.connections.get(conn).is_none() {
@@ -92,7 +92,7 @@ impl Node {
         }
     }
 
-    /// What was found, if whoever asks may read it, and its message still says it.
+    /// Returns a hit if the client may read it and the message was not deleted, edited or trimmed.
     fn hit(&self, conn: ConnId, room: RoomId, found: &FoundItem) -> Option<Hit> {
         let room = self.room_for(conn, room).ok()??;
         let mut commands = entry::open(&found.entry.payload).ok()?;
@@ -107,7 +107,7 @@ impl Node {
         })
     }
 
-    /// The log can't be read now: the client asks again.
+    /// Rejects a search as busy because the log is unreadable. The client will retry.
     pub(super) fn search_failed(&mut self, conn: ConnId) {
         if let Some(searching) = self.searches.remove(&conn) {
             self.refuse(conn, searching.id, Code::Busy);

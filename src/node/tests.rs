@@ -1,4 +1,4 @@
-//! A server alone: what the leader decides about its log, from the holdings to the readers.
+//! Tests of a single node, mainly of the leader's decisions about its log: from retention to subscribers.
 
 mod fairness;
 mod logins;
@@ -20,7 +20,7 @@ use crate::wire::{command, entry};
 
 const ANN: ConnId = ConnId(1);
 
-/// The configuration of a server alone.
+/// Returns the configuration of a single-server cluster.
 pub(super) fn config(retention: Retention) -> Config {
     let me = ServerId::new("server1").unwrap();
     let span = Span::from_ms;
@@ -63,7 +63,7 @@ pub(super) fn config(retention: Retention) -> Config {
     }
 }
 
-/// The same with another server, which ranks higher.
+/// Returns a configuration with a second server, which has a higher ring position.
 fn config_of_two(retention: Retention) -> Config {
     let mut config = config(retention);
     config.servers.push(ServerConfig {
@@ -74,7 +74,7 @@ fn config_of_two(retention: Retention) -> Config {
     config
 }
 
-/// A node whose log is always durable at once, and what it wanted apart from that.
+/// A node whose appends are durable immediately, and its other effects.
 struct Alone {
     node: Node,
     ms: u64,
@@ -112,7 +112,7 @@ impl Alone {
         self.step(Input::ClientCame(conn, Codec::Native(2), Origin(0)));
     }
 
-    /// Whether there is a quorum, as the client was told since this was asked last.
+    /// Returns the quorum status updates sent to the client since the last call.
     fn told(&mut self, conn: ConnId) -> Vec<bool> {
         let effects = std::mem::take(&mut self.effects);
         let told = effects.into_iter().filter_map(|effect| match effect {
@@ -140,7 +140,7 @@ impl Alone {
         }
     }
 
-    /// Wakes the node when it asks for it and no oftener, for so long.
+    /// Runs the node for `ms`, waking it only at its deadlines.
     fn run(&mut self, ms: u64) {
         let end = self.ms + ms;
         while let Some(at) = self.node.deadline() {
@@ -186,7 +186,7 @@ fn mark(index: u64, age_ms: u64, bytes_after: u64) -> Mark {
 }
 
 #[test]
-fn a_size_is_kept_by_a_trim_that_is_proposed_once() {
+fn size_retention_proposes_one_trim() {
     let mut alone = Alone::new(Retention::Size(4 << 20));
     assert!(alone.trims().is_empty());
     alone.keeps(vec![mark(1, 0, 6 << 20), mark(2, 0, 5 << 20), mark(3, 0, 3 << 20)]);
@@ -196,31 +196,31 @@ fn a_size_is_kept_by_a_trim_that_is_proposed_once() {
     alone.keeps(vec![mark(2, 0, 5 << 20), mark(3, 0, 3 << 20)]);
     alone.run(5_000);
     assert!(alone.trims().is_empty());
-    assert_eq!(alone.node.state().applied(), applied, "nothing is proposed for nothing");
+    assert_eq!(alone.node.state().applied(), applied, "no redundant trim is proposed");
 }
 
 #[test]
-fn a_checkpoint_that_is_the_only_one_of_a_log_that_begins_late_gets_another_at_the_next_entry() {
+fn only_checkpoint_of_a_trimmed_log_triggers_another_at_the_next_entry() {
     let mut alone = Alone::new(Retention::Size(4 << 20));
     let makes = |alone: &mut Alone| -> usize {
         let effects = std::mem::take(&mut alone.effects);
         let make = |effect: &&Effect| matches!(effect, Effect::Keep(KeepJob::Make { .. }));
         effects.iter().filter(make).count()
     };
-    // Each has the node propose an entry: the mark is old enough for a trim.
+    // Each of these makes the node propose an entry, because the checkpoint qualifies for a trim.
     let held = |first: u64, index: u64| {
         let (first, marks) = (LogIndex(first), vec![mark(index, 0, 5 << 20)]);
         Input::Kept(Kept::Holdings(Holdings { first, marks }))
     };
     makes(&mut alone);
     alone.step(held(1, 1));
-    assert_eq!(makes(&mut alone), 0, "all can be made from the first entry on");
+    assert_eq!(makes(&mut alone), 0, "the state can be rebuilt from entry 1");
     alone.step(held(2, 2));
     assert_eq!(makes(&mut alone), 1);
 }
 
 #[test]
-fn an_age_is_kept_by_a_trim_when_the_log_is_old_enough() {
+fn age_retention_trims_when_the_log_is_old_enough() {
     let mut alone = Alone::new(Retention::Age(Span::from_ms(60_000)));
     let age_ms = alone.node.state().clock().age_ms;
     alone.keeps(vec![mark(2, age_ms, 1)]);
@@ -231,14 +231,14 @@ fn an_age_is_kept_by_a_trim_when_the_log_is_old_enough() {
 }
 
 #[test]
-fn a_reader_of_what_is_gone_is_told_so_in_the_place_of_items() {
+fn subscriber_receives_a_gap_for_trimmed_events() {
     let mut alone = Alone::new(Retention::Size(4 << 20));
     alone.hello(ANN);
     let room = RoomId::LOBBY;
     alone.effects.clear();
     alone
         .step(Input::Client(ANN, Ask::Subscribe { id: 1, room, from: Begin::AfterSeq(Seq(0)), until: Until::Forever }));
-    // The lobby of this log is empty; its reader knows of a longer one, whose beginning is gone.
+    // This log's lobby is empty. The log reader simulates a longer one whose start was trimmed.
     assert!(alone.hear().is_empty());
     alone.node.fanout.reset([(room, Position(80))]);
     assert!(alone.hear().is_empty());
@@ -248,7 +248,7 @@ fn a_reader_of_what_is_gone_is_told_so_in_the_place_of_items() {
         _ => None,
     });
     alone.step(Input::Read(ReadAnswer::Items {
-        token: asked.expect("a question to the reader"),
+        token: asked.expect("a read request"),
         room,
         start: Position(81),
         before: Seq(70),
@@ -260,7 +260,7 @@ fn a_reader_of_what_is_gone_is_told_so_in_the_place_of_items() {
 }
 
 #[test]
-fn a_connection_that_follows_as_many_rooms_as_it_may_can_begin_anew_with_one_of_them() {
+fn connection_at_the_subscription_limit_can_resubscribe() {
     let mut alone = Alone::new(Retention::Forever);
     alone.hello(ANN);
     let subscribe =
@@ -283,11 +283,11 @@ fn a_connection_that_follows_as_many_rooms_as_it_may_can_begin_anew_with_one_of_
     alone.node.fanout.unsubscribe(ANN, RoomId::LOBBY);
     follow(&mut alone, others);
     alone.step(Input::Client(ANN, subscribe(2)));
-    assert!(refused(&mut alone), "one more is too many");
+    assert!(refused(&mut alone), "an additional room exceeds the limit");
 }
 
 #[test]
-fn nobody_is_told_of_a_lost_quorum_before_the_server_has_had_time_to_find_one() {
+fn quorum_loss_is_not_reported_during_the_startup_grace_period() {
     let mut alone = Alone::started(config(Retention::Forever));
     alone.hello(ANN);
     alone.run(5_000);
@@ -306,7 +306,7 @@ fn nobody_is_told_of_a_lost_quorum_before_the_server_has_had_time_to_find_one() 
 }
 
 #[test]
-fn a_client_that_asks_for_its_session_again_and_again_waits_once() {
+fn repeated_attach_requests_occupy_one_slot() {
     let mut waits = Alone::started(config_of_two(Retention::Forever));
     waits.hello(ANN);
     waits.run(limits::NO_QUORUM_NOTICE.as_ms());
@@ -321,7 +321,7 @@ fn a_client_that_asks_for_its_session_again_and_again_waits_once() {
 }
 
 #[test]
-fn a_connection_opens_one_session_however_fast_it_asks() {
+fn pipelined_opens_create_only_one_session() {
     let mut alone = Alone::new(Retention::Forever);
     alone.hello(ANN);
     alone.effects.clear();
@@ -341,7 +341,7 @@ fn a_connection_opens_one_session_however_fast_it_asks() {
 }
 
 #[test]
-fn new_names_make_no_more_items_than_there_is_time_for() {
+fn renames_are_rate_limited() {
     let mut alone = Alone::new(Retention::Forever);
     alone.hello(ANN);
     let open =
@@ -371,11 +371,11 @@ fn new_names_make_no_more_items_than_there_is_time_for() {
     }
     assert_eq!(refused(&mut alone, &rename), Some(Code::Busy));
     alone.run(2 * limits::RENAME_ITEM_TIME.as_ms());
-    assert_eq!(refused(&mut alone, &rename), None, "a moment later there is time again");
+    assert_eq!(refused(&mut alone, &rename), None, "the budget has refilled");
 }
 
 #[test]
-fn commands_that_come_together_share_an_entry_and_what_makes_something_stands_alone() {
+fn commands_are_batched_but_creations_get_their_own_entry() {
     let mut alone = Alone::new(Retention::Forever);
     let head = |lamport| Head { session: SessionId(9), lamport: Lamport(lamport), ..Head::default() };
     let post = |lamport: u64| {
@@ -393,7 +393,7 @@ fn commands_that_come_together_share_an_entry_and_what_makes_something_stands_al
     });
     let join = Command::Act(Numbered { head: head(0), user: user.into(), act: Act::Join { room } });
     let mut commands = vec![post(0); limits::ENTRY_COMMANDS_MAX + 6];
-    // The last but one comes from a client that has seen a later time than this server.
+    // The second to last comes from a client that has seen a later Lamport time than this server.
     commands.extend([create, post(0), join, post(5_000), post(0)]);
     let forward = PeerMessage::Forward {
         group: GroupId::ROOT,
@@ -418,7 +418,7 @@ fn commands_that_come_together_share_an_entry_and_what_makes_something_stands_al
 }
 
 #[test]
-fn a_question_about_what_cannot_be_read_ends_with_its_reader() {
+fn failed_read_is_retried_only_while_its_subscriber_is_connected() {
     let mut alone = Alone::new(Retention::Forever);
     let room = RoomId::LOBBY;
     for conn in [ANN, ConnId(2)] {
@@ -429,7 +429,7 @@ fn a_question_about_what_cannot_be_read_ends_with_its_reader() {
     alone.node.fanout.reset([(room, Position(80))]);
     assert!(alone.hear().is_empty());
     alone.step(Input::Timer);
-    // Each question is answered that it can't be, for so long: how many there were.
+    // Fails every read for `ms`, and returns the number of reads.
     let ask = |alone: &mut Alone, ms: u64| {
         let mut asked = 0;
         for _ in 0..ms / 10 {
@@ -451,15 +451,15 @@ fn a_question_about_what_cannot_be_read_ends_with_its_reader() {
     assert!(ask(&mut alone, 1_000) > 5);
     alone.step(Input::ClientGone(ANN));
     ask(&mut alone, 200);
-    assert_eq!(ask(&mut alone, 1_000), 0, "the other hasn't come to it");
-    // And one that comes to it later isn't taken for one that has asked.
+    assert_eq!(ask(&mut alone, 1_000), 0, "the other subscriber has not requested the read yet");
+    // A subscriber that reaches the same position later starts its own read.
     alone.node.pump(ConnId(2));
     alone.step(Input::Timer);
     assert!(ask(&mut alone, 1_000) > 5);
 }
 
 #[test]
-fn what_retention_gives_up_is_removed_where_no_datagram_arrives() {
+fn retention_removes_entries_without_datagrams() {
     let mut config = config_of_two(Retention::Size(4 << 20));
     config.log.digest_every = 1;
     let ids = [config.servers[0].id, config.servers[1].id];

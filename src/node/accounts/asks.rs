@@ -1,4 +1,4 @@
-//! What is asked about accounts: answered at once, or made a change that goes into the log.
+//! Handlers for account requests. Each either responds immediately or proposes a change to the log.
 
 use super::super::Node;
 use super::Asker;
@@ -17,7 +17,7 @@ use crate::types::{AccountId, ConnId, Origin};
 use crate::wire::auth;
 
 impl Node {
-    /// The answer, if there is one at once.
+    /// Handles an account request. Returns the response, or `None` if it will be sent later.
     pub(super) fn answer_account_ask(&mut self, asker: Asker, ask: AccountAsk) -> Result<Option<AccountTold>, Code> {
         let conn = asker.conn;
         let accounts = self.state.accounts();
@@ -55,7 +55,8 @@ impl Node {
                 self.may(conn, Wish::Own)?;
                 let Person::Account(account, _) = self.person(conn) else { return Err(Code::LoginNeeded) };
                 let (has_password, name) = (account.password.is_some(), account.name.clone());
-                // Without an old password the key is the only proof, and a token must not turn itself into a login.
+                // Without an old password the key is the only proof of identity, and a token must not be upgradable to
+                // a login.
                 if !has_password && self.uses_token(conn) {
                     return Err(Code::NotPermitted);
                 }
@@ -106,7 +107,7 @@ impl Node {
         Ok(None)
     }
 
-    /// The same of somebody who may see to the accounts of others.
+    /// Handles an administrative request. The caller has already authorized it.
     fn administer(&mut self, asker: Asker, ask: AdminAsk) -> Result<Option<AccountTold>, Code> {
         let conn = asker.conn;
         let accounts = self.state.accounts();
@@ -175,7 +176,7 @@ impl Node {
             AccountChange::PasswordAndRevoke(_) if !self.state.is_hardened() => return Err(Code::NotYet),
             AccountChange::PasswordAndRevoke(new) => (Change::PasswordAndRevoke { account, hash }, Some(new)),
         };
-        // A reset needs no old password, so it would turn a token into a login.
+        // A reset needs no old password, so it would upgrade a token to a login.
         if password.is_some() && self.uses_token(asker.conn) && self.account_on(asker.conn) == Some(account) {
             return Err(Code::NotPermitted);
         }
@@ -203,7 +204,7 @@ impl Node {
         self.count_attempt(asker, None)?;
         let invitation = (!invitation.0.trim().is_empty()).then(|| auth::invitation_id(&invitation.0));
         let invitation = invitation.filter(|code| self.state.accounts().invites(code, self.now.wall_ms));
-        // Apply checks this too, but knows only the replicated setting. This server's may be stricter.
+        // Apply checks this too, but only against the replicated setting. This server's setting may be stricter.
         if invitation.is_none() && self.auth() != Auth::Open {
             return Err(Code::BadInvitation);
         }
@@ -211,7 +212,7 @@ impl Node {
         let is_counted = self.state.is_hardened() && asker.origin != Origin(0);
         let by = if is_counted { By::Network(asker.origin) } else { By::Nobody };
         let (key, accounts) = (new_key(key)?, self.state.accounts());
-        // A repeat changes nothing, so it must not report success for another password.
+        // A repeated registration changes nothing, so it must not report success for a different password.
         let owner = accounts.key(&key.id).and_then(|key| accounts.get(key.account));
         let check = owner.filter(|owner| owner.name.folded == name.folded).map(|_| (&name, password.clone()));
         if check.is_some() {
@@ -222,8 +223,8 @@ impl Node {
         self.hash(asker, check, Some(password), Next::Propose(asker.command(by, &name.shown, &name.shown, change)))
     }
 
-    /// Creates an account for an administrator. An existing account may be another user's, so it is never changed:
-    /// the request succeeds only if that account already has the password and the rank.
+    /// Creates an account on behalf of an administrator. An existing account may belong to another user, so it is never
+    /// changed: the request then succeeds only if the account already has this password and at least this role.
     fn add_account(
         &mut self,
         asker: Asker,
@@ -255,7 +256,7 @@ impl Node {
         Ok(None)
     }
 
-    /// Under whose name something is done.
+    /// Returns the authority and the author name to record for a change requested on this connection.
     fn author(&self, conn: ConnId) -> (By, String) {
         match (self.person(conn), self.key_of(conn)) {
             (Person::Operator, _) => (By::Operator, format!("operator of {}", self.me)),
@@ -275,7 +276,8 @@ impl Node {
         }
     }
 
-    /// The account of that name, or the own one if it is empty; of others only for administrators.
+    /// Returns the named account, or the caller's own if the name is empty. Only administrators may access other
+    /// accounts.
     fn account_of(&self, conn: ConnId, name: &str) -> Result<&Account, Code> {
         if let Person::Account(account, _) = self.person(conn)
             && (name.is_empty() || admission::fold_user(name).is_ok_and(|name| name.folded == account.name.folded))
@@ -299,7 +301,7 @@ impl Node {
     }
 }
 
-/// Checks the form and size of a request that is deferred.
+/// Validates the format and size of a request before it is deferred.
 pub(super) fn check_form(request: &AccountAsk) -> Result<(), Code> {
     match request {
         AccountAsk::Login { name, password, key } => {
@@ -320,7 +322,8 @@ pub(super) fn check_form(request: &AccountAsk) -> Result<(), Code> {
     }
 }
 
-/// Returns whether a request that names an account, key or invitation is small enough to wait. Others match nothing.
+/// Returns whether a request that names an account, key or invitation is small enough to defer. Larger ones cannot
+/// match anything.
 pub(super) fn is_short(request: &AccountAsk) -> bool {
     let bytes = match request {
         AccountAsk::RemoveKey { name, which } => name.len().max(which.len()),
@@ -343,7 +346,7 @@ fn new_key(offer: KeyOffer) -> Result<NewKey, Code> {
     let KeyOffer { secret, label, mut reach, expires_ms } = offer;
     let is_line = !label.is_empty() && !label.chars().any(char::is_control);
     let is_long = label.len() > limits::KEY_LABEL_BYTES_MAX || reach.rooms.len() > limits::ROOMS_PER_KEY_MAX;
-    // Zeros stand for no key.
+    // An all-zero secret means "no key".
     if !is_line || is_long || secret.is_none() {
         return Err(Code::BadText);
     }

@@ -1,4 +1,4 @@
-//! Password hash jobs in flight, and the proof that a check succeeded.
+//! Password hash jobs in flight, and the proof that a password was verified.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::node::Effect;
 use crate::talk::{Code, Hidden, Name};
 use crate::types::AccountId;
 
-/// The account, and the generation of its password, against which a job checks.
+/// The account and password generation that a job verifies against.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Subject {
     account: AccountId,
@@ -64,8 +64,8 @@ impl HashJobs {
         self.pending.len()
     }
 
-    /// Starts a job that checks a password, hashes a new one, or both. A check without an account fails, after the
-    /// same time as any other.
+    /// Starts a job that verifies a password, hashes a new one, or both. Verification without an account fails, but
+    /// takes the same time as any other.
     pub fn start(
         &mut self,
         asker: Asker,

@@ -1,4 +1,4 @@
-//! Rate limits of password attempts and account changes. Each server allows its share of what the cluster allows.
+//! Rate limits for password attempts and account changes. Each server enforces its share of the cluster-wide limit.
 
 use std::sync::Arc;
 
@@ -35,10 +35,11 @@ impl RateLimits {
         RateLimits { attempts: Pace::new(limits::LOGIN_TRIES_AHEAD), changes: Pace::new(limits::ACCOUNT_CHANGES_AHEAD) }
     }
 
-    /// Counts an attempt at an account's password or, without a name, at registering.
+    /// Counts a password attempt for the named account or, without a name, a registration attempt.
     pub fn attempt(&mut self, now: Tick, servers: usize, name: Option<&Name>, origin: Origin) -> Result<(), Code> {
         let cost = limits::LOGIN_TRY_TIME.times(servers as u64);
-        // Other networks that try a name, and other names from a network, get in the way only if there are many.
+        // The per-name and per-network limits are looser, so other clients block this one only if they make many
+        // attempts.
         let shared = Span(cost.0 / limits::LOGIN_TRIES_SHARED);
         let costs = match name {
             Some(Name { folded, .. }) => vec![

@@ -1,4 +1,4 @@
-//! Derives the ticket by which the log recognises a retried account change.
+//! Derives the ticket that identifies a retried account change in the log.
 
 use sha2::{Digest, Sha256};
 
@@ -23,7 +23,7 @@ pub(super) fn ticket(once: u64, key: Option<KeyId>, is_operator: bool, request: 
     u64::from_le_bytes(std::array::from_fn(|n| hash[n]))
 }
 
-/// Describes a request. Servers of different versions must agree on these texts.
+/// Describes a request as hash input. Servers of different versions must produce the same strings.
 fn operation(request: &AccountAsk) -> String {
     let number = |id: KeyId| u128::from_le_bytes(id.0);
     match request {

@@ -1,18 +1,18 @@
-//! What a cursor is a position in: items of a room as they are sent, one behind the other.
+//! The buffer that cursors point into: consecutive events of a room in their wire encoding.
 
 use crate::doors::Codec;
 use crate::limits;
 use crate::talk::Item;
 use crate::types::{Lamport, Position};
 
-/// Items of one room, encoded one behind the other.
+/// Consecutive encoded events of one room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Block {
-    /// The position of the first item.
+    /// The position of the first event.
     pub start: Position,
-    /// Where each item begins in `bytes`.
+    /// The offset of each event in `bytes`.
     starts: Vec<usize>,
-    /// When each item was made.
+    /// The Lamport time of each event.
     made: Vec<Lamport>,
     pub bytes: Vec<u8>,
     /// When it was last used, for eviction.
@@ -24,12 +24,13 @@ impl Block {
         Block { start, starts: Vec::new(), made: Vec::new(), bytes: Vec::new(), used: 0 }
     }
 
-    /// What it takes of the memory for all blocks. Some codecs write nothing for most items, but each has its place.
+    /// Returns the memory charged for this block. Some codecs write nothing for most events, but each event still has
+    /// an index entry.
     pub fn weight(&self) -> usize {
         self.bytes.len() + self.starts.len() * limits::ITEM_PLACE_BYTES
     }
 
-    /// The position after the last item.
+    /// Returns the position after the last event.
     pub fn next(&self) -> Position {
         Position(self.start.0 + self.starts.len() as u64)
     }
@@ -38,35 +39,35 @@ impl Block {
         self.start <= at && at < self.next()
     }
 
-    /// `room` is the name of the items' room.
+    /// Encodes and appends an event. `room` is the name of its room.
     pub fn push(&mut self, codec: Codec, room: &str, item: &Item<'_>) {
         self.starts.push(self.bytes.len());
         self.made.push(item.lamport);
         codec.item(room, item, &mut self.bytes);
     }
 
-    /// Where the item at `at` begins; the end of the bytes for the position after the last.
+    /// Returns the offset of the event at `at`, or the end of the bytes for the position after the last event.
     pub fn offset(&self, at: Position) -> usize {
         let ordinal = (at.0 - self.start.0) as usize;
         self.starts.get(ordinal).copied().unwrap_or(self.bytes.len())
     }
 
-    /// The first item that begins at or after `offset`.
+    /// Returns the first event that starts at or after `offset`.
     pub fn first_from(&self, offset: usize) -> Position {
         Position(self.start.0 + self.starts.partition_point(|&start| start < offset) as u64)
     }
 
-    /// When the item at `at` was made.
+    /// Returns the Lamport time of the event at `at`.
     pub fn made(&self, at: Position) -> Option<Lamport> {
         self.made.get(at.0.checked_sub(self.start.0)? as usize).copied()
     }
 
-    /// The first item that was made at that time or later.
+    /// Returns the first event at or after the given Lamport time.
     pub fn first_since(&self, lamport: Lamport) -> Position {
         Position(self.start.0 + self.made.partition_point(|made| *made < lamport) as u64)
     }
 
-    /// Drops items from the front until at most `keep` of its weight is left.
+    /// Drops events from the front until the weight is at most `keep`.
     pub fn trim(&mut self, keep: usize) {
         let surplus = self.weight().saturating_sub(keep);
         if surplus == 0 {

@@ -1,18 +1,18 @@
-//! A subscriber: a position in a room.
+//! A subscriber's position in a room.
 
 use super::Channel;
 use crate::log::ReadFrom;
 use crate::talk::Answer;
 use crate::types::{Lamport, Position, Seq};
 
-/// Where a cursor stands.
+/// The position of a cursor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum At {
-    /// At this item.
+    /// At this event.
     Position(Position),
-    /// After the message of this number; the reader knows the position.
+    /// After the message with this number. The log reader resolves the position.
     AfterSeq(Seq),
-    /// At the first item since then; the reader knows the position.
+    /// At the first event since this Lamport time and wall-clock time. The log reader resolves the position.
     Since(Lamport, u64),
 }
 
@@ -20,15 +20,16 @@ pub(super) enum At {
 pub(super) struct Cursor {
     pub channel: Channel,
     pub at: At,
-    /// The last item that it is to get; the highest position for one that follows the room for ever.
+    /// The last event to deliver, or the maximum position for an endless subscription.
     pub end: Position,
-    /// The question whose answer it waits for; 0 if for none.
+    /// The token of the read that it is waiting for, or 0.
     pub waits: u64,
-    /// What it has missed, to be told before anything else. Boxed, for hardly any cursor has.
+    /// A gap frame to send before anything else. Boxed because it is rare.
     pub gap: Option<Box<Gap>>,
-    /// What was made until then isn't for it: of items that aren't written yet, the reader of the log can't tell. 0 once one is reached that is.
+    /// Events up to this Lamport time are skipped here, because the log reader cannot see events that are not written
+    /// yet. Reset to 0 at the first later event.
     pub skips: Lamport,
-    /// When the item at its place was made, if that is known.
+    /// The Lamport time of the event at the cursor, if known.
     pub due: Option<Lamport>,
 }
 
@@ -38,12 +39,12 @@ pub(super) struct Gap {
 }
 
 impl Cursor {
-    /// Moves to an item.
+    /// Moves the cursor to an event.
     pub fn go(&mut self, at: Position) {
         (self.at, self.due) = (At::Position(at), None);
     }
 
-    /// Where the reader of the log would have to begin for it.
+    /// Returns where a log read for this cursor must start.
     pub fn wanted(&self) -> ReadFrom {
         match self.at {
             At::Position(at) => ReadFrom::Position(at),
@@ -56,7 +57,8 @@ impl Cursor {
         self.gap.is_none() && matches!(self.at, At::Position(at) if at > self.end)
     }
 
-    /// The answer begins at `start`, and the room has had so many messages before: if that is later than this cursor stands, it jumps.
+    /// Handles a read result that starts at `start`, after `before` messages. If that is beyond the cursor, the cursor
+    /// jumps there.
     pub fn found(&mut self, start: Position, before: Seq) {
         let (first, first_seq) = match self.at {
             At::Position(at) if start <= at => return,
@@ -68,7 +70,8 @@ impl Cursor {
                 return;
             }
             At::AfterSeq(seq) if before <= seq => {
-                // What isn't a message may be missing between that message and the first that is kept; nobody asked for that.
+                // Only events other than messages can be missing before the first retained one, and the client did not
+                // request those.
                 self.go(start);
                 return;
             }
@@ -78,7 +81,7 @@ impl Cursor {
         let ((room, codec), mut frame) = (self.channel, Vec::new());
         let gap = Answer::Gap { room, positions: (first, start.previous()), seqs: (first_seq, before) };
         codec.answer(&gap, &mut frame);
-        // Some clients are told nothing of gaps.
+        // Some codecs have no gap frame.
         self.gap = (!frame.is_empty()).then(|| Gap { frame }.into());
     }
 }

@@ -1,4 +1,4 @@
-//! What a room is for its readers with one codec: its recent items, older ones that were read from the log, and who waits for more of these.
+//! A room's events in one codec: the recent tail, older blocks read from the log, and the pending reads.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -14,35 +14,35 @@ use crate::types::{ConnId, Lamport, Position};
 /// A channel that has subscribers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Stream {
-    /// What the room is called.
+    /// The room's name.
     pub name: Arc<str>,
-    /// The most recent items.
+    /// The most recent events.
     pub tail: Block,
-    /// Older items, read from the log, by their first position.
+    /// Older events read from the log, keyed by their first position.
     pub blocks: BTreeMap<Position, Block>,
     pub subscribers: OrderedTable<ConnId, ()>,
-    /// Questions to the reader that are not answered yet.
+    /// Log reads that have not completed.
     pub asked: Vec<Asked>,
-    /// Something new stands in it since its subscribers were last told.
+    /// Whether it has new events since its subscribers were last marked as ready.
     pub is_fresh: bool,
 }
 
-/// A question to the reader: all who wait at one place ask once.
+/// A pending log read, shared by all cursors that wait at the same position.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Asked {
     pub token: u64,
     pub from: ReadFrom,
-    /// Whose cursors wait for the answer.
+    /// The connections whose cursors are waiting for it.
     pub waiting: BTreeSet<ConnId>,
 }
 
 impl Stream {
-    /// Bytes of all that it holds.
+    /// Returns the memory charged for the tail and all blocks.
     pub fn weight(&self) -> usize {
         self.tail.weight() + self.blocks.values().map(Block::weight).sum::<usize>()
     }
 
-    /// Where the item at a position is in memory.
+    /// Returns where the event at a position is in memory, if it is.
     fn source(&self, at: Position) -> Option<Source> {
         if self.tail.holds(at) {
             return Some(Source::Tail);
@@ -51,7 +51,7 @@ impl Stream {
         block.holds(at).then_some(Source::Block(start))
     }
 
-    /// The items of a source; none if it is a gap, or gone.
+    /// Returns the block of a source, or `None` for a gap or an evicted block.
     pub fn block(&self, source: Source) -> Option<&Block> {
         match source {
             Source::Tail => Some(&self.tail),
@@ -60,7 +60,7 @@ impl Stream {
         }
     }
 
-    /// Moves a cursor over what isn't for it, as far as that is in memory.
+    /// Advances a cursor past the events that it must skip, as far as they are in memory.
     fn pass(&self, cursor: &mut Cursor) {
         while cursor.skips > Lamport(0)
             && let At::Position(at) = cursor.at
@@ -75,7 +75,8 @@ impl Stream {
         }
     }
 
-    /// When the next item for a cursor was made; nothing if there is none now. An error is where the reader would have to begin.
+    /// Returns the Lamport time of the cursor's next event, or `None` if there is none now. An error means that the log
+    /// must be read from there.
     pub fn due(&self, cursor: &mut Cursor) -> Result<Option<Lamport>, ReadFrom> {
         self.pass(cursor);
         let At::Position(at) = cursor.at else { return Err(cursor.wanted()) };
@@ -86,8 +87,8 @@ impl Stream {
         cursor.due.map(Some).ok_or_else(|| cursor.wanted())
     }
 
-    /// What there is for a cursor: whose bytes, from where to where. An error is where the reader would have to begin. With a time, only what
-    /// was made before; then nothing may also mean that the cursor has moved.
+    /// Returns the source and byte range to send next for a cursor. An error means that the log must be read from
+    /// there. With `before`, only earlier events are offered, and `None` can also mean that the cursor has advanced.
     pub fn offer(
         &mut self,
         cursor: &mut Cursor,
@@ -118,7 +119,7 @@ impl Stream {
             let from = block.offset(at);
             let mut to = block.offset(end);
             if from == to {
-                // Of these its readers are shown nothing.
+                // This codec writes nothing for these events.
                 cursor.go(end);
                 if before.is_some() {
                     return Ok(None);
@@ -134,7 +135,7 @@ impl Stream {
         Err(cursor.wanted())
     }
 
-    /// Has a cursor of the connection wait for the reader's answer.
+    /// Makes a cursor wait for a log read, which is queued unless the same one is already pending.
     pub fn ask(
         &mut self,
         conn: ConnId,
@@ -156,12 +157,12 @@ impl Stream {
     }
 }
 
-/// Whose bytes are handed out.
+/// The buffer that an offered slice points into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Source {
     Tail,
-    /// The block that begins there.
+    /// The block that starts at this position.
     Block(Position),
-    /// What the cursor alone is told.
+    /// The cursor's own gap frame.
     Gap,
 }

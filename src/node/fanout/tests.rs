@@ -1,4 +1,4 @@
-//! Cursors against a history: no gap, no repeat, no queue.
+//! Tests that cursors deliver a room's history without gaps, duplicates or queues.
 
 use super::*;
 use crate::doors::native::Decoded;
@@ -12,7 +12,7 @@ use crate::wire::frame::{Split, split};
 const ROOM: RoomId = RoomId(1);
 const CODEC: Codec = Codec::Native(2);
 
-/// A room's name and last item.
+/// Returns a room's name and last position.
 fn last(position: u64) -> (Arc<str>, Position) {
     ("ops".into(), Position(position))
 }
@@ -33,30 +33,30 @@ fn item(position: u64, text: &str) -> Item<'_> {
     }
 }
 
-/// What a client makes of the bytes: the positions of whole items; panics at a torn one.
+/// Decodes the positions of the events in `bytes`, as a client would. Panics on an incomplete event.
 fn positions(mut bytes: &[u8]) -> Vec<u64> {
     let mut found = Vec::new();
     while !bytes.is_empty() {
-        let Split::Complete { body, consumed } = split(bytes, 1 << 20) else { panic!("a torn item") };
-        let Ok(Decoded::Answer(Answer::Item(item))) = decode_answer(2, body) else { panic!("not an item") };
+        let Split::Complete { body, consumed } = split(bytes, 1 << 20) else { panic!("incomplete event") };
+        let Ok(Decoded::Answer(Answer::Item(item))) = decode_answer(2, body) else { panic!("not an event") };
         found.push(item.position.0);
         bytes = &bytes[consumed..];
     }
     found
 }
 
-/// What a connection does each time that it can send.
+/// Does what a connection does whenever it is writable.
 fn pump(fanout: &mut Fanout, conn: ConnId) -> Option<&[u8]> {
     fanout.offer(conn);
     fanout.offered()
 }
 
-/// What the reader is asked now.
+/// Returns the reads that can be started now.
 fn all_wanted(fanout: &mut Fanout) -> Vec<Wanted> {
     std::iter::from_fn(|| fanout.next_wanted()).collect()
 }
 
-/// Reads all that is there, `most` bytes a time, and answers questions from a history of `last` items.
+/// Consumes everything available, `most` bytes at a time, and serves reads from a history of `last` events.
 fn read_all(fanout: &mut Fanout, conn: ConnId, most: usize, last: u64) -> Vec<u8> {
     let mut got = Vec::new();
     loop {
@@ -82,7 +82,7 @@ fn read_all(fanout: &mut Fanout, conn: ConnId, most: usize, last: u64) -> Vec<u8
 }
 
 #[test]
-fn history_catching_up_and_live_are_one_stream_without_gap_or_repeat() {
+fn history_and_live_events_form_one_stream_without_gaps_or_duplicates() {
     for most in [1, 10, 50, 1 << 20] {
         let mut fanout = Fanout::default();
         fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), None, last(100));
@@ -92,12 +92,12 @@ fn history_catching_up_and_live_are_one_stream_without_gap_or_repeat() {
         let mut got = read_all(&mut fanout, ANN, most, 120);
         fanout.publish(&item(121, "live"));
         got.extend(read_all(&mut fanout, ANN, most, 121));
-        assert_eq!(positions(&got), (1..=121).collect::<Vec<u64>>(), "{most} bytes a time");
+        assert_eq!(positions(&got), (1..=121).collect::<Vec<u64>>(), "{most} bytes at a time");
     }
 }
 
 #[test]
-fn a_subscription_ends_at_its_last_item_and_says_so_once() {
+fn subscription_ends_at_its_last_event_and_is_reported_once() {
     let mut fanout = Fanout::default();
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::AfterSeq(Seq(90)), Some(Position(95)), last(100));
     assert_eq!(positions(&read_all(&mut fanout, ANN, 1000, 100)), vec![91, 92, 93, 94, 95]);
@@ -108,7 +108,7 @@ fn a_subscription_ends_at_its_last_item_and_says_so_once() {
 }
 
 #[test]
-fn an_empty_stretch_ends_at_once() {
+fn empty_range_ends_immediately() {
     let mut fanout = Fanout::default();
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), Some(Position(0)), last(0));
     assert_eq!(fanout.drain_done().len(), 1);
@@ -118,7 +118,7 @@ fn an_empty_stretch_ends_at_once() {
 }
 
 #[test]
-fn readers_at_one_place_ask_once() {
+fn subscribers_at_the_same_position_share_a_read() {
     let mut fanout = Fanout::default();
     for conn in [ANN, BOB] {
         fanout.subscribe(conn, (ROOM, CODEC), ReadFrom::Position(Position(1)), None, last(100));
@@ -128,7 +128,7 @@ fn readers_at_one_place_ask_once() {
 }
 
 #[test]
-fn a_slow_reader_costs_no_queue() {
+fn slow_subscriber_uses_bounded_memory() {
     let mut fanout = Fanout::default();
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), None, last(0));
     let text = "x".repeat(1000);
@@ -142,9 +142,9 @@ fn a_slow_reader_costs_no_queue() {
     assert_eq!(fanout.bytes, 0);
 }
 
-/// Readers over HTTP are shown messages only: joins and topics are places without bytes.
+/// HTTP subscribers receive only messages, so joins and topic changes are index entries without bytes.
 #[test]
-fn items_that_nobody_is_shown_have_their_share_of_the_memory() {
+fn events_without_bytes_count_toward_the_memory_limit() {
     let mut fanout = Fanout::default();
     let rooms = 200;
     let codec = Codec::Web(Form::LAST);
@@ -160,7 +160,7 @@ fn items_that_nobody_is_shown_have_their_share_of_the_memory() {
 }
 
 #[test]
-fn rooms_of_one_connection_take_turns() {
+fn rooms_of_one_connection_are_served_round_robin() {
     let mut fanout = Fanout::default();
     let other = RoomId(2);
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), None, last(0));
@@ -180,19 +180,19 @@ fn rooms_of_one_connection_take_turns() {
 }
 
 #[test]
-fn the_end_of_a_subscription_is_not_that_of_its_successor() {
+fn end_of_a_subscription_does_not_end_its_replacement() {
     let mut fanout = Fanout::default();
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), Some(Position(3)), last(3));
     assert_eq!(positions(&read_all(&mut fanout, ANN, 1000, 3)), vec![1, 2, 3]);
-    // It has come to its end, and before that is told the client asks for more.
+    // The subscription has ended, and the client subscribes again before that is reported.
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(2)), None, last(3));
     assert!(fanout.drain_done().is_empty());
     assert_eq!(positions(&read_all(&mut fanout, ANN, 1000, 3)), vec![2, 3]);
 }
 
-// --- What isn't kept any more -------------------------------------------------------------------
+// --- Events removed by retention ----------------------------------------------------------------
 
-/// What a client makes of the bytes.
+/// A frame as a client decodes it.
 #[derive(Debug, PartialEq, Eq)]
 enum Told {
     Item(u64),
@@ -202,7 +202,7 @@ enum Told {
 fn told(mut bytes: &[u8]) -> Vec<Told> {
     let mut found = Vec::new();
     while !bytes.is_empty() {
-        let Split::Complete { body, consumed } = split(bytes, 1 << 20) else { panic!("a torn frame") };
+        let Split::Complete { body, consumed } = split(bytes, 1 << 20) else { panic!("incomplete frame") };
         found.push(match decode_answer(2, body).map(Decoded::answer) {
             Ok(Some(Answer::Item(item))) => Told::Item(item.position.0),
             Ok(Some(Answer::Gap { positions, seqs, .. })) => {
@@ -223,8 +223,8 @@ fn items(positions: impl Iterator<Item = u64>) -> Vec<Told> {
     positions.map(Told::Item).collect()
 }
 
-/// A room of `last` messages, at positions ten higher than their numbers (ten people joined first), of which those before `first`
-/// are kept no more.
+/// A room with `last` messages, whose positions are ten higher than their numbers because ten users joined first. Those
+/// before `first` are no longer retained.
 #[derive(Clone, Copy)]
 struct Kept {
     first: u64,
@@ -246,7 +246,7 @@ impl Kept {
         fanout.answer(wanted.token, wanted.channel, Position(start), before, &items);
     }
 
-    /// As [`read_all`].
+    /// Like [`read_all`].
     fn read_all(self, fanout: &mut Fanout, conn: ConnId, most: usize) -> Vec<Told> {
         let mut got = Vec::new();
         loop {
@@ -265,7 +265,7 @@ impl Kept {
 }
 
 #[test]
-fn a_reader_of_what_is_kept_no_more_is_told_once_and_then_gets_the_rest() {
+fn reports_a_gap_once_and_then_delivers_the_retained_events() {
     let kept = Kept { first: 51, last: 80 };
     let cases = [
         (ReadFrom::Position(Position(1)), gap((1, 50), (1, 40))),
@@ -281,15 +281,15 @@ fn a_reader_of_what_is_kept_no_more_is_told_once_and_then_gets_the_rest() {
             fanout.subscribe(ANN, (ROOM, CODEC), *from, None, last(80));
             let got = kept.read_all(&mut fanout, ANN, most);
             let (first, rest) = got.split_at(gap.len());
-            assert_eq!(first, gap, "{from:?}, {most} bytes a time");
-            assert_eq!(rest, items(51..=80), "{from:?}, {most} bytes a time");
+            assert_eq!(first, gap, "{from:?}, {most} bytes at a time");
+            assert_eq!(rest, items(51..=80), "{from:?}, {most} bytes at a time");
             assert!(kept.read_all(&mut fanout, ANN, most).is_empty());
         }
     }
 }
 
 #[test]
-fn a_subscription_that_ends_before_what_is_kept_ends_at_once_behind_the_gap() {
+fn subscription_entirely_within_a_gap_ends_after_the_gap_frame() {
     for most in [1, 1 << 20] {
         let mut fanout = Fanout::default();
         fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), Some(Position(30)), last(30));
@@ -298,7 +298,7 @@ fn a_subscription_that_ends_before_what_is_kept_ends_at_once_behind_the_gap() {
         for wanted in all_wanted(&mut fanout) {
             kept.answer(&mut fanout, wanted);
         }
-        assert!(fanout.drain_done().is_empty(), "the gap is told first");
+        assert!(fanout.drain_done().is_empty(), "the gap frame is sent first");
         assert_eq!(kept.read_all(&mut fanout, ANN, most), gap((1, 50), (1, 40)));
         assert_eq!(fanout.drain_done().len(), 1);
         assert_eq!(fanout.bytes, 0);
@@ -306,7 +306,7 @@ fn a_subscription_that_ends_before_what_is_kept_ends_at_once_behind_the_gap() {
 }
 
 #[test]
-fn a_room_of_which_nothing_is_kept_is_a_gap_and_then_news() {
+fn room_without_retained_events_yields_a_gap_and_then_live_events() {
     let mut fanout = Fanout::default();
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), None, last(80));
     let kept = Kept { first: 81, last: 80 };
@@ -316,7 +316,7 @@ fn a_room_of_which_nothing_is_kept_is_a_gap_and_then_news() {
 }
 
 #[test]
-fn a_cursor_that_is_overtaken_by_a_trim_jumps_and_says_so() {
+fn cursor_overtaken_by_a_trim_reports_a_gap() {
     let mut fanout = Fanout::default();
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), None, last(100));
     fanout.subscribe(BOB, (ROOM, CODEC), ReadFrom::Position(Position(101)), None, last(100));
@@ -333,18 +333,18 @@ fn a_cursor_that_is_overtaken_by_a_trim_jumps_and_says_so() {
     let got = told(&got);
     let next = got.len() as u64 + 1;
     assert_eq!(got, items(1..next));
-    // What was read before isn't shown any more, although it is still in memory.
+    // Events that were read earlier must not be delivered any more, even though they are in memory.
     fanout.trim();
     assert_eq!(fanout.bytes, 0);
     let kept = Kept { first: 61, last: 100 };
     let got = kept.read_all(&mut fanout, ANN, 100);
     assert_eq!(got[..1], gap((next, 60), (0, 50)));
     assert_eq!(got[1..], items(61..=100));
-    assert!(kept.read_all(&mut fanout, BOB, 100).is_empty(), "who is at the end misses nothing");
+    assert!(kept.read_all(&mut fanout, BOB, 100).is_empty(), "a subscriber at the end misses nothing");
 }
 
 #[test]
-fn after_a_checkpoint_cursors_go_on_through_the_reader() {
+fn cursors_continue_from_the_log_after_a_checkpoint_is_installed() {
     let mut fanout = Fanout::default();
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), None, last(0));
     (1..=5).for_each(|at| fanout.publish(&item(at, "x")));
@@ -361,7 +361,7 @@ fn after_a_checkpoint_cursors_go_on_through_the_reader() {
 }
 
 #[test]
-fn a_gap_of_which_nothing_is_taken_is_offered_again() {
+fn unconsumed_gap_frame_is_offered_again() {
     let mut fanout = Fanout::default();
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Position(Position(1)), None, last(80));
     let kept = Kept { first: 51, last: 80 };
@@ -375,7 +375,7 @@ fn a_gap_of_which_nothing_is_taken_is_offered_again() {
 }
 
 #[test]
-fn a_connection_asks_the_reader_for_one_room_at_a_time_and_gets_all() {
+fn connection_reads_one_room_at_a_time_until_it_has_all() {
     let mut fanout = Fanout::default();
     let rooms = 1..=20;
     for room in rooms.clone() {
@@ -399,7 +399,7 @@ fn a_connection_asks_the_reader_for_one_room_at_a_time_and_gets_all() {
 }
 
 #[test]
-fn a_room_that_is_left_while_it_is_read_does_not_hold_up_the_others() {
+fn unsubscribing_during_a_read_does_not_block_other_rooms() {
     let mut fanout = Fanout::default();
     for room in [ROOM, RoomId(2)] {
         fanout.subscribe(ANN, (room, CODEC), ReadFrom::Position(Position(1)), None, last(3));
@@ -417,7 +417,7 @@ fn a_room_that_is_left_while_it_is_read_does_not_hold_up_the_others() {
 }
 
 #[test]
-fn a_room_that_cannot_be_read_does_not_hold_up_the_others() {
+fn unreadable_room_does_not_block_other_rooms() {
     let mut fanout = Fanout::default();
     for room in [ROOM, RoomId(2), RoomId(3)] {
         fanout.subscribe(ANN, (room, CODEC), ReadFrom::Position(Position(1)), None, last(3));
@@ -433,18 +433,18 @@ fn a_room_that_cannot_be_read_does_not_hold_up_the_others() {
     assert_eq!(asked(&mut fanout, ANN).len(), 1);
     assert!(asked(&mut fanout, ANN).is_empty());
     fanout.put_off(first.token, first.channel);
-    assert!(fanout.drain_ready().is_empty(), "that is known");
+    assert!(fanout.drain_ready().is_empty(), "the read is already marked as blocked");
     for room in [ROOM, RoomId(4)] {
         fanout.subscribe(BOB, (room, CODEC), ReadFrom::Position(Position(1)), None, last(3));
     }
     assert_eq!(asked(&mut fanout, BOB)[0].channel.0, RoomId(4));
-    fanout.answer(first.token, first.channel, Position(1), Seq(0), &[item(1, "mended")]);
+    fanout.answer(first.token, first.channel, Position(1), Seq(0), &[item(1, "repaired")]);
     assert_eq!(positions(pump(&mut fanout, ANN).unwrap()), [1]);
     assert!(fanout.put_off.is_empty());
 }
 
 #[test]
-fn the_reader_has_few_questions_at_a_time_and_none_that_nobody_waits_for() {
+fn limits_reads_in_flight_and_drops_abandoned_ones() {
     let most = limits::READER_QUESTIONS_MAX as u64;
     let mut fanout = Fanout::default();
     let ask = |fanout: &mut Fanout, conn| {
@@ -454,8 +454,8 @@ fn the_reader_has_few_questions_at_a_time_and_none_that_nobody_waits_for() {
     (1..=most + 3).for_each(|conn| ask(&mut fanout, conn));
     let first = all_wanted(&mut fanout);
     assert_eq!(first.len() as u64, most);
-    assert!(!fanout.has_news(), "the loop would turn for nothing");
-    // One goes on to begin anew, one has gone.
+    assert!(!fanout.has_news(), "the event loop would spin");
+    // One connection keeps resubscribing, and another disconnects.
     for _ in 0..1_000 {
         ask(&mut fanout, most + 1);
     }
@@ -464,7 +464,7 @@ fn the_reader_has_few_questions_at_a_time_and_none_that_nobody_waits_for() {
     for Wanted { token, channel, .. } in &first[..2] {
         fanout.answer(*token, *channel, Position(1), Seq(0), &[]);
     }
-    assert!(!fanout.put_off(first[2].token, (RoomId(0), CODEC)), "nobody waits there");
+    assert!(!fanout.put_off(first[2].token, (RoomId(0), CODEC)), "no cursor is waiting on that channel");
     assert!(fanout.has_news());
     let rooms: Vec<_> = all_wanted(&mut fanout).iter().map(|wanted| wanted.channel.0.0).collect();
     assert_eq!(rooms, [most + 3, most + 1]);
@@ -472,7 +472,7 @@ fn the_reader_has_few_questions_at_a_time_and_none_that_nobody_waits_for() {
 }
 
 #[test]
-fn who_is_shown_only_messages_passes_over_the_rest_and_comes_to_an_end() {
+fn message_only_subscriber_skips_other_events_and_reaches_the_end() {
     let channel = (ROOM, Codec::Web(Form::Raw));
     let made =
         |at: u64| if at.is_multiple_of(3) { item(at, "said") } else { Item { what: What::Joined, ..item(at, "") } };
@@ -501,16 +501,17 @@ fn who_is_shown_only_messages_passes_over_the_rest_and_comes_to_an_end() {
     }
 }
 
-/// A reader that knows one id for all its rooms is sent them in one order, however little it takes at once, and whatever isn't in memory.
+/// A client that resumes all its rooms from one id receives them in one order, regardless of its write size and of what
+/// is in memory.
 #[test]
-fn rooms_that_are_read_as_one_come_in_the_order_in_which_their_items_were_made() {
+fn merged_rooms_are_delivered_in_lamport_order() {
     let codec = Codec::Web(Form::Raw);
-    // Item n of all is in room n % 3, or in the next; every seventh is one that these readers aren't shown.
+    // Event n is in room n % 3 or the next one. Every seventh event is hidden from these subscribers.
     let room_of = |n: u64| RoomId(1 + (n + n / 5) % 3);
     let all_of = |room: RoomId| -> Vec<u64> { (1..=300).filter(|n| room_of(*n) == room).collect() };
     let made = |n: u64, position: usize| Item {
         room: room_of(n),
-        // Who leaves several rooms at once does so in each at the same time.
+        // A user who leaves several rooms at once has the same Lamport time in each.
         lamport: Lamport(if n.is_multiple_of(7) { n + 1 } else { n }),
         what: if n.is_multiple_of(7) { What::Joined } else { What::Message(n.to_string().into()) },
         ..item(position as u64 + 1, "")
@@ -545,15 +546,15 @@ fn rooms_that_are_read_as_one_come_in_the_order_in_which_their_items_were_made()
         }
         let text = String::from_utf8(got).unwrap();
         let numbers: Vec<u64> = text.lines().filter_map(|line| line.parse().ok()).collect();
-        // Chunks have their lengths in lines of their own.
+        // Chunk lengths are on separate lines.
         let told: Vec<u64> = numbers.into_iter().skip(1).step_by(2).collect();
-        assert_eq!(told, (1..=300u64).filter(|n| !n.is_multiple_of(7)).collect::<Vec<_>>(), "{most} bytes a time");
+        assert_eq!(told, (1..=300u64).filter(|n| !n.is_multiple_of(7)).collect::<Vec<_>>(), "{most} bytes at a time");
     }
 }
 
-/// A leader has applied what only others have on disk: there the reader of the log can't find a time.
+/// A leader may apply entries that only followers have on disk, so its log reader cannot find their times.
 #[test]
-fn what_was_made_before_is_passed_over_wherever_the_log_says_to_begin() {
+fn skips_events_before_the_start_time_wherever_the_read_starts() {
     let made = |at: u64| Item { lamport: Lamport(at), ..item(at, "x") };
     let mut fanout = Fanout::default();
     fanout.subscribe(ANN, (ROOM, CODEC), ReadFrom::Since(Lamport(13), 0), None, last(8));
@@ -562,10 +563,10 @@ fn what_was_made_before_is_passed_over_wherever_the_log_says_to_begin() {
     for conn in [ANN, BOB] {
         assert_eq!(pump(&mut fanout, conn), None);
     }
-    let [wanted] = all_wanted(&mut fanout)[..] else { panic!("one question for both") };
+    let [wanted] = all_wanted(&mut fanout)[..] else { panic!("expected one shared read") };
     let written: Vec<Item<'_>> = (5..=8).map(made).collect();
     fanout.answer(wanted.token, wanted.channel, Position(5), Seq(4), &written);
     assert_eq!(positions(&read_all(&mut fanout, ANN, 1 << 20, 20)), (14..=20).collect::<Vec<u64>>());
-    assert!(read_all(&mut fanout, BOB, 1 << 20, 20).is_empty(), "its end was before that");
+    assert!(read_all(&mut fanout, BOB, 1 << 20, 20).is_empty(), "its range ends before the start time");
     assert_eq!(fanout.drain_done(), [(BOB, ROOM)].into());
 }

@@ -1,4 +1,4 @@
-//! What is remembered of servers that come, go and take over.
+//! Tests of the history recorded when servers fail, return and take over.
 
 use super::*;
 
@@ -6,7 +6,7 @@ fn id(n: u16) -> ServerId {
     ServerId::new(&format!("server{n}")).unwrap()
 }
 
-/// The memory of `server1` in a cluster of three.
+/// The history of `server1` in a cluster of three.
 struct Cluster {
     memory: Memory,
     ms: u64,
@@ -34,7 +34,7 @@ impl Cluster {
         cluster
     }
 
-    /// Looks again, so many milliseconds later.
+    /// Advances the clock by `ms` and observes the cluster again.
     fn after(&mut self, ms: u64) {
         self.ms += ms;
         let now = Now { tick: Tick(self.ms * 1_000), wall_ms: self.ms };
@@ -67,34 +67,40 @@ impl Cluster {
 }
 
 #[test]
-fn a_leader_that_dies_is_told_of_with_its_heir_and_comes_back() {
+fn records_leader_failure_successor_and_recovery() {
     let mut cluster = Cluster::new();
     (cluster.here[1], cluster.leader) = (false, None);
     cluster.after(500);
-    assert_eq!(cluster.told(), ["server3 Went silent. It led, and nobody does since. No other server may fail."]);
+    assert_eq!(
+        cluster.told(),
+        ["server3 Became unreachable. It was the leader, and no new leader has been elected. The cluster cannot \
+         tolerate another failure."]
+    );
     cluster.leader = Some(2);
     cluster.after(8);
-    let gone = "server3 Went silent. server2 leads, after 8 ms without a leader. No other server may fail.";
+    let gone = "server3 Became unreachable. server2 became the leader after 8 ms without one. The cluster cannot \
+         tolerate another failure.";
     assert_eq!(cluster.told(), [gone]);
 
     cluster.commit = 351;
     cluster.after(180_000);
     cluster.here[1] = true;
     cluster.after(100);
-    assert_eq!(cluster.told()[1], "server3 Came back after 3 min and fetches the 341 entries that it missed.");
+    assert_eq!(cluster.told()[1], "server3 Reconnected after 3 min and is fetching the 341 entries that it missed.");
     cluster.last[1] = 351;
     cluster.after(100);
-    assert_eq!(cluster.told()[1], "server3 Came back after 3 min and fetched the 341 entries that it had missed.");
+    assert_eq!(cluster.told()[1], "server3 Reconnected after 3 min and fetched the 341 entries that it had missed.");
     (cluster.leader, cluster.was_handed_over) = (Some(3), true);
     cluster.after(100);
-    let passed = "server2 Handed the lead to server3, which is higher on the ring. The pause was less than 1 ms.";
+    let passed = "server2 Transferred leadership to server3, which has a higher ring position. Time without a leader: \
+         less than 1 ms.";
     assert_eq!(cluster.told()[2..], [passed]);
     assert_eq!(cluster.does(3), [Doing::Leads, Doing::Silent, Doing::CatchesUp, Doing::Follows, Doing::Leads]);
     assert_eq!(cluster.does(2), [Doing::Follows, Doing::Leads, Doing::Follows]);
 }
 
 #[test]
-fn a_leader_may_be_replaced_before_its_end_is_noticed() {
+fn leader_can_be_replaced_before_its_failure_is_detected() {
     let mut cluster = Cluster::new();
     cluster.leader = None;
     cluster.after(100);
@@ -102,23 +108,25 @@ fn a_leader_may_be_replaced_before_its_end_is_noticed() {
     cluster.after(20);
     cluster.here[1] = false;
     cluster.after(300);
-    let gone = "server3 Went silent. server2 leads, after 20 ms without a leader. No other server may fail.";
+    let gone = "server3 Became unreachable. server2 became the leader after 20 ms without one. The cluster cannot \
+         tolerate another failure.";
     assert_eq!(cluster.told(), [gone]);
 }
 
 #[test]
-fn a_leader_is_gone_and_replaced_between_two_looks() {
+fn leader_fails_and_is_replaced_between_two_polls() {
     let mut cluster = Cluster::new();
     cluster.leader = None;
     cluster.after(100);
     (cluster.here[1], cluster.leader) = (false, Some(2));
     cluster.after(100);
-    let gone = "server3 Went silent. server2 leads, after 100 ms without a leader. No other server may fail.";
+    let gone = "server3 Became unreachable. server2 became the leader after 100 ms without one. The cluster cannot \
+         tolerate another failure.";
     assert_eq!(cluster.told(), [gone]);
 }
 
 #[test]
-fn a_server_that_stops_or_that_only_followed_changes_little() {
+fn records_graceful_shutdown_and_quorum_loss() {
     let mut cluster = Cluster::new();
     cluster.stopping[1] = true;
     cluster.leader = Some(2);
@@ -128,20 +136,22 @@ fn a_server_that_stops_or_that_only_followed_changes_little() {
     assert_eq!(
         cluster.told(),
         [
-            "server3 Handed the lead to server2 because it stops. The pause was less than 1 ms.",
-            "server3 Was stopped. It only followed, so nothing changed. No other server may fail.",
+            "server3 Transferred leadership to server2 before shutting down. Time without a leader: less \
+                 than 1 ms.",
+            "server3 Shut down. It was a follower, so service was not affected. The cluster cannot tolerate \
+                 another failure.",
         ]
     );
     cluster.here[0] = false;
     cluster.leader = None;
     cluster.after(100);
-    let lost =
-        "server2 Went silent. It led, and nobody does since. Nothing new is stored until another server is back.";
+    let lost = "server2 Became unreachable. It was the leader, and no new leader has been elected. No new messages \
+             can be stored until another server is back.";
     assert_eq!(cluster.told()[2..], [lost]);
 }
 
 #[test]
-fn a_link_that_is_made_again_at_once_is_no_event() {
+fn quick_reconnect_is_not_recorded() {
     let mut cluster = Cluster::new();
     cluster.here[0] = false;
     cluster.after(100);
@@ -151,7 +161,7 @@ fn a_link_that_is_made_again_at_once_is_no_event() {
 }
 
 #[test]
-fn the_past_is_bounded_and_keeps_how_it_began() {
+fn history_is_bounded_and_keeps_the_initial_activities() {
     let mut cluster = Cluster::new();
     for n in 0..4_000 {
         cluster.here[0] = n % 2 == 1;
@@ -159,7 +169,7 @@ fn the_past_is_bounded_and_keeps_how_it_began() {
     }
     assert_eq!(cluster.memory.events.len(), limits::PAST_EVENTS_MAX);
     let begin = cluster.ms - limits::PAST_TIME.as_ms();
-    // One of each server may be older.
+    // One change per server may be older.
     assert_eq!(cluster.memory.changes.iter().filter(|change| change.at_ms <= begin).count(), 3);
     assert!(cluster.memory.changes.len() <= limits::PAST_TIME.as_ms() as usize / 1_000 + 3);
 }

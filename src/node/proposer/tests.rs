@@ -1,4 +1,4 @@
-//! What the leader gives up, and when.
+//! Tests of what the leader proposes for retention, and when.
 
 use super::super::tests::config;
 use super::*;
@@ -12,7 +12,7 @@ fn holdings() -> Holdings {
     Holdings { first: LogIndex(1), marks: vec![mark(10, 1_000, 900), mark(20, 2_000, 500), mark(30, 3_000, 100)] }
 }
 
-/// A state that has applied so much, and shows nothing up to there.
+/// Returns a state that is applied and trimmed up to the given indexes.
 fn state(applied: u64, trimmed: u64) -> State {
     let mut state = State::new();
     (1..applied).for_each(|index| state.skip(LogIndex(index)));
@@ -26,7 +26,7 @@ fn due(retention: Retention, age_ms: u64, state: &State) -> Option<u64> {
 }
 
 #[test]
-fn as_much_stays_as_the_size_says_and_nothing_that_is_no_checkpoint() {
+fn size_retention_keeps_at_least_the_size_and_trims_only_at_checkpoints() {
     let state = state(40, 0);
     let size = |bytes| due(Retention::Size(bytes), 0, &state);
     assert_eq!(size(1_000), None);
@@ -39,7 +39,7 @@ fn as_much_stays_as_the_size_says_and_nothing_that_is_no_checkpoint() {
 }
 
 #[test]
-fn what_is_older_than_the_age_says_is_given_up_and_the_leader_wakes_for_it() {
+fn age_retention_trims_old_checkpoints_and_schedules_the_next_trim() {
     let state = state(40, 0);
     let age = Retention::Age(Span::from_ms(60_000));
     assert_eq!(due(age, 60_999, &state), None);
@@ -52,7 +52,7 @@ fn what_is_older_than_the_age_says_is_given_up_and_the_leader_wakes_for_it() {
 }
 
 #[test]
-fn what_is_given_up_is_not_given_up_again() {
+fn does_not_repeat_a_trim() {
     let all = Retention::Size(0);
     let age = Retention::Age(Span::from_ms(60_000));
     assert_eq!(due(all, 0, &state(40, 20)), Some(30));
@@ -61,12 +61,12 @@ fn what_is_given_up_is_not_given_up_again() {
     assert_eq!(next_trim(age, &holdings(), &state(40, 20)), Some(63_000));
     assert_eq!(due(all, 0, &state(40, 30)), None);
     assert_eq!(next_trim(age, &holdings(), &state(40, 30)), None);
-    // A checkpoint of what isn't applied here: the command would come to less, again and again.
+    // A trim to a checkpoint beyond the applied index would fall short, and be proposed repeatedly.
     assert_eq!(due(all, 0, &state(25, 0)), Some(20));
 }
 
 #[test]
-fn what_only_a_leader_may_give_is_not_taken_from_another_server() {
+fn drops_forwarded_leader_only_commands() {
     let server = crate::types::ServerId::new("server1").unwrap();
     let touch = Command::Server(ServerCommand::Touch { server, sessions: Vec::new() });
     let trim = Command::Leader(LeaderCommand::Trim { index: LogIndex(1) });
@@ -78,7 +78,7 @@ fn what_only_a_leader_may_give_is_not_taken_from_another_server() {
 }
 
 #[test]
-fn a_leader_with_nothing_else_to_do_wakes_for_the_age_of_its_log() {
+fn idle_leader_wakes_to_advance_the_log_age() {
     let age = Retention::Age(Span::from_ms(60_000));
     let stamper = Stamper {
         stamp: Stamp { age_ms: 60_900, ..Stamp::default() },
@@ -89,7 +89,7 @@ fn a_leader_with_nothing_else_to_do_wakes_for_the_age_of_its_log() {
     let wakes =
         |retention, holdings: &Holdings, trimmed| proposer.deadline(&config(retention), &state(40, trimmed), holdings);
     assert_eq!(wakes(age, &holdings(), 0), Some(Tick::from_ms(5_100)));
-    // Age advances by a bounded step, so the clock is looked at before the next is due.
+    // The log age advances by a bounded step, so the leader wakes before the next trim is due.
     assert_eq!(wakes(age, &holdings(), 10), Some(Tick::from_ms(6_000)));
     assert_eq!(wakes(age, &holdings(), 30), None);
     assert_eq!(wakes(Retention::Size(0), &holdings(), 0), None);

@@ -10,7 +10,7 @@ const LOGIN: KeySecret = KeySecret([1; 32]);
 const TOKEN: KeySecret = KeySecret([2; 32]);
 const SUBSCRIBE: Ask = Ask::Subscribe { id: 1, room: RoomId::LOBBY, from: Begin::Last(0), until: Until::Forever };
 
-/// Two linked servers; the second leads.
+/// Two linked servers. The second is the leader.
 struct Pair([Alone; 2]);
 
 impl Pair {
@@ -52,7 +52,7 @@ impl Pair {
         Arc::make_mut(&mut self.0[at].node.config).chat.auth = auth;
     }
 
-    /// Sends a request to the follower, and returns the last answer.
+    /// Sends a request to the follower, and returns the last response.
     fn request(&mut self, conn: ConnId, ask: Ask) -> Answer {
         self.0[0].step(Input::Client(conn, ask));
         self.run(500);
@@ -105,7 +105,7 @@ fn the_strictest_auth_is_replicated_until_all_servers_relax_it() {
 }
 
 #[test]
-fn a_closed_server_is_open_only_beside_a_release_without_accounts() {
+fn closed_server_is_open_only_with_a_peer_that_has_no_accounts() {
     let mut config = config_of_two(Retention::Forever);
     config.chat.auth = Auth::Closed;
     assert_eq!(Alone::started(config).node.auth(), Auth::Closed, "nothing is applied yet");
@@ -183,7 +183,7 @@ fn operators_are_disconnected_when_a_secret_is_removed() {
 }
 
 #[test]
-fn a_subscription_does_not_pass_to_an_identity_that_may_not_read() {
+fn subscription_ends_when_the_new_identity_may_not_read() {
     let mut server = with_token(0);
     Arc::make_mut(&mut server.node.config).chat.auth = Auth::Closed;
     let operator = KeySecret(crate::wire::auth::operator_key("test", None));

@@ -48,7 +48,7 @@ fn one_user_cannot_occupy_all_searches() {
         assert_eq!(started.len(), limits::SEARCHES_MAX / 2);
         let last = *conns.last().unwrap();
         server.step(Input::ClientGone(conns[0]));
-        assert_eq!(search(&mut server, last), None, "an abandoned search still occupies the reader");
+        assert_eq!(search(&mut server, last), None, "an abandoned search still occupies the log reader");
         server.step(Input::Read(ReadAnswer::Found { token: started[0], found: Vec::new(), next: None }));
         assert!(search(&mut server, last).is_some());
         assert!(search(&mut server, OTHER).is_some());
@@ -67,7 +67,7 @@ fn a_search_covers_only_readable_rooms() {
 #[test]
 fn one_user_cannot_occupy_all_waiting_reads() {
     let lookup = Ask::Lookup { id: 1, name: "nothing".into(), fresh: true };
-    // Each of these cancels the one before, for which the cluster goes on waiting.
+    // Each of these cancels the previous one, for which the consensus module keeps waiting.
     let subscribe = Ask::Subscribe { id: 1, room: RoomId(999), from: Begin::Last(0), until: Until::Now };
     for (is_account, request) in [(false, &lookup), (true, &lookup), (true, &subscribe)] {
         let (mut server, conns) = crowded(is_account);

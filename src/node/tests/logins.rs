@@ -192,7 +192,7 @@ fn confusable_and_reserved_names_are_rejected() {
 }
 
 #[test]
-fn a_read_marker_that_cannot_be_stored_is_not_proposed_for_ever() {
+fn read_marker_that_cannot_be_stored_is_not_proposed_forever() {
     let mut server = server_with_ann();
     let audit = server.node.state().room_named(None, crate::chat::rights::RECORD).unwrap().id;
     let deleted_account = AccountId(u64::MAX);
