@@ -121,7 +121,14 @@ fn connections(count: usize) -> std::io::Result<Vec<TcpStream>> {
 fn main() {
     let text = "x".repeat(TEXT_BYTES);
     println!("one message of {TEXT_BYTES} bytes, the median of {ROUNDS} rounds:");
+    bench_decode();
+    bench_apply(&text);
+    bench_log(&text);
+    bench_fanout(&text);
+    bench_sockets();
+}
 
+fn bench_decode() {
     let mut frame = Vec::new();
     let Command::Act(act) = post(1, "hello") else { unreachable!("a post is an act") };
     encode_ask(&Ask::Act(act), &mut frame);
@@ -133,12 +140,14 @@ fn main() {
             black_box(decode_ask(2, body).expect("it is a post"));
         }
     });
+}
 
+fn bench_apply(text: &str) {
     let (mut state, mut index) = (talking(), 1);
     measure("the state: apply a post", 1000, || {
         for _ in 0..1000 {
             index += 1;
-            black_box(state.apply(LogIndex(index), &stamp(index), &post(index - 1, &text)));
+            black_box(state.apply(LogIndex(index), &stamp(index), &post(index - 1, text)));
         }
     });
 
@@ -147,7 +156,7 @@ fn main() {
         let seq = index / SESSIONS;
         for session in 1..=SESSIONS {
             index += 1;
-            let mut post = post(seq, &text);
+            let mut post = post(seq, text);
             if let Command::Act(Numbered { head, user, act: Act::Post { .. } }) = &mut post {
                 head.session = SessionId(session);
                 *user = format!("user-{session}").into();
@@ -155,8 +164,10 @@ fn main() {
             black_box(state.apply(LogIndex(index), &stamp(index), &post));
         }
     });
+}
 
-    let payload = entry::payload(&stamp(1), &command::encode(&post(1, &text)));
+fn bench_log(text: &str) {
+    let payload = entry::payload(&stamp(1), &command::encode(&post(1, text)));
     let directory = DirectoryId(7);
     let header = Header {
         kind: RecordKind::Entry,
@@ -181,7 +192,9 @@ fn main() {
             black_box(record::parse(black_box(&records), Lsn(0), directory));
         }
     });
+}
 
+fn bench_fanout(text: &str) {
     let mut fanout = Fanout::default();
     for reader in 1..=READERS {
         fanout.subscribe(
@@ -205,7 +218,7 @@ fn main() {
                 session: SessionId(1),
                 client_seq: ClientSeq(last),
                 user: "ann".into(),
-                what: What::Message(text.as_str().into()),
+                what: What::Message(text.into()),
             });
         }
         for reader in fanout.drain_ready() {
@@ -216,7 +229,9 @@ fn main() {
     };
     measure("the fan-out: encode one, and a slice of one to a reader", READERS, || hand_out(1));
     measure("the fan-out: encode 64, and a slice of 64 to a reader", READERS, || hand_out(SLICE));
+}
 
+fn bench_sockets() {
     let mut streams = connections(READERS as usize).expect("loopback connections: raise ulimit -n");
     let item = 150;
     for (what, bytes) in [
