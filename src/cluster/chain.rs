@@ -1,11 +1,12 @@
-//! The chain checksum: every entry's checksum covers the one before it. Two logs that differ anywhere have different checksums from there on,
-//! so the difference is found at the next append and not by readers.
+//! The chain checksum: each entry's checksum covers the checksum of the previous entry. Two logs that diverge have
+//! different checksums from that point on, so the divergence is detected by the next append instead of by readers.
 
 use crate::cluster::message::EntryKind;
 use crate::types::{LogIndex, Term};
 
-/// The chain checksum up to and including an entry. `prev` is that of the entry before, 0 for the first. CRC-32C over
-/// `prev`, the term, the index, one byte for the kind, and the payload; numbers are little-endian.
+/// Computes the chain checksum up to and including an entry. `prev` is the previous entry's checksum, or 0 for the
+/// first entry. The result is the CRC-32C of the term, the index, one byte for the kind and the payload, seeded with
+/// `prev`. Numbers are little-endian.
 #[must_use]
 pub fn chain(prev: u32, term: Term, index: LogIndex, kind: EntryKind, payload: &[u8]) -> u32 {
     let mut head = [0; 17];
@@ -20,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_part_of_an_entry_and_its_past_count() {
+    fn checksum_covers_every_field_and_the_previous_checksum() {
         let base = chain(7, Term(2), LogIndex(3), EntryKind::Command, b"x");
         assert_ne!(base, chain(8, Term(2), LogIndex(3), EntryKind::Command, b"x"));
         assert_ne!(base, chain(7, Term(3), LogIndex(3), EntryKind::Command, b"x"));
@@ -30,7 +31,7 @@ mod tests {
     }
 
     #[test]
-    fn the_check_means_the_same_for_ever() {
+    fn checksum_is_stable() {
         assert_eq!(chain(0, Term(1), LogIndex(1), EntryKind::Members, b"members"), 0x82D7_BC9C);
     }
 }

@@ -1,8 +1,8 @@
-//! The bytes of a members entry, and how members are compared with the configuration. Encoded by hand, because the consensus core must read
-//! them and may not call `wire`.
+//! The encoding of a membership entry, and the comparison of the membership with the configuration. The entry is
+//! encoded by hand because the consensus core must read it and must not depend on `wire`.
 //!
-//! Little-endian: version u16 (1), cluster u64, count u16, and for each member: length of the id u8, the id, ring position
-//! u16, directory u64.
+//! Layout (little-endian): version u16 (1), cluster id u64, member count u16, then for each member: id length u8, id,
+//! ring position u16, directory id u64.
 
 use crate::cluster::message::{ClusterMember, ClusterMembers};
 use crate::config::Config;
@@ -28,7 +28,7 @@ pub fn encode_members(members: &ClusterMembers) -> Vec<u8> {
     bytes
 }
 
-/// Reads an entry's payload. `None` if it is no valid members entry.
+/// Decodes an entry's payload. Returns `None` if it is not a valid membership entry.
 #[must_use]
 pub fn decode_members(bytes: &[u8]) -> Option<ClusterMembers> {
     let mut rest = bytes;
@@ -60,14 +60,16 @@ fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
     Some(*taken)
 }
 
-/// Whether members are valid: sorted by id without duplicates, at least one, at most [`limits::SERVERS_MAX`], and with a cluster id.
+/// Returns whether the membership is valid: it has a cluster id and between 1 and [`limits::SERVERS_MAX`] members,
+/// sorted by id without duplicates.
 pub(super) fn is_sound(members: &ClusterMembers) -> bool {
     let sorted = members.members.windows(2).all(|pair| pair[0].id < pair[1].id);
     let count = members.members.len();
     sorted && count > 0 && count <= limits::SERVERS_MAX && members.cluster.0 != 0
 }
 
-/// A digest of the configured servers' ids and ring positions: two servers whose digests differ must not talk.
+/// Computes a digest of the configured server ids and ring positions. Servers with different digests must not
+/// communicate.
 pub(super) fn configured_digest(config: &Config) -> u64 {
     let mut digest = 0;
     for server in &config.servers {
@@ -79,14 +81,14 @@ pub(super) fn configured_digest(config: &Config) -> u64 {
     digest
 }
 
-/// An error message, if the members in the log differ from the configured servers.
+/// Returns an error message if the membership in the log differs from the configured servers.
 pub(super) fn difference(members: &ClusterMembers, config: &Config) -> Option<String> {
     let mut differences = Vec::new();
     for member in &members.members {
         match config.server(member.id) {
-            None => differences.push(format!("{} is a member and not in the configuration", member.id)),
+            None => differences.push(format!("{} is a member but is missing from the configuration", member.id)),
             Some(server) if server.ring != member.ring => differences.push(format!(
-                "{} has ring position {} in the cluster and {} in the configuration",
+                "{} has ring position {} in the cluster but {} in the configuration",
                 member.id, member.ring, server.ring
             )),
             Some(_) => {}
@@ -94,12 +96,12 @@ pub(super) fn difference(members: &ClusterMembers, config: &Config) -> Option<St
     }
     for server in &config.servers {
         if members.members.iter().all(|member| member.id != server.id) {
-            differences.push(format!("{} is in the configuration and not a member", server.id));
+            differences.push(format!("{} is in the configuration but is not a member", server.id));
         }
     }
     let what = differences.join("; ");
     (!differences.is_empty()).then(|| {
-        format!("the configuration doesn't fit the members of this cluster: {what}. Put the servers back as they were")
+        format!("the configuration does not match the cluster membership: {what}. Restore the previous server list")
     })
 }
 
@@ -120,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_of_a_members_entry_stay_the_same() {
+    fn membership_encoding_is_stable() {
         let golden = [
             1, 0, 8, 7, 6, 5, 4, 3, 2, 1, 2, 0, // version, cluster, count
             1, b'a', 3, 0, 9, 0, 0, 0, 0, 0, 0, 0, // a
@@ -131,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn no_other_bytes_are_members() {
+    fn rejects_malformed_membership_entries() {
         let bytes = encode_members(&members());
         for end in 0..bytes.len() {
             assert_eq!(decode_members(&bytes[..end]), None, "{end} bytes");

@@ -1,5 +1,5 @@
-//! Log entries, and the messages and datagrams by which servers replicate them. The order of variants and fields is part of the wire
-//! format: new variants go to the end.
+//! Log entries, and the messages and datagrams that servers use to replicate them. The order of variants and fields is
+//! part of the wire format, so add new variants at the end.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,16 +9,16 @@ use crate::types::{Blob, Boot, ClusterId, DirectoryId, GroupId, LogIndex, RingPo
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Entry {
     pub index: LogIndex,
-    /// The term of the leader that made it.
+    /// The term of the leader that created the entry.
     pub term: Term,
     pub kind: EntryKind,
     pub payload: Blob,
 }
 
-/// What an entry's payload is.
+/// The type of an entry's payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum EntryKind {
-    /// Empty: the entry with which a leader begins its term.
+    /// The empty entry that a leader appends at the start of its term.
     Noop,
     /// A [`ClusterMembers`], encoded by `cluster::members`.
     Members,
@@ -27,7 +27,7 @@ pub enum EntryKind {
 }
 
 impl EntryKind {
-    /// The kind's number on disk, on the wire and in the chain checksum.
+    /// Returns the number that represents this kind on disk, on the wire and in the chain checksum.
     #[must_use]
     pub fn number(self) -> u8 {
         match self {
@@ -43,17 +43,17 @@ impl EntryKind {
     }
 }
 
-/// An entry's term and index. Compared by term first, as elections compare the ends of logs.
+/// An entry's term and index. Ordered by term first, which is how elections compare logs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LogPosition {
     pub term: Term,
     pub index: LogIndex,
 }
 
-/// The members of the cluster: the payload of log entry 1, and of every later change.
+/// The cluster membership: the payload of log entry 1 and of every later membership change.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClusterMembers {
-    /// The random name that the cluster got when it was formed.
+    /// The random id assigned when the cluster was formed.
     pub cluster: ClusterId,
     /// The members, sorted by id.
     pub members: Vec<ClusterMember>,
@@ -63,196 +63,209 @@ pub struct ClusterMembers {
 pub struct ClusterMember {
     pub id: ServerId,
     pub ring: RingPosition,
-    /// The data directory whose votes and answers count.
+    /// The data directory whose votes and responses count.
     pub directory: DirectoryId,
 }
 
-/// A message over a peer link about the replicated log. Each variant says who sends it, to whom and why.
+/// A consensus message, sent over a peer link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ClusterMessage {
-    /// From any server to any other, when nothing else was sent for a heartbeat interval: the link works.
+    /// A keepalive, sent to any peer when nothing else was sent to it for a heartbeat interval.
     Ping,
-    /// From a server that may become a candidate, to all members: would you vote for me? Changes no term and no vote.
+    /// Sent by a prospective candidate to ask all members whether they would vote for it. Changes neither term nor
+    /// vote.
     PreVote {
         group: GroupId,
-        /// The term in which the sender would be a candidate.
+        /// The term that the sender would campaign for.
         term: Term,
         last: LogPosition,
-        /// The sender's place on the ring; an eligible server that outranks it refuses and stands itself.
+        /// The sender's ring position. An eligible server that outranks the sender rejects the request and campaigns
+        /// itself.
         ring: RingPosition,
-        /// Set when the leader hands over to the sender: voters that hear the leader vote all the same.
+        /// Set during a leadership transfer to the sender, so that voters grant the vote even if they have an active
+        /// leader.
         transfer: bool,
     },
-    /// The answer to a `PreVote`.
+    /// The response to a `PreVote`.
     PreVoteAnswer {
         group: GroupId,
-        /// The term of the question, if granted; else the receiver's own.
+        /// The requested term if granted, otherwise the voter's current term.
         term: Term,
-        /// Whether the receiver would vote for the sender.
+        /// Whether the voter would vote for the requester.
         granted: bool,
         refusal: PreVoteRefusal,
     },
-    /// From a candidate, to all others.
+    /// Sent by a candidate to all other members (Raft's RequestVote).
     Vote {
         group: GroupId,
         term: Term,
         last: LogPosition,
-        /// As in `PreVote`.
+        /// See `PreVote`.
         transfer: bool,
     },
-    /// The answer to a `Vote`, sent when term and vote are on the voter's disk.
+    /// The response to a `Vote`. A granted vote is sent only after the term and vote are durable.
     VoteAnswer {
         group: GroupId,
         term: Term,
-        /// Whether the vote is the candidate's.
+        /// Whether the vote was granted.
         granted: bool,
     },
-    /// From the leader, to a follower: entries, or none as a sign of life. Advances of the commit position are sent at once.
+    /// Sent by the leader to a follower (Raft's AppendEntries). Without entries it serves as a heartbeat or announces a
+    /// new commit index.
     Append {
         group: GroupId,
         term: Term,
         /// The entry before the first of `entries`.
         prev: LogPosition,
-        /// The chain checksum up to and including `prev`; 0 if the leader doesn't know it.
+        /// The chain checksum up to and including `prev`, or 0 if the leader does not know it.
         prev_chain: u32,
         /// The leader's commit index.
         commit: LogIndex,
-        /// The leader's latest round. The answer repeats it, and so proves that the follower heard the leader after the round began.
+        /// The leader's latest round. The response echoes it, which proves that the follower heard from the leader
+        /// after the round started.
         round: u64,
         /// Consecutive entries after `prev`.
         entries: Vec<Entry>,
     },
-    /// The answer to an `Append`: when more has become durable, when the round is a new one, and to the leader's next heartbeat in any
-    /// case.
+    /// The response to an `Append`. Sent when more entries have become durable, when the round is new, and in any case
+    /// for the leader's next heartbeat.
     AppendAnswer {
         group: GroupId,
         term: Term,
-        /// The highest round of the leader that the follower has seen in this term.
+        /// The highest round that the follower has seen from the leader in this term.
         round: u64,
-        /// Whether the logs agree.
+        /// Whether the logs match.
         result: AppendResult,
     },
-    /// From a leader that hands over, to its heir: ask for votes now.
+    /// Sent by the leader to make the transfer target start an election immediately (Raft's TimeoutNow).
     TransferNow { group: GroupId, term: Term },
-    /// From a follower to its leader: up to which index must I apply the log to show everything that is committed now?
+    /// Sent by a follower to ask the leader for a read index: the index it must apply to observe everything committed
+    /// so far.
     ReadIndex {
         group: GroupId,
-        /// Chosen by the asker, repeated in the answer.
+        /// Chosen by the requester and echoed in the response.
         id: u64,
     },
-    /// The answer to a `ReadIndex`.
+    /// The response to a `ReadIndex`.
     ReadIndexAnswer {
         group: GroupId,
         id: u64,
-        /// `None` if the asked server doesn't lead.
+        /// `None` if the responder is not the leader.
         index: Option<LogIndex>,
     },
-    /// From a member to another one whose log is empty: take this first entry.
+    /// Sent by a member to give the first log entry to a member whose log is empty.
     Form {
         /// Entry 1 of every group.
         members: ClusterMembers,
     },
-    /// The first frame of a link, and again when the sender has been formed: a first start waits until all have said that
-    /// they are empty, and must not depend on datagrams.
+    /// The first frame on a link, sent again once the sender has joined a cluster. Bootstrap waits until every server
+    /// has reported an empty log, and must not depend on datagrams.
     Hello {
-        /// The sender's cluster; 0 while it has no members entry.
+        /// The sender's cluster id, or 0 if it has no membership entry yet.
         cluster: ClusterId,
         /// A digest of the ids and ring positions in the sender's configuration.
         members: u64,
-        /// Whether the sender's directory is new in the place of another: then it takes no part in a first start, however empty it is.
+        /// Whether the sender's data directory replaces an earlier one. Such a server never bootstraps a cluster, even
+        /// if its log is empty.
         replaced: bool,
     },
-    /// From a server with unreadable entries, to any other: send me these, as far as you know them to be committed.
+    /// Sent by a server with unreadable entries to request them from a peer. The peer returns only entries that it
+    /// knows to be committed.
     Fetch { group: GroupId, from: LogIndex, to: LogIndex },
-    /// The answer to a `Fetch`.
+    /// The response to a `Fetch`.
     Fetched {
         group: GroupId,
-        /// The first index that was asked for.
+        /// The first requested index.
         from: LogIndex,
-        /// Consecutive committed entries from there on, perhaps fewer than were asked for; none if the sender doesn't have the first.
+        /// Consecutive committed entries starting at `from`, possibly fewer than requested. Empty if the sender lacks
+        /// the first one.
         entries: Vec<Entry>,
     },
-    /// From the leader, to a follower that needs trimmed entries: a piece of a checkpoint that covers them.
+    /// A checkpoint chunk, sent by the leader to a follower that needs trimmed entries (Raft's InstallSnapshot).
     Checkpoint {
         group: GroupId,
         term: Term,
         id: CheckpointId,
-        /// The position of the piece in the checkpoint's portable form.
+        /// The chunk's offset in the checkpoint's portable encoding.
         offset: u64,
-        /// The piece; empty to ask how much the follower has.
+        /// The chunk. An empty chunk asks how many bytes the follower already has.
         bytes: Blob,
     },
-    /// The answer to a `Checkpoint`: how much of it the follower has.
+    /// The response to a `Checkpoint`, reporting how many bytes the follower has.
     CheckpointAnswer {
         group: GroupId,
         term: Term,
         id: CheckpointId,
-        /// The offset of the piece that comes next; all of its bytes when the checkpoint is installed.
+        /// The offset of the next chunk, or the total size once the checkpoint is installed.
         next: u64,
     },
-    /// From any server, when a link comes up and with each answer to a pre-vote: this entry is committed. A receiver with the same entry
-    /// raises its commit index.
+    /// Announces that an entry is committed. Sent when a link comes up and with each pre-vote response. A receiver that
+    /// has the same entry advances its commit index.
     Committed { group: GroupId, at: LogPosition },
-    /// From the leader to a member whose log ends before an entry that it had acknowledged. Its disk has lost data: it must put its data
-    /// directory into quarantine and start with an empty one, without a vote until it is admitted.
+    /// Sent by the leader to a member whose log ends before an entry that it had acknowledged. The member's disk has
+    /// lost data, so it must quarantine its data directory and restart with an empty one. It cannot vote until it is
+    /// admitted again.
     LogLost { group: GroupId, term: Term, acknowledged: LogIndex },
-    /// As `TransferNow`, because a person wants the heir to lead. It keeps the lead for a while, whoever is higher on the ring. Needs the feature
-    /// level 5.
+    /// Like `TransferNow`, but requested by an operator. The target keeps leadership for a while, even if another
+    /// server has a higher ring position. Requires feature level 5.
     TransferChosen { group: GroupId, term: Term },
 }
 
-/// Why a pre-vote was refused.
+/// The reason why a pre-vote was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum PreVoteRefusal {
-    /// It was granted.
+    /// The pre-vote was granted.
     None,
-    /// The asked server hears its leader over a link.
+    /// The voter has an active leader on a working link.
     HasLeader,
-    /// The asker's log is behind.
+    /// The requester's log is behind.
     LogBehind,
-    /// The asked server outranks the asker and stands itself.
+    /// The voter outranks the requester and campaigns itself.
     Outranked,
-    /// The asker's term is behind.
+    /// The requester's term is behind.
     TermBehind,
 }
 
 /// Whether the follower's log matches the leader's at the `prev` of an append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum AppendResult {
-    /// It matches up to `received`, and is on the follower's disk up to `durable`.
+    /// The log matches up to `received` and is durable on the follower up to `durable`.
     Matched { received: LogIndex, durable: LogIndex },
-    /// It doesn't match. The leader searches the last common entry at or before `hint`.
+    /// The log does not match. The leader searches for the last common entry at or before `hint`.
     Mismatch {
-        /// The `prev` that was refused, so that an old answer is recognised.
+        /// The rejected `prev` index, which lets the leader recognize stale responses.
         refused: LogIndex,
-        /// The last entry of the follower that can match.
+        /// The follower's last entry that could match.
         hint: LogPosition,
     },
-    /// The follower can't read an entry at or before `prev`, and can't fetch it from others, because the entry isn't known to be committed or
-    /// no server has it. The leader must send the log again from there; nothing after it counts as durable.
+    /// The follower cannot read an entry at or before `prev` and cannot fetch it from a peer, because the entry is not
+    /// known to be committed or no server has it. The leader must resend the log starting at `from`, and nothing from
+    /// there on counts as durable.
     Damaged { from: LogIndex },
 }
 
-/// What a server multicasts each heartbeat interval, and at once when something has changed. It goes over the links too.
+/// The status that a server multicasts on every heartbeat interval and immediately after a change. It is also sent over
+/// the links.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Heartbeat {
     pub flags: Flags,
     /// The servers to which the sender has a working peer link.
     pub links: Vec<ServerId>,
-    /// One part for each group.
+    /// One element per group.
     pub groups: Vec<GroupBeat>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Flags {
-    /// Belongs to a formed cluster.
+    /// The sender belongs to a formed cluster.
     pub formed: bool,
-    /// Could lead: it has a vote, a working disk with free space, no unreadable entries, and its state machine keeps up.
+    /// The sender could lead: it can vote, has a working disk with free space and no unreadable entries, and its state
+    /// machine keeps up.
     pub fit: bool,
     pub stopping: bool,
 }
 
-/// The part of a heartbeat that concerns one group.
+/// The per-group part of a heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GroupBeat {
     pub group: GroupId,
@@ -260,15 +273,15 @@ pub struct GroupBeat {
     pub leader: Option<ServerId>,
     pub last: LogPosition,
     pub commit: LogIndex,
-    /// The last index divisible by `limits::DIGEST_EVERY` that the sender applied, and the digest of its state there.
+    /// The last multiple of `limits::DIGEST_EVERY` that the sender applied, and its state digest at that index.
     pub digest: (LogIndex, u64),
 }
 
-/// The contents of a datagram. Every datagram goes to all servers, by multicast or one by one.
+/// The contents of a datagram. Every datagram goes to all servers, by multicast or unicast.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Datagram {
     Heartbeat(Heartbeat),
-    /// For the sender's successor on the ring of live servers: Le Lann–Chang–Roberts.
+    /// A Le Lann–Chang–Roberts election token, addressed to the sender's successor on the ring of live servers.
     Token {
         to: ServerId,
         group: GroupId,
@@ -276,117 +289,120 @@ pub enum Datagram {
     },
 }
 
-/// The token of a ring election (Le Lann 1977, Chang and Roberts 1979): it goes from neighbour to neighbour, the better
-/// candidate's goes on, and the one that comes back to its origin nominates it.
+/// The token of a ring election (Le Lann 1977, Chang and Roberts 1979). Each server passes it to its successor only if
+/// the token's candidate is better than itself. A token that returns to its origin nominates that server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Token {
-    /// The server that it nominates.
+    /// The server that the token nominates.
     pub origin: ServerId,
-    /// The term after the one that lost its leader: tokens of other rounds are old.
+    /// The term after the one that lost its leader. Tokens from earlier rounds are stale.
     pub round: Term,
-    /// The end of the origin's log: compared first.
+    /// The origin's last log position, which is compared first.
     pub last: LogPosition,
-    /// The origin's place on the ring: compared when the logs are equal.
+    /// The origin's ring position, which breaks ties.
     pub ring: RingPosition,
-    /// How many neighbours have passed it on; at most twice the number of servers.
+    /// The number of hops so far, at most twice the number of servers.
     pub hops: u16,
 }
 
-/// The sender of a datagram or handshake. Checked before anything reaches the node.
+/// The sender of a datagram or handshake. Verified before anything reaches the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SenderIdentity {
-    /// 0 while the cluster isn't formed.
+    /// 0 until the cluster is formed.
     pub cluster: ClusterId,
-    /// A digest of the configured servers. Servers with different ones must not talk.
+    /// A digest of the configured servers. Servers with different digests must not communicate.
     pub members: u64,
     pub server: ServerId,
     pub directory: DirectoryId,
     pub boot: Boot,
 }
 
-/// Raft's persistent state beside the entries. A vote is durable before it is sent.
+/// Raft's persistent state other than the entries. A vote is made durable before it is sent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct HardState {
     /// The highest term that the server has seen.
     pub term: Term,
-    /// The candidate that got this server's vote in that term, with its data directory.
+    /// The candidate that this server voted for in `term`, with its data directory.
     pub vote: Option<(ServerId, DirectoryId)>,
-    /// The commit index that the server knew.
+    /// The last known commit index.
     pub commit: LogIndex,
 }
 
-/// A record for the log on disk.
+/// A record in the on-disk log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Record {
-    /// Takes the place of the group's earlier hard state.
+    /// Replaces the group's previous hard state.
     State { group: GroupId, state: HardState },
-    /// Takes the place of whatever the group had at this index and above.
+    /// Replaces the group's entries at this index and above.
     Entry {
         group: GroupId,
         entry: Entry,
-        /// The chain checksum up to and including this entry. 0 if unknown: after a restart, the log was truncated below what was in
-        /// memory, and the leader didn't know the checksum either.
+        /// The chain checksum up to and including this entry, or 0 if unknown. It is unknown if, after a restart, the
+        /// log was truncated below the in-memory entries and the leader did not know the checksum either.
         chain: u32,
     },
-    /// Replaces one unreadable entry. The entries after it stay.
+    /// Replaces one unreadable entry and leaves the later entries in place.
     Fill {
         group: GroupId,
-        /// The entry, committed, as another server has it.
+        /// The committed entry, as received from another server.
         entry: Entry,
         /// The chain checksum up to and including it; 0 if unknown.
         chain: u32,
     },
-    /// The log begins anew behind a durable checkpoint; all earlier entries are void.
+    /// Restarts the log after a durable checkpoint. All earlier entries are discarded.
     Base {
         group: GroupId,
-        /// The last entry that is in the checkpoint.
+        /// The last entry covered by the checkpoint.
         at: LogPosition,
-        /// The running check up to and including it.
+        /// The chain checksum up to and including `at`.
         chain: u32,
-        /// The members entry in force there.
+        /// The membership entry that is active at `at`.
         members: Entry,
     },
 }
 
-/// What recovery found on the disk for one group.
+/// The state of one group as recovered from disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Recovered {
-    /// The last hard state, with the highest commit position that any record carried.
+    /// The last hard state, with the highest commit index found in any record.
     pub state: HardState,
-    /// The entry before the first in the log. Entries up to it are trimmed and covered by a checkpoint. 0 for a complete log.
+    /// The position before the first entry in the log. Entries up to it are trimmed and covered by a checkpoint. 0 if
+    /// nothing is trimmed.
     pub base: LogPosition,
     /// The chain checksum up to and including `base`; 0 if unknown.
     pub base_chain: u32,
     pub last: LogPosition,
     /// The chain checksum up to and including the last entry; 0 if unknown.
     pub last_chain: u32,
-    /// The first index of each term in the log, ascending: (index, term). The index for the term of `base` may be later than its first.
+    /// The first index of each term in the log, in ascending order. For the term of `base`, the index may be later than
+    /// the term's first.
     pub terms: Vec<(LogIndex, Term)>,
-    /// The members entries, ascending: the last one that was committed when the log's first segment began, and those after it.
+    /// The membership entries in ascending order: the last one that was committed when the first segment started, and
+    /// all later ones.
     pub members: Vec<Entry>,
-    /// Unreadable entries after `base`, ascending.
+    /// Unreadable entries after `base`, in ascending order.
     pub holes: Vec<Hole>,
 }
 
-/// An entry of the log that the disk can't read.
+/// A log entry that cannot be read from disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Hole {
     pub index: LogIndex,
-    /// `None` if the rest of the record doesn't tell.
+    /// `None` if the term cannot be determined from what is left of the record.
     pub term: Option<Term>,
 }
 
-/// Names a checkpoint. Checkpoints with the same id have the same bytes, whichever server made them.
+/// Identifies a checkpoint. Checkpoints with the same id are byte-identical, regardless of which server created them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct CheckpointId {
-    /// The last entry that it covers.
+    /// The last entry covered by the checkpoint.
     pub at: LogPosition,
     /// The chain checksum up to and including that entry.
     pub chain: u32,
-    /// The digest of the state.
+    /// The state digest.
     pub digest: u64,
-    /// The size of its portable form.
+    /// The size of the portable encoding.
     pub bytes: u64,
-    /// CRC-32C of these bytes.
+    /// The CRC-32C of the portable encoding.
     pub check: u32,
 }

@@ -1,16 +1,17 @@
-//! The consensus core: which servers are alive, which one leads, and which log entries are committed. Pure; calls the ground floor only.
+//! The consensus core: failure detection, leader election and log replication. It performs no I/O and depends only on
+//! the utility modules.
 //!
-//! [`Cluster`] is one server's replica. Hand it one event (link, message, datagram, time, durable append), drain [`Cluster::poll`] to
-//! the end, then hand it the next event.
+//! [`Cluster`] is one server's replica. Feed it one event (link change, message, datagram, timer, durable append),
+//! drain [`Cluster::poll`] completely, then feed it the next event.
 //!
 //! Reading order:
-//! 1. [`message`]: entries, and what servers send each other.
-//! 2. `role`: follower, candidate or leader, and how one becomes the other.
-//! 3. `election`: who asks for votes, who gets them, and how a leader hands over.
-//! 4. `replication`: how the log reaches the followers and is committed; checkpoints, repair and reads.
-//! 5. `membership`: who belongs to the cluster, who is alive, and the first start.
+//! 1. [`message`]: entries and peer messages.
+//! 2. `role`: follower, candidate and leader, and the transitions between them.
+//! 3. `election`: nomination, voting and leadership transfer.
+//! 4. `replication`: log replication and commit, checkpoints, repair and linearizable reads.
+//! 5. `membership`: the members, their liveness and cluster bootstrap.
 //!
-//! Small and shared: [`chain`] (checksum over the log), [`members`] (bytes of a members entry), `quorum` (majorities).
+//! Shared helpers: [`chain`] (log checksum), [`members`] (membership entry encoding), `quorum` (majority arithmetic).
 
 pub mod chain;
 mod election;
@@ -44,74 +45,76 @@ use crate::types::{
     Blob, Boot, ClusterId, DirectoryId, GroupId, Level, LogIndex, Now, RingPosition, ServerId, Span, Term, Tick,
 };
 
-/// The role of a replica, as status shows it.
+/// The role of a replica, as shown in status output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ReplicaRole {
     Leader,
-    /// Votes. May have no leader at the moment.
+    /// A voting member, which may currently have no leader.
     Follower,
-    /// Asks for votes.
+    /// Requesting votes.
     Candidate,
-    /// Receives the log and has no vote: the cluster isn't formed, or the members name another data directory of this server.
+    /// Receives the log but cannot vote, because the cluster is not formed or the membership lists a different data
+    /// directory for this server.
     Learner,
 }
 
-/// Why entries are read from the disk.
+/// The purpose of reading entries from disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ReadPurpose {
     /// The next append to a follower.
     Append,
-    /// The answer to a server that repairs its log.
+    /// The response to a peer that is repairing its log.
     Fetch,
 }
 
-/// What the caller must do.
+/// An action that the caller must perform.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ClusterOutput {
-    /// Send this over the link to that server; drop it if the link is gone.
+    /// Send the message over the link to the server, or drop it if the link is down.
     Send(ServerId, ClusterMessage),
-    /// Multicast this.
+    /// Multicast the datagram.
     Datagram(Datagram),
-    /// Append this to the log; call [`Cluster::appended`] with the id of the append that it went into.
+    /// Append the record to the log, then call [`Cluster::appended`] with the id of the append that contains it.
     Record(Record),
-    /// Read entries that are no longer in memory, and hand them to [`Cluster::entries_read`]. For each server at most one read of each
-    /// purpose is outstanding.
+    /// Read entries that are no longer in memory and pass them to [`Cluster::entries_read`]. At most one read per
+    /// server and purpose is outstanding.
     ReadEntries {
         follower: ServerId,
         purpose: ReadPurpose,
         from: LogIndex,
         /// Inclusive.
         to: LogIndex,
-        /// One entry may be larger.
+        /// The size limit. A single entry may exceed it.
         bytes_max: usize,
     },
-    /// The answer to [`Cluster::read`]: everything up to `index` must be applied before the reader is answered.
+    /// The result of [`Cluster::read`]. All entries up to `index` must be applied before responding to the reader.
     ReadDone {
-        /// The value that `read` returned.
+        /// The token returned by `read`.
         token: u64,
-        /// `None`: no majority has answered in time.
+        /// `None` if no quorum responded in time.
         index: Option<LogIndex>,
     },
     /// [`Cluster::leader`] or its term has changed.
     LeaderChanged,
-    /// A line for the log.
+    /// Write a log message.
     Event { level: Level, text: String },
-    /// The members in the log and the configuration differ: end the process with this message.
+    /// The membership in the log does not match the configuration. Exit with this message.
     Misconfigured(String),
-    /// Read a piece of a checkpoint and hand it to [`Cluster::checkpoint_read`]. For each follower at most one read is outstanding.
+    /// Read a checkpoint chunk and pass it to [`Cluster::checkpoint_read`]. At most one read per follower is
+    /// outstanding.
     ReadCheckpoint {
         follower: ServerId,
-        /// `None`: the oldest checkpoint.
+        /// `None` selects the oldest checkpoint.
         id: Option<CheckpointId>,
         offset: u64,
     },
-    /// Store a piece of the leader's checkpoint, then call [`Cluster::checkpoint_stored`].
+    /// Store a chunk of the leader's checkpoint, then call [`Cluster::checkpoint_stored`].
     StoreCheckpoint { id: CheckpointId, offset: u64, bytes: Blob },
-    /// This data directory may have lost a vote or an acknowledged entry: put it into quarantine and restart with an empty one.
+    /// This data directory may have lost a vote or an acknowledged entry. Quarantine it and restart with an empty one.
     Renounce(String),
 }
 
-/// One server's replica: its log, its role, and what it knows of the other servers.
+/// One server's replica: its log, its role and its view of the peers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Cluster {
     config: Arc<Config>,
@@ -121,19 +124,20 @@ pub struct Cluster {
     ring: RingPosition,
     rng: Rng,
     now: Now,
-    /// After a pause of this process, no server is suspected before this moment: its messages may still wait in our sockets.
+    /// After this process was paused, no peer is suspected before this time, because its messages may still be queued
+    /// in our sockets.
     guard_until: Tick,
     outputs: VecDeque<ClusterOutput>,
-    /// The digest of the configured servers. The members have the same one, or this server would have refused to start.
+    /// The digest of the configured servers. It matches the membership, or this server would not have started.
     members_digest: u64,
-    /// All configured servers but this one.
+    /// All configured servers except this one.
     peers: BTreeMap<ServerId, PeerState>,
     roster: Roster,
-    /// Whether this data directory replaces one that was lost or put into quarantine.
+    /// Whether this data directory replaces one that was lost or quarantined.
     replaced: bool,
-    /// Whether [`ClusterOutput::Renounce`] was sent: this replica neither votes nor acknowledges any more.
+    /// Whether [`ClusterOutput::Renounce`] was emitted. If so, this replica no longer votes or acknowledges entries.
     renounced: bool,
-    /// Term, vote and commit index as last written; not always durable yet.
+    /// The last written term, vote and commit index, which may not be durable yet.
     hard: HardState,
     log: MemoryLog,
     durability: Durability,
@@ -141,48 +145,49 @@ pub struct Cluster {
     applied: LogIndex,
     role: RoleState,
     repair: Repair,
-    /// Since when a piece of a checkpoint is being stored.
+    /// When the checkpoint chunk write that is in progress started.
     storing_since: Option<Tick>,
-    /// The learner's data directory for whose admission this leader had itself elected again.
+    /// The data directory of the learner for whose admission this leader sought re-election.
     stood_again: Option<DirectoryId>,
-    /// The candidate that gets our vote once the vote is durable.
+    /// The candidate to send our vote to once the vote is durable.
     owed_vote: Option<ServerId>,
     reads: Reads,
-    /// Whether the state machine keeps up, so that this server could lead.
+    /// Whether the state machine keeps up well enough for this server to lead.
     fit: bool,
     /// Whether the disk has enough free space for a leader.
     room: bool,
     stopping: Option<Tick>,
-    /// Until then this server doesn't stand instead of the one that the leader has handed over to.
+    /// Until this time we do not campaign against the target of a leadership transfer.
     yields_until: Tick,
-    /// When a person last wanted us to lead.
+    /// When an operator last transferred leadership to this server.
     chosen_at: Option<Tick>,
     /// When the next heartbeat is due.
     beat_at: Tick,
-    /// Whether a heartbeat goes out at the end of this turn.
+    /// Whether to send a heartbeat at the end of this iteration.
     beat_due: bool,
-    /// Digests of our own state at certain log indexes, oldest first.
+    /// Our state digests by log index, oldest first.
     digests: VecDeque<(LogIndex, u64)>,
     formation_report_at: Tick,
     /// The leader and term that were last announced.
     announced: Option<(ServerId, Term)>,
 }
 
-/// A server, its data directory and its start.
+/// Identifies a server, its data directory and its current run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ReplicaIdentity {
     pub server: ServerId,
     pub directory: DirectoryId,
     pub boot: Boot,
-    /// Whether the directory replaces one that was lost or put into quarantine.
+    /// Whether the directory replaces one that was lost or quarantined.
     pub replaced: bool,
 }
 
 impl Cluster {
-    /// Starts from a recovered log. Call [`applied`](Cluster::applied) next if the state machine has already applied entries.
+    /// Creates a replica from a recovered log. Call [`applied`](Cluster::applied) next if the state machine has already
+    /// applied entries.
     ///
     /// # Errors
-    /// If the members in the log differ from the configuration.
+    /// Fails if the membership in the log does not match the configuration.
     pub fn new(
         config: Arc<Config>,
         identity: ReplicaIdentity,
@@ -247,11 +252,11 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Takes a message that came over the link from `from`.
+    /// Handles a message received over the link to `from`.
     pub fn message(&mut self, now: Now, from: ServerId, message: ClusterMessage) {
         self.wake(now);
         let Some(link) = self.peer(from).and_then(|peer| peer.link.as_ref()) else {
-            return; // sent before the link was lost
+            return; // Sent before the link was lost.
         };
         let directory = link.directory;
         self.link_spoke(from);
@@ -293,7 +298,8 @@ impl Cluster {
         }
     }
 
-    /// Does what is due by time. Hand in all frames that wait first: they may show that a silent server lives.
+    /// Runs all timers that are due. Deliver all queued frames first, because they may show that a silent server is
+    /// alive.
     pub fn timer(&mut self, now: Now) {
         self.wake(now);
         self.check_silence();
@@ -314,7 +320,7 @@ impl Cluster {
         }
     }
 
-    /// When [`timer`](Cluster::timer) must be called at the latest.
+    /// Returns the time by which [`timer`](Cluster::timer) must be called.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         let by_role = match &self.role {
@@ -334,7 +340,7 @@ impl Cluster {
         due.into_iter().flatten().min()
     }
 
-    /// The next output. Drain to the end before handing in the next event.
+    /// Returns the next output. Drain all outputs before delivering the next event.
     pub fn poll(&mut self) -> Option<ClusterOutput> {
         if self.outputs.is_empty() {
             self.flush();
@@ -342,7 +348,7 @@ impl Cluster {
         self.outputs.pop_front()
     }
 
-    /// Sends what is gathered during a turn: one append for all proposals, one answer for all appends.
+    /// Sends the work batched during an iteration: one append for all proposals, one response for all appends.
     fn flush(&mut self) {
         self.flush_reads();
         self.flush_transfer();
@@ -362,10 +368,11 @@ impl Cluster {
         }
     }
 
-    /// Every event begins here. Moves the time on, and notices when this process was paused.
+    /// Advances the clock and detects whether this process was paused. Called at the start of every event.
     fn wake(&mut self, now: Now) {
         let timing = &self.config.timing;
-        // Longer than from one heartbeat to the next, or a quiet server would take each wait for a pause and never suspect anybody.
+        // The threshold must exceed the heartbeat interval. Otherwise an idle server would mistake every wait for a
+        // pause and never suspect a peer.
         let pause = Span(timing.failure_timeout.0 / 2).max(Span(timing.heartbeat_interval.0 / 2 * 3));
         if now.tick.since(self.now.tick) > pause {
             self.guard_until = now.tick.after(timing.heartbeat_interval.times(2));
@@ -388,7 +395,7 @@ impl Cluster {
 
     // --- Queries -----------------------------------------------------------------------------------
 
-    /// The entry, if it is still in memory.
+    /// Returns the entry if it is still in memory.
     #[must_use]
     pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
         self.log.get(index)
@@ -399,13 +406,14 @@ impl Cluster {
         self.hard.term
     }
 
-    /// The commit index, as far as this server knows it.
+    /// Returns the highest index that this server knows to be committed.
     #[must_use]
     pub fn commit(&self) -> LogIndex {
         self.commit
     }
 
-    /// The entry before the first in our log. Entries up to it are trimmed and covered by a checkpoint.
+    /// Returns the position before the first entry in our log. Entries up to it are trimmed and covered by a
+    /// checkpoint.
     #[must_use]
     pub fn base(&self) -> LogPosition {
         self.log.start()
@@ -416,7 +424,7 @@ impl Cluster {
         self.log.last()
     }
 
-    /// This server's identity in datagrams and handshakes.
+    /// Returns this server's identity for datagrams and handshakes.
     #[must_use]
     pub fn sender(&self) -> SenderIdentity {
         let formed = self.roster.in_force().filter(|_| self.formed());
@@ -429,8 +437,9 @@ impl Cluster {
         }
     }
 
-    /// Whether the state machine keeps up. A server that doesn't still stands for election when its turn comes: it may be the only one with
-    /// some of the entries. It hands over as soon as another server has them.
+    /// Sets whether the state machine keeps up. A lagging server still campaigns when its election timeout expires,
+    /// because it may be the only one with some of the entries. It transfers leadership as soon as another server has
+    /// them.
     pub fn set_fit(&mut self, now: Now, fit: bool) {
         self.wake(now);
         if self.fit != fit {
@@ -440,7 +449,8 @@ impl Cluster {
         }
     }
 
-    /// Whether the disk has enough free space. A leader without it hands over to a server that has; if there is none, it goes on.
+    /// Sets whether the disk has enough free space. A leader that is low on space transfers leadership to a server that
+    /// is not, and remains leader if there is none.
     pub fn set_room(&mut self, now: Now, room: bool) {
         self.wake(now);
         if self.room != room {
@@ -450,12 +460,12 @@ impl Cluster {
         }
     }
 
-    /// The servers to which there is a link.
+    /// Returns the connected peers.
     pub fn links(&self) -> impl Iterator<Item = ServerId> + '_ {
         self.peers.iter().filter(|(_, peer)| peer.link.is_some()).map(|(&server, _)| server)
     }
 
-    /// The other servers, as this one sees them.
+    /// Returns the status of each peer as seen by this server.
     pub fn sights(&self) -> impl Iterator<Item = Sight> + '_ {
         self.peers.iter().map(|(&server, peer)| peer.sight(server))
     }
@@ -468,7 +478,7 @@ impl Cluster {
         self.links().filter(|&server| self.is_link_member(server)).collect()
     }
 
-    /// Members whose link has carried something within the failure time-out.
+    /// Returns the members whose link has been active within the failure timeout.
     fn working_members(&self) -> Vec<ServerId> {
         let works = |server: &ServerId| self.peer(*server).is_some_and(PeerState::works);
         self.linked_members().into_iter().filter(works).collect()

@@ -1,10 +1,10 @@
-//! Majorities: pure functions over numbers.
+//! Quorum arithmetic.
 
 pub(super) const fn majority(voters: usize) -> usize {
     voters / 2 + 1
 }
 
-/// The highest value that a majority of the voters has reached; the default for no voters.
+/// Returns the highest value that a majority of voters has reached, or the default if there are no voters.
 pub(super) fn reached<T: Ord + Copy + Default>(mut values: Vec<T>) -> T {
     values.sort_unstable_by(|a, b| b.cmp(a));
     match values.len() {
@@ -18,7 +18,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_majorities_always_share_a_voter() {
+    fn any_two_majorities_overlap() {
         for voters in 1..=9 {
             assert!(2 * majority(voters) > voters);
             assert!(2 * (majority(voters) - 1) <= voters);
@@ -26,7 +26,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_reached_is_held_by_a_majority() {
+    fn quorum_value_is_held_by_a_majority() {
         assert_eq!(reached(vec![7]), 7);
         assert_eq!(reached(vec![7, 3]), 3);
         assert_eq!(reached(vec![9, 1, 5]), 5);

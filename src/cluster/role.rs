@@ -1,4 +1,4 @@
-//! The roles of a replica, and every change of role. The data of a role lives in its variant and is dropped with it.
+//! Replica roles and the transitions between them. Each role's data lives in its variant and is dropped with it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -11,7 +11,7 @@ use crate::types::{Blob, DirectoryId, GroupId, Level, LogIndex, ServerId, Span, 
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum RoleState {
-    /// A follower without a leader, and every server at its start. May run a pre-vote.
+    /// A follower without a leader, which is the initial role of every server. May run a pre-vote.
     Seeking(Seeking),
     /// A follower that has received an append from the leader of its term.
     Following(Following),
@@ -21,23 +21,24 @@ pub(super) enum RoleState {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Seeking {
-    /// The leader that was lost. `None` from the start until the first one.
+    /// The leader that was lost. `None` if there has been no leader since startup.
     pub(super) lost: Option<ServerId>,
-    /// The start of the wait for our turn to stand.
+    /// When the election timer started.
     pub(super) wait_from: Tick,
-    /// A random addition to that wait, so that two servers don't split the votes again and again.
+    /// A random delay added to the election timer, so that two servers do not split the vote repeatedly.
     pub(super) jitter: Span,
-    /// Whether the nominee may stand without waiting. Set when something has changed that may let it win, cleared by the attempt.
+    /// Whether the nominee may campaign without waiting. Set after a change that may let it win, and cleared by the
+    /// attempt.
     pub(super) is_prompt: bool,
     /// Failed attempts since the last leader.
     pub(super) tries: u32,
-    /// The current pre-vote. It stays open until the next attempt: a server that refuses because it still hears the leader may grant it
-    /// a moment later.
+    /// The current pre-vote. It stays open until the next attempt, because a server that rejects it while it still has
+    /// a leader may grant it a moment later.
     pub(super) ask: Option<PreVoteRound>,
     pub(super) ring: RingRound,
 }
 
-/// A pre-vote: who would vote for us in this term.
+/// A pre-vote: the servers that would vote for us in `term`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct PreVoteRound {
     pub(super) term: Term,
@@ -56,38 +57,39 @@ pub(super) struct RingRound {
 pub(super) struct Following {
     pub(super) leader: ServerId,
     pub(super) append_at: Tick,
-    /// When it last said in a heartbeat that it leads.
+    /// When the leader last claimed leadership in a heartbeat.
     pub(super) beat_at: Tick,
     /// The highest round seen in this term.
     pub(super) round: u64,
     /// The highest index up to which our log is known to match the leader's.
     pub(super) matched: LogIndex,
-    /// Whether an answer to the leader may be due at the end of the turn.
+    /// Whether a response to the leader may be due at the end of the iteration.
     pub(super) is_answer_due: bool,
-    /// The last answer that said "matched".
+    /// The last `Matched` response.
     pub(super) answered: Option<LastAnswer>,
-    /// The last append, if unreadable entries of ours left open whether it matches. Joined to the next append, it may be decided.
+    /// The last append, if our unreadable entries made it impossible to tell whether it matches. Merging it with the
+    /// next append may settle that.
     pub(super) undecided: Option<LogSlice>,
-    /// Pre-votes refused because we had a leader: (candidate, its term and last entry). They are answered anew as soon as that leader is
-    /// lost, without a second request.
+    /// Pre-votes that were rejected because we had a leader, with each candidate's term and last entry. They are
+    /// re-evaluated as soon as the leader is lost, without a second request.
     pub(super) refused: BTreeMap<ServerId, (Term, LogPosition)>,
-    /// A ring token that came while we still had a leader. It is passed on if that leader is lost.
+    /// A ring token that arrived while we still had a leader. It is forwarded if that leader is lost.
     pub(super) token: Option<Token>,
-    /// Whether a difference between the two logs was reported; such a leader's entries are refused.
+    /// Whether a divergence between the two logs was logged. If so, this leader's entries are rejected.
     pub(super) is_difference_reported: bool,
 }
 
 /// Consecutive entries of a leader's log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct LogSlice {
-    /// The entry before the first.
+    /// The position before the first entry.
     pub(super) prev: LogPosition,
-    /// The chain checksum up to and including `prev`; 0 if the leader doesn't know it.
+    /// The chain checksum up to and including `prev`, or 0 if the leader does not know it.
     pub(super) prev_chain: u32,
     pub(super) entries: Vec<Entry>,
 }
 
-/// The last "matched" answer to the leader.
+/// The last `Matched` response sent to the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct LastAnswer {
     pub(super) round: u64,
@@ -99,9 +101,9 @@ pub(super) struct LastAnswer {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Candidate {
     pub(super) votes: BTreeSet<ServerId>,
-    /// Whether the leader has handed over to this server.
+    /// Whether this election is part of a leadership transfer.
     pub(super) is_transfer: bool,
-    /// When the candidacy ends without a majority.
+    /// When the candidacy times out.
     pub(super) until: Tick,
     pub(super) lost: Option<ServerId>,
     pub(super) tries: u32,
@@ -109,50 +111,51 @@ pub(super) struct Candidate {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Leader {
-    /// The no-op entry with which the term began.
+    /// The index of the no-op entry that started the term.
     pub(super) term_start: LogIndex,
     pub(super) votes: BTreeSet<ServerId>,
-    /// When it was last reported that a follower needs a checkpoint and there is none.
+    /// When it was last logged that a follower needs a checkpoint but none exists.
     pub(super) no_checkpoint_at: Option<Tick>,
     pub(super) progress: BTreeMap<ServerId, FollowerProgress>,
-    /// The number of the latest round. An answer with this round proves that the follower heard us after the round began.
+    /// The latest round number. A response that echoes it proves that the follower heard from us after the round
+    /// started.
     pub(super) round: u64,
-    /// Whether no append has carried this round yet, so that further reads may share it.
+    /// Whether this round has not been sent in an append yet, so that more reads can share it.
     pub(super) is_round_open: bool,
-    /// Reads that wait for a majority, oldest first.
+    /// Read index requests waiting for a quorum, oldest first.
     pub(super) questions: VecDeque<ReadQuestion>,
     pub(super) uncommitted_bytes: usize,
     pub(super) proposed_at: Tick,
-    /// Whether the last two proposals came shortly after one another.
+    /// Whether the last two proposals arrived in quick succession.
     pub(super) is_busy: bool,
-    /// When the commit index first went beyond what some follower was told.
+    /// When the commit index first advanced beyond what some follower has been sent.
     pub(super) untold_since: Option<Tick>,
     pub(super) transfer: Option<LeaderTransfer>,
-    /// The server that should take the lead, and since when it could.
+    /// The preferred transfer target, and since when it has been able to take over.
     pub(super) preferred: Option<(ServerId, Tick)>,
 }
 
-/// A read that waits for the leader to prove that it still leads.
+/// A read index request that is waiting for the leader to confirm its leadership.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct ReadQuestion {
-    /// The server that asks; the leader itself for its own clients.
+    /// The requesting server, which is the leader itself for its own clients.
     pub(super) from: ServerId,
     pub(super) id: u64,
     pub(super) since: Tick,
-    /// A majority must have answered this round.
+    /// The round that a quorum must acknowledge.
     pub(super) round: u64,
-    /// The commit index when the question came.
+    /// The commit index when the request arrived.
     pub(super) commit: LogIndex,
 }
 
-/// A hand-over of the lead that is under way.
+/// A leadership transfer in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct LeaderTransfer {
     pub(super) to: ServerId,
     pub(super) since: Tick,
-    /// Whether a person wants it.
+    /// Whether an operator requested the transfer.
     pub(super) is_chosen: bool,
-    /// Whether the heir was told.
+    /// Whether the target has been told to start an election.
     pub(super) is_told: bool,
 }
 
@@ -164,13 +167,14 @@ impl Leader {
         }
     }
 
-    /// When followers must hear of a new commit index: at once, or a little later under load, when the next append will carry it anyway.
+    /// Returns when followers must be notified of a new commit index: immediately, or slightly later under load, when
+    /// the next append will carry it anyway.
     pub(super) fn tell_at(&self) -> Option<Tick> {
         let hold = if self.is_busy { limits::COMMIT_HOLD } else { Span(0) };
         self.untold_since.map(|since| since.after(hold))
     }
 
-    /// Makes an append due for every follower, if only an empty one.
+    /// Schedules an append, possibly empty, for every follower.
     pub(super) fn pulse(&mut self) {
         for progress in self.progress.values_mut() {
             progress.is_pulse_due = true;
@@ -195,7 +199,7 @@ impl Cluster {
         }
     }
 
-    /// The leader of the current term, if this server knows one.
+    /// Returns the leader of the current term, if known.
     #[must_use]
     pub fn leader(&self) -> Option<ServerId> {
         match &self.role {
@@ -205,7 +209,7 @@ impl Cluster {
         }
     }
 
-    /// The index of the no-op entry of our term as leader; 0 if we don't lead.
+    /// Returns the index of the no-op entry that started our term as leader, or 0 if we are not the leader.
     #[must_use]
     pub fn term_start(&self) -> LogIndex {
         match &self.role {
@@ -214,7 +218,8 @@ impl Cluster {
         }
     }
 
-    /// From any role, when the leader is lost or a higher term has come. `is_prompt`: the nominee may stand without waiting.
+    /// Becomes a leaderless follower, from any role, after losing the leader or seeing a higher term. If `is_prompt` is
+    /// set, the nominee may campaign without waiting.
     pub(super) fn become_seeking(&mut self, is_prompt: bool) {
         let fresh = RoleState::Seeking(Seeking::at_start(self.now.tick, Span(0)));
         let (lost, tries, ring) = match std::mem::replace(&mut self.role, fresh) {
@@ -233,15 +238,15 @@ impl Cluster {
         self.reads.leader_changed();
     }
 
-    /// From following, when the leader is lost. Answers the pre-votes that were refused because of that leader, and stands if we are the
-    /// nominee.
+    /// Handles the loss of the leader we were following. Re-evaluates the pre-votes that were rejected because of it,
+    /// and campaigns if we are the nominee.
     pub(super) fn lose_leader(&mut self, why: &str) {
         let RoleState::Following(following) = &mut self.role else {
             return;
         };
         let (leader, token) = (following.leader, following.token.take());
         let refused = std::mem::take(&mut following.refused);
-        self.event(Level::Warn, format!("the leader {leader} is lost: {why}"));
+        self.event(Level::Warn, format!("lost leader {leader}: {why}"));
         self.become_seeking(true);
         for (asker, (term, last)) in refused {
             self.on_pre_vote(asker, term, last);
@@ -252,13 +257,13 @@ impl Cluster {
         self.consider();
     }
 
-    /// From leader, when it can no longer lead.
+    /// Steps down because this server can no longer lead.
     pub(super) fn step_down(&mut self, why: &str) {
-        self.event(Level::Warn, format!("{} no longer leads in term {}: {why}", self.me, self.hard.term));
+        self.event(Level::Warn, format!("{} stepped down in term {}: {why}", self.me, self.hard.term));
         self.become_seeking(false);
     }
 
-    /// Ends a candidacy or a pre-vote, because this server may no longer stand.
+    /// Aborts a candidacy or pre-vote because this server may no longer campaign.
     pub(super) fn give_up_standing(&mut self) {
         let asks = matches!(&self.role, RoleState::Seeking(seeking) if seeking.ask.is_some());
         if asks || matches!(self.role, RoleState::Candidate(_)) {
@@ -266,7 +271,7 @@ impl Cluster {
         }
     }
 
-    /// Begins the wait for our turn anew.
+    /// Restarts the election timer.
     pub(super) fn wait_again(&mut self) {
         let (at, tries) = (self.now.tick, if let RoleState::Seeking(seeking) = &self.role { seeking.tries } else { 0 });
         let jitter = self.jitter(tries);
@@ -276,11 +281,11 @@ impl Cluster {
         }
     }
 
-    /// From seeking or candidate, on an append from the leader of our term.
+    /// Starts following `leader` after receiving its append as a leaderless follower or candidate.
     pub(super) fn become_following(&mut self, leader: ServerId) {
         assert!(
             matches!(self.role, RoleState::Seeking(_) | RoleState::Candidate(_)),
-            "only a server without a leader begins to follow one"
+            "only a server without a leader can start following one"
         );
         self.role = RoleState::Following(Following {
             leader,
@@ -297,13 +302,13 @@ impl Cluster {
         });
         self.beat_due = true;
         self.reads.leader_changed();
-        self.event(Level::Info, format!("{leader} leads in term {}", self.hard.term));
+        self.event(Level::Info, format!("{leader} is leader in term {}", self.hard.term));
     }
 
-    /// Asks for votes in the next term. From seeking after a won pre-vote; from following when the leader hands over; from leader when it
-    /// must be elected again before it may admit a server.
+    /// Requests votes for the next term. Called on a leaderless follower that won a pre-vote, on the target of a
+    /// leadership transfer, and on a leader that must be re-elected before it can admit a server.
     pub(super) fn become_candidate(&mut self, is_transfer: bool) {
-        assert!(self.is_voter(), "only a voter asks for votes");
+        assert!(self.is_voter(), "only a voter can become a candidate");
         if let RoleState::Leader(leader) = &mut self.role {
             let questions = std::mem::take(&mut leader.questions);
             self.drop_questions(questions);
@@ -312,7 +317,7 @@ impl Cluster {
             RoleState::Seeking(seeking) => (seeking.lost, seeking.tries),
             RoleState::Following(following) if is_transfer => (Some(following.leader), 0),
             RoleState::Leader(_) if is_transfer => (Some(self.me), 0),
-            _ => panic!("only a seeking server, or one that was asked to, becomes a candidate"),
+            _ => panic!("only a leaderless server or a transfer target can become a candidate"),
         };
         let Some(term) = self.hard.term.0.checked_add(1).map(Term) else {
             return;
@@ -328,15 +333,15 @@ impl Cluster {
         }
     }
 
-    /// From candidate, with the votes of a majority.
+    /// Becomes leader after winning a majority of votes.
     pub(super) fn become_leader(&mut self) {
         let RoleState::Candidate(candidate) = &self.role else {
-            panic!("only a candidate becomes leader");
+            panic!("only a candidate can become leader");
         };
         let voters = candidate.votes.clone();
         let votes: Vec<_> = voters.iter().map(ToString::to_string).collect();
-        let why = if candidate.is_transfer { "the lead was handed over; votes of " } else { "votes of " };
-        let text = format!("{} leads in term {} ({why}{})", self.me, self.hard.term, votes.join(", "));
+        let why = if candidate.is_transfer { "leadership transfer; votes from " } else { "votes from " };
+        let text = format!("{} is leader in term {} ({why}{})", self.me, self.hard.term, votes.join(", "));
         self.event(Level::Info, text);
         let (at, next) = (self.now.tick, self.log.last().index.next());
         let fresh = |(&server, peer): (&ServerId, &PeerState)| {
@@ -369,7 +374,7 @@ impl Cluster {
         let (at, next) = (self.now.tick, self.log.last().index.next());
         match &mut self.role {
             RoleState::Leader(leader) => {
-                // An answer with this round or a later one belongs to an append that was sent over this link.
+                // A response with this round or a later one belongs to an append sent over this link.
                 leader.round += 1;
                 if let Some(progress) = leader.progress.get_mut(&server) {
                     progress.connect(directory, next, at, leader.round);
@@ -403,7 +408,7 @@ impl Cluster {
         }
     }
 
-    /// A random wait that grows with the failed attempts.
+    /// Returns a random delay whose range grows with the number of failed attempts.
     fn jitter(&mut self, tries: u32) -> Span {
         let quarter = self.config.timing.election_timeout.0 / 4;
         Span(self.rng.below(quarter * (1 + u64::from(tries.min(limits::ELECTION_BACKOFF_MAX))) + 1))

@@ -1,5 +1,6 @@
-//! Handing over the lead (Ongaro's thesis, 2014, §3.10): the leader accepts no more proposals, waits until the heir has the whole log on
-//! its disk, and tells it to stand. The cluster is without a leader for one election only, not for a failure time-out.
+//! Leadership transfer (Ongaro's thesis, 2014, §3.10). The leader stops accepting proposals, waits until the whole log
+//! is durable on the target, and tells the target to start an election. The cluster is leaderless for one election
+//! instead of a full failure timeout.
 
 use crate::cluster::Cluster;
 use crate::cluster::message::ClusterMessage;
@@ -10,7 +11,7 @@ use crate::limits;
 use crate::types::{GroupId, Level, Now, ServerId, Term};
 
 impl Cluster {
-    /// Begins to stop: a leader hands over, and this server no longer stands for election.
+    /// Starts a graceful shutdown: a leader transfers leadership, and this server stops campaigning.
     pub fn stop(&mut self, now: Now) {
         self.wake(now);
         if self.stopping.is_none() {
@@ -20,7 +21,8 @@ impl Cluster {
         }
     }
 
-    /// Whether the process may end after [`stop`](Cluster::stop): the lead is handed over, or can't be.
+    /// Returns whether the process may exit after [`stop`](Cluster::stop): leadership has been transferred, or cannot
+    /// be.
     #[must_use]
     pub fn stopped(&self, now: Now) -> bool {
         let Some(since) = self.stopping else {
@@ -31,7 +33,7 @@ impl Cluster {
         !matches!(self.role, RoleState::Leader(_)) || alone || late
     }
 
-    /// Whether a server could take over now: it could lead, its log is nearly ours, and it answers.
+    /// Returns whether a server could take over now: it is eligible, nearly caught up and responsive.
     fn could_take_over(&self, server: ServerId, progress: &FollowerProgress) -> bool {
         let timing = &self.config.timing;
         let patience = timing.heartbeat_interval.times(3);
@@ -43,7 +45,7 @@ impl Cluster {
             && (self.stopping.is_some() || !progress.is_passed_over(self.now.tick))
     }
 
-    /// The servers that could take over now.
+    /// Returns the servers to which leadership could be transferred now.
     #[must_use]
     pub fn heirs(&self) -> Vec<ServerId> {
         let RoleState::Leader(leader) = &self.role else {
@@ -55,7 +57,7 @@ impl Cluster {
         leader.progress.iter().filter(fits).map(|(&server, _)| server).collect()
     }
 
-    /// Hands the lead over because somebody wants it. Whether it has begun.
+    /// Starts a leadership transfer requested by an operator. Returns false if it cannot be started.
     pub fn hand_over(&mut self, now: Now, to: ServerId, why: &str) -> bool {
         self.wake(now);
         if !self.heirs().contains(&to) {
@@ -68,18 +70,20 @@ impl Cluster {
             return false;
         }
         leader.transfer = Some(LeaderTransfer { to, since: now.tick, is_chosen: true, is_told: false });
-        self.event(Level::Info, format!("{} hands the lead over to {to}: {why}", self.me));
+        self.event(Level::Info, format!("{} is transferring leadership to {to}: {why}", self.me));
         true
     }
 
-    /// Whether every server that reaches us also reaches that one. Otherwise a hand-over would cut it off from its leader.
+    /// Returns whether every server connected to us is also connected to `server`. If not, a transfer would cut one of
+    /// them off from the leader.
     fn is_reached_by_all(&self, server: ServerId) -> bool {
         let beat = self.peer(server).and_then(|peer| peer.beat.as_ref());
         let reaches = |other: &ServerId| *other == server || beat.is_none_or(|beat| beat.links.contains(other));
         self.working_members().iter().all(reaches)
     }
 
-    /// The best server that could take over. With `is_higher`, only one with a higher ring position.
+    /// Returns the best transfer target. If `is_higher` is set, only servers with a higher ring position than ours
+    /// qualify.
     fn heir(&self, is_higher: bool) -> Option<ServerId> {
         let RoleState::Leader(leader) = &self.role else {
             return None;
@@ -96,20 +100,20 @@ impl Cluster {
         heirs.max_by_key(merit).map(|(&server, _)| server)
     }
 
-    /// While leading: begins a hand-over that is due, or gives up one that took too long.
+    /// On the leader, starts a transfer if one is due, or aborts one that has timed out.
     pub(in crate::cluster) fn check_transfer(&mut self) {
         let now = self.now.tick;
         let stopping = self.stopping.is_some();
         let urgent = if stopping {
-            Some("this server stops")
+            Some("it is shutting down")
         } else if !self.room {
             Some("its disk is nearly full")
         } else if !self.fit {
-            // Clients can't send while the leader hasn't applied the first entry of its term.
-            Some("it doesn't apply what is committed")
+            // Clients cannot post until the leader has applied the first entry of its term.
+            Some("it is not applying committed entries")
         } else if self.repair.is_vain() {
-            // Another leader can replace the unreadable entries by a checkpoint.
-            Some("it can't read entries of its log, and nobody has them")
+            // A different leader can replace the unreadable entries with a checkpoint.
+            Some("it has unreadable log entries that no other server can supply")
         } else {
             None
         };
@@ -128,7 +132,7 @@ impl Cluster {
                 if let Some(progress) = leader.progress.get_mut(&to) {
                     progress.pass_over(now);
                 }
-                self.event(Level::Warn, format!("{to} didn't take the lead in time: {} goes on", self.me));
+                self.event(Level::Warn, format!("leadership transfer to {to} timed out; {} remains leader", self.me));
             }
             return;
         }
@@ -140,18 +144,18 @@ impl Cluster {
         leader.preferred = Some((heir, since));
         if stopping || now.since(since) >= limits::PREFERRED_AFTER {
             leader.transfer = Some(LeaderTransfer { to: heir, since: now, is_chosen: false, is_told: false });
-            let why = urgent.unwrap_or("it has the higher ring position");
-            self.event(Level::Info, format!("{} hands the lead over to {heir}: {why}", self.me));
+            let why = urgent.unwrap_or("the target has a higher ring position");
+            self.event(Level::Info, format!("{} is transferring leadership to {heir}: {why}", self.me));
         }
     }
 
-    /// Whether the leader before has just handed over.
+    /// Returns whether a leadership transfer took place within the last election timeout.
     #[must_use]
     pub fn was_handed_over(&self) -> bool {
         self.now.tick < self.yields_until
     }
 
-    /// Tells the heir to stand once it has the whole log on its disk.
+    /// Tells the target to start an election once the whole log is durable there.
     pub(in crate::cluster) fn flush_transfer(&mut self) {
         let (last, term) = (self.log.last().index, self.hard.term);
         let RoleState::Leader(leader) = &mut self.role else {
@@ -174,7 +178,7 @@ impl Cluster {
         }
     }
 
-    /// Our leader hands over to us.
+    /// Handles the leader's request to take over leadership.
     pub(in crate::cluster) fn on_transfer(&mut self, from: ServerId, term: Term, is_chosen: bool) {
         let asked =
             term == self.hard.term && matches!(&self.role, RoleState::Following(following) if following.leader == from);

@@ -1,5 +1,5 @@
-//! Who leads. Read `nomination` (which server asks for votes first), then `votes` (terms, votes, and when a leader is given up), then
-//! `leader_transfer` (how a leader hands over without an election time-out).
+//! Leader election. Read `nomination` (which server campaigns first), then `votes` (terms, votes and detecting a lost
+//! leader), then `leader_transfer` (changing the leader without waiting for an election timeout).
 
 mod leader_transfer;
 mod nomination;

@@ -1,8 +1,10 @@
-//! Nomination: which server asks for votes first, and when. Votes decide who leads, so a wrong, late or lost nomination costs only time.
+//! Nomination decides which server campaigns first, and when. Only votes decide who leads, so a wrong, late or lost
+//! nomination costs time but never safety.
 //!
-//! The nominee is the eligible server with the newest log (last term, then last index), and among equals the one with the highest ring
-//! position. It stands at once when the leader is lost. Every other server waits one election time-out for each better server, and then
-//! stands too. With `election = "lcr"` a token on the ring finds the nominee.
+//! The nominee is the eligible server with the most up-to-date log (last term, then last index). Ties go to the highest
+//! ring position. The nominee campaigns as soon as the leader is lost. Every other server waits one additional election
+//! timeout per higher-priority server and then campaigns too. With `election = "lcr"`, the nominee is found by passing
+//! a token around the ring.
 
 use crate::cluster::membership::peer::{PeerBeat, PeerState};
 use crate::cluster::message::{ClusterMessage, Datagram, LogPosition, PreVoteRefusal, Token};
@@ -12,27 +14,29 @@ use crate::config::Election;
 use crate::limits;
 use crate::types::{GroupId, Level, ServerId, Term, Tick};
 
-/// How nominees are compared: last log entry, then ring position.
+/// The sort key for nominees: last log position, then ring position.
 type Merit = (LogPosition, u64);
 
 impl Cluster {
-    /// Whether our vote counts: a committed members entry names this server with this data directory.
+    /// Returns whether our vote counts, which requires a committed membership entry that lists this server with its
+    /// current data directory.
     pub(in crate::cluster) fn is_voter(&self) -> bool {
         self.formed() && !self.renounced && self.is_member(self.me, self.directory)
     }
 
-    /// Whether we may vote: our log holds the entry that admits us, committed or not. Only a candidate that knows the entry to be committed
-    /// counts the vote.
+    /// Returns whether we may vote, which requires that our log contains the entry that admits us, committed or not. A
+    /// candidate counts the vote only if it knows that the entry is committed.
     pub(in crate::cluster) fn may_vote(&self) -> bool {
         self.formed() && !self.renounced && self.roster.will_have(self.me, self.directory)
     }
 
-    /// Whether we may ask for votes. A server with unreadable entries may not: a leader must be able to send its whole log.
+    /// Returns whether we may campaign. A server with unreadable entries may not, because a leader must be able to send
+    /// its whole log.
     pub(in crate::cluster) fn may_stand(&self) -> bool {
         self.is_voter() && self.stopping.is_none() && self.log.holes() == 0
     }
 
-    /// Whether we could lead, links aside. Heartbeats carry this as `fit`.
+    /// Returns whether we could lead, ignoring connectivity. Heartbeats carry this as `fit`.
     pub(in crate::cluster) fn could_lead(&self) -> bool {
         let stalled = self.durability.is_stalled(self.now.tick, self.config.timing.failure_timeout);
         self.may_stand() && self.fit && self.room && !stalled
@@ -42,14 +46,15 @@ impl Cluster {
         self.could_lead() && self.working_members().len() + 1 >= self.majority()
     }
 
-    /// Whether another server could lead, by its last heartbeat. A member that has a link and sent no heartbeat yet counts as eligible.
+    /// Returns whether a peer could lead, judging by its last heartbeat. A connected member that has not sent a
+    /// heartbeat yet counts as eligible.
     pub(in crate::cluster) fn is_eligible(&self, server: ServerId, peer: &PeerState) -> bool {
         let timing = &self.config.timing;
         if !peer.is_alive(self.now.tick, timing) || self.lost() == Some(server) {
             return false;
         }
         let link = peer.link.as_ref();
-        // A heartbeat from a former data directory says nothing about the present one.
+        // Ignore a heartbeat that was sent from the peer's previous data directory.
         let own = |beat: &&PeerBeat| link.is_none_or(|link| link.directory == beat.directory);
         let Some(beat) = peer.beat.as_ref().filter(own) else {
             return link.is_some_and(|link| self.is_member(server, link.directory));
@@ -71,7 +76,8 @@ impl Cluster {
         (last, self.rank_of(server))
     }
 
-    /// How many eligible servers come before us. If we aren't eligible ourselves, all members do.
+    /// Returns the number of eligible servers with a higher priority than ours, or the number of members if we are not
+    /// eligible.
     fn place(&self) -> u64 {
         if !self.am_eligible() {
             return self.member_count() as u64;
@@ -90,20 +96,20 @@ impl Cluster {
         }
     }
 
-    /// Whether the lost leader lives and says that it no longer leads, so that it is eligible again.
+    /// Returns whether the lost leader is alive and reports that it no longer leads, which makes it eligible again.
     fn is_back(&self, lost: ServerId) -> bool {
         let beat = self.peer(lost).and_then(|peer| peer.beat.as_ref());
         beat.is_some_and(|beat| beat.leader != Some(lost) && beat.term >= self.hard.term)
     }
 
-    /// When we stand even though a better server may exist.
+    /// Returns the time at which we campaign even if a higher-priority server may exist.
     pub(in crate::cluster) fn turn(&self, seeking: &Seeking) -> Tick {
         let wait = self.config.timing.election_timeout.times(1 + self.place());
         seeking.wait_from.after(wait).after(seeking.jitter)
     }
 
-    /// Whether all members are there and none has a leader. Until then a first election waits, since the best server may still be
-    /// starting.
+    /// Returns whether all members are connected and none has a leader. The first election waits for this, because the
+    /// best server may still be starting.
     fn is_gathered(&self) -> bool {
         let gathered = |(&server, peer): (&ServerId, &PeerState)| {
             let beat = peer.beat.as_ref();
@@ -115,7 +121,7 @@ impl Cluster {
         self.peers.iter().all(gathered)
     }
 
-    /// Lets us stand without waiting if we are the nominee, because something has changed that may let us win.
+    /// Allows us to campaign immediately if we are the nominee. Called after a change that may let us win.
     pub(in crate::cluster) fn encourage(&mut self) {
         if let RoleState::Seeking(seeking) = &mut self.role
             && seeking.tries < limits::ELECTION_BACKOFF_MAX
@@ -124,7 +130,7 @@ impl Cluster {
         }
     }
 
-    /// Stands at once, or begins a ring election, if we may and are the nominee.
+    /// Campaigns immediately if we are allowed to and are the nominee, or starts a ring election.
     pub(in crate::cluster) fn consider(&mut self) {
         let RoleState::Seeking(seeking) = &self.role else {
             return;
@@ -134,15 +140,18 @@ impl Cluster {
             return;
         }
         match self.config.election {
-            _ if self.member_count() == 1 => self.ask_votes("it is alone"),
-            Election::Highest if self.place() == 0 => self.ask_votes("the highest ring position that isn't behind"),
+            _ if self.member_count() == 1 => self.ask_votes("it is the only member"),
+            Election::Highest if self.place() == 0 => {
+                self.ask_votes("it has the highest ring position among up-to-date servers")
+            }
             Election::Highest => {}
             Election::Lcr if !seeking.ring.is_sent => self.send_own_token(),
             Election::Lcr => {}
         }
     }
 
-    /// Stands in the place of a worse candidate that asked for a pre-vote, unless our own attempts have failed before.
+    /// Campaigns in place of a lower-priority server that requested a pre-vote, unless our own attempts have failed
+    /// repeatedly.
     fn stand_instead(&mut self) {
         if let RoleState::Following(_) = &self.role {
             self.become_seeking(true);
@@ -153,7 +162,7 @@ impl Cluster {
             && self.now.tick >= self.yields_until
             && self.am_eligible()
         {
-            self.ask_votes("it outranks another that asked");
+            self.ask_votes("it outranks a server that requested a pre-vote");
         }
     }
 
@@ -162,12 +171,12 @@ impl Cluster {
             return;
         };
         if self.may_stand() && self.now.tick >= self.turn(seeking) && self.now.tick >= self.guard_until {
-            self.ask_votes("its turn has come");
+            self.ask_votes("its election timeout expired");
         }
     }
 
-    /// Begins a pre-vote: asks all members whether they would vote for us. It changes no term, so a server that was cut off can't disturb a
-    /// working leader.
+    /// Starts a pre-vote, which asks all members whether they would vote for us. A pre-vote does not change the term,
+    /// so a partitioned server cannot disrupt a healthy leader.
     fn ask_votes(&mut self, why: &str) {
         let me = self.me;
         self.wait_again();
@@ -184,7 +193,7 @@ impl Cluster {
         seeking.ask = Some(PreVoteRound { term, granted: [me].into() });
         seeking.is_prompt = false;
         seeking.ring.is_sent = false;
-        self.event(level, format!("{me} stands for term {term}: {why}"));
+        self.event(level, format!("{me} is campaigning for term {term}: {why}"));
         for server in self.linked_members() {
             self.send_pre_vote(server);
         }
@@ -280,9 +289,9 @@ impl Cluster {
         }
     }
 
-    // --- The ring ---------------------------------------------------------------------------------
+    // --- Ring election ----------------------------------------------------------------------------
 
-    /// The next live server on the ring: with the next higher position, or with the lowest after the highest.
+    /// Returns the next live server on the ring, wrapping around from the highest position to the lowest.
     fn successor(&self) -> Option<ServerId> {
         let timing = &self.config.timing;
         let live = |&(&server, peer): &(&ServerId, &PeerState)| {
@@ -329,7 +338,7 @@ impl Cluster {
         let mine = self.merit();
         let RoleState::Seeking(seeking) = &mut self.role else {
             if let RoleState::Following(following) = &mut self.role {
-                // Only the best token would be passed on, so one is enough to keep.
+                // Only the best token would be forwarded, so keep just that one.
                 let merit = |token: &Token| (token.round, token.last, token.ring);
                 following.token = following.token.take().into_iter().chain([token]).max_by_key(merit);
             }
@@ -342,26 +351,26 @@ impl Cluster {
         let (is_sent, asks, round) = (seeking.ring.is_sent, seeking.ask.is_some(), seeking.ring.round);
         if token.origin == me {
             if token.round == round && eligible && !asks {
-                let text = format!("ring election, round {round}: the token of {me} is back");
+                let text = format!("ring election, round {round}: token of {me} has returned");
                 self.event(Level::Debug, text);
-                self.ask_votes("its token went round the ring");
+                self.ask_votes("its token completed the ring");
             }
             return;
         }
         let theirs = (token.last, self.rank_of(token.origin));
         if !eligible || theirs > mine {
             if u64::from(token.hops) < hops_max {
-                self.pass_on(token, "passed on");
+                self.pass_on(token, "forwarded");
             }
         } else if is_sent {
-            let text = format!("ring election, round {round}: token of {} swallowed by {me}", token.origin);
+            let text = format!("ring election, round {round}: token of {} discarded by {me}", token.origin);
             self.event(Level::Debug, text);
         } else {
             self.send_own_token();
         }
     }
 
-    /// Sends our token again each heartbeat interval: datagrams get lost.
+    /// Resends our token on every heartbeat interval, because datagrams can be lost.
     pub(in crate::cluster) fn resend_token(&mut self) {
         if let RoleState::Seeking(seeking) = &self.role
             && seeking.ring.is_sent

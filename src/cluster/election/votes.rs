@@ -1,6 +1,6 @@
-//! Terms and votes, the safety of Raft (Ongaro and Ousterhout, "In search of an understandable consensus algorithm", 2014, §5;
-//! pre-vote and the leader's check of its majority: Ongaro's thesis, 2014, §9.6 and §6.2). A vote is durable before it is
-//! sent, and a candidate counts its own vote only once that is durable too.
+//! Terms and votes, which provide Raft's election safety (Ongaro and Ousterhout, "In Search of an Understandable
+//! Consensus Algorithm", 2014, §5). For pre-vote and the leader's quorum check, see Ongaro's thesis, 2014, §9.6 and
+//! §6.2. A vote is made durable before it is sent, and a candidate counts its own vote only once that is durable too.
 
 use crate::cluster::message::{ClusterMessage, HardState, LogPosition, Record};
 use crate::cluster::role::RoleState;
@@ -8,8 +8,9 @@ use crate::cluster::{Cluster, ClusterOutput};
 use crate::types::{DirectoryId, GroupId, Level, ServerId, Span, Term};
 
 impl Cluster {
-    /// Whether we refuse to vote because a leader works: it sent an append within the failure time-out, and its link is up. Datagrams
-    /// don't count, since they may get through where appends don't. A leader itself refuses while a majority answers it.
+    /// Returns whether we reject vote requests because there is an active leader: it sent an append within the failure
+    /// timeout and its link is up. Datagrams do not count, because they may get through when appends do not. The leader
+    /// itself rejects vote requests as long as a quorum responds to it.
     pub(in crate::cluster) fn is_loyal(&self) -> bool {
         match &self.role {
             RoleState::Following(following) => {
@@ -21,19 +22,22 @@ impl Cluster {
         }
     }
 
-    /// Sets the term and the vote in it, and writes both to the log.
+    /// Sets the current term and vote, and writes both to the log.
     pub(in crate::cluster) fn set_term(&mut self, term: Term, vote: Option<(ServerId, DirectoryId)>) {
-        assert!(term > self.hard.term || (term == self.hard.term && self.hard.vote.is_none()), "a vote is for ever");
+        assert!(
+            term > self.hard.term || (term == self.hard.term && self.hard.vote.is_none()),
+            "the term must not decrease and a vote must not change within a term"
+        );
         self.hard = HardState { term, vote, commit: self.commit };
         self.owed_vote = None;
         self.durability.wrote_state(self.hard);
         self.outputs.push_back(ClusterOutput::Record(Record::State { group: GroupId::ROOT, state: self.hard }));
     }
 
-    /// Gives up the current role for a higher term.
+    /// Moves to a higher term and leaves the current role.
     pub(in crate::cluster) fn adopt_term(&mut self, term: Term, vote: Option<(ServerId, DirectoryId)>) {
         if let RoleState::Leader(_) = &self.role {
-            let text = format!("{} no longer leads: term {term} has begun", self.me);
+            let text = format!("{} stepped down: term {term} has started", self.me);
             self.event(Level::Info, text);
         }
         self.set_term(term, vote);
@@ -65,7 +69,7 @@ impl Cluster {
         if self.hard.vote != Some(candidate) {
             self.refuse_vote(from);
             if !grant {
-                // The candidate can't win, since its log is behind ours. We may stand in a higher term at once.
+                // The candidate's log is behind ours, so it cannot win. We may campaign for a higher term immediately.
                 self.encourage();
                 self.consider();
             }
@@ -85,7 +89,7 @@ impl Cluster {
         self.send(to, ClusterMessage::VoteAnswer { group: GroupId::ROOT, term, granted: false });
     }
 
-    /// Sends the vote that we owe, if it is durable.
+    /// Sends the pending vote once it is durable.
     pub(in crate::cluster) fn pay_vote(&mut self) {
         let durable = self.durability.state();
         if (durable.term, durable.vote) != (self.hard.term, self.hard.vote) {
@@ -102,7 +106,8 @@ impl Cluster {
             return;
         }
         if term > self.hard.term {
-            // A server that refuses because of its leader answers with that leader's term, which isn't above ours. This term is newer.
+            // A server that rejects us because it has a leader responds with that leader's term, which is not above
+            // ours. So this really is a newer term.
             self.adopt_term(term, None);
             return;
         }
@@ -117,10 +122,11 @@ impl Cluster {
         }
     }
 
-    /// Leads with a majority of votes, of which our own durable one must be part, even if the others alone are a majority. Otherwise:
-    /// 1. We lead, and crash before our term is on the disk.
-    /// 2. After the restart we stand in the same term, and get the same votes again.
-    /// 3. We lead one term twice, with two different logs.
+    /// Becomes leader once a majority has voted for us. The majority must include our own durable vote, even if the
+    /// other votes alone would suffice. Otherwise this could happen:
+    /// 1. We become leader and crash before our term is durable.
+    /// 2. After the restart we campaign for the same term and receive the same votes again.
+    /// 3. We lead the same term twice, with two different logs.
     pub(in crate::cluster) fn count_votes(&mut self) {
         let (me, majority) = (self.me, self.majority());
         if let RoleState::Candidate(candidate) = &self.role
@@ -132,7 +138,7 @@ impl Cluster {
         }
     }
 
-    /// Ends a candidacy that got no majority in time.
+    /// Ends a candidacy that did not win a majority in time.
     pub(in crate::cluster) fn check_candidacy(&mut self) {
         let now = self.now.tick;
         if let RoleState::Candidate(candidate) = &mut self.role
@@ -143,8 +149,8 @@ impl Cluster {
         }
     }
 
-    /// Gives up a leader that was silent for the failure time-out. Its datagrams count as a sign of life here, because appends may only be
-    /// late. A silent link is noticed by `check_silence`.
+    /// Declares the leader lost if it has been silent for the failure timeout. Its datagrams count as activity here,
+    /// because appends may just be delayed. A silent link is detected by `check_silence`.
     pub(in crate::cluster) fn check_leader(&mut self) {
         let RoleState::Following(following) = &self.role else {
             return;
@@ -152,11 +158,11 @@ impl Cluster {
         let heard = following.append_at.max(following.beat_at);
         let silent = self.now.tick.since(heard);
         if silent > self.config.timing.failure_timeout && self.now.tick >= self.guard_until {
-            self.lose_leader(&format!("silent for {} ms", silent.as_ms()));
+            self.lose_leader(&format!("no contact for {} ms", silent.as_ms()));
         }
     }
 
-    /// Takes from a heartbeat of our leader whether it still leads.
+    /// Checks a heartbeat from our leader to see whether it still claims leadership.
     pub(in crate::cluster) fn leader_beat(&mut self, from: ServerId, term: Term, leader: Option<ServerId>) {
         let (now, current) = (self.now.tick, self.hard.term);
         if let RoleState::Following(following) = &mut self.role
@@ -166,12 +172,12 @@ impl Cluster {
             if leader == Some(from) {
                 following.beat_at = now;
             } else if now.since(following.append_at) >= self.config.timing.heartbeat_interval {
-                self.lose_leader("it no longer leads");
+                self.lose_leader("it stepped down");
             }
         }
     }
 
-    /// Whether a majority has answered the leader within the election time-out.
+    /// Returns whether a quorum has responded to this leader within the election timeout.
     fn has_majority(&self) -> bool {
         let RoleState::Leader(leader) = &self.role else {
             return false;
@@ -183,7 +189,7 @@ impl Cluster {
         answered.count() + own >= self.majority()
     }
 
-    /// While leading: steps down if no majority answers, or if our own disk doesn't.
+    /// On the leader, steps down if no quorum responds or the local disk has stalled.
     pub(in crate::cluster) fn check_office(&mut self) {
         if !matches!(self.role, RoleState::Leader(_)) || self.now.tick < self.guard_until {
             return;
@@ -192,9 +198,9 @@ impl Cluster {
         let patience = Span(timing.failure_timeout.0.saturating_add(timing.heartbeat_interval.0));
         if !self.has_majority() {
             let ms = timing.election_timeout.as_ms();
-            self.step_down(&format!("no majority has answered for {ms} ms"));
+            self.step_down(&format!("no response from a quorum for {ms} ms"));
         } else if self.durability.is_stalled(self.now.tick, patience) {
-            self.step_down(&format!("its disk hasn't answered for {} ms", patience.as_ms()));
+            self.step_down(&format!("its disk has been stalled for {} ms", patience.as_ms()));
         }
     }
 }

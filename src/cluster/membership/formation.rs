@@ -1,9 +1,9 @@
-//! The first start of a cluster: the server with the highest ring position writes the members entry (log index 1) and sends it to the
-//! others.
+//! Cluster bootstrap: on the first start, the server with the highest ring position writes the membership entry (log
+//! index 1) and sends it to the others.
 //!
-//! All configured servers must be connected and have empty logs. If a majority were enough, a server that lost its disk and one that never
-//! joined could form a second cluster beside the first. The entry is sent only once it is durable at its author, so that there is never a
-//! second first entry.
+//! All configured servers must be connected and have empty logs. If a majority were enough, a server that lost its disk
+//! and one that never joined could bootstrap a second cluster next to the first. The author sends the entry only after
+//! it is durable locally, so there can never be two different first entries.
 
 use crate::cluster::members::{configured_digest, difference, encode_members, is_sound};
 use crate::cluster::membership::peer::PeerHello;
@@ -12,11 +12,12 @@ use crate::cluster::{Cluster, ClusterOutput};
 use crate::limits;
 use crate::types::{Blob, ClusterId, Level, LogIndex, ServerId, Term};
 
-/// Why a server with an empty log may still prevent a first start: servers that hold the former log may be about to start.
-const REPLACED: &str = "its data directory is new in the place of another: it takes no part in a first start";
+/// The reason why a server with an empty log can still block the bootstrap: servers that hold the old log may be about
+/// to start.
+const REPLACED: &str = "its data directory replaces an earlier one, so it cannot bootstrap a cluster";
 
 impl Cluster {
-    /// Whether the cluster is formed, as far as this server knows: its first entry is committed.
+    /// Returns whether this server knows the cluster to be bootstrapped, that is, the first entry is committed.
     #[must_use]
     pub fn formed(&self) -> bool {
         self.member_count() > 0 && self.commit.0 >= 1
@@ -24,7 +25,7 @@ impl Cluster {
 
     pub(in crate::cluster) fn on_hello(&mut self, from: ServerId, cluster: ClusterId, digest: u64, replaced: bool) {
         if digest != configured_digest(&self.config) {
-            let text = format!("the configuration of {from} has other servers or ring positions than ours");
+            let text = format!("{from} has a mismatched configuration (servers or ring positions)");
             self.event(Level::Error, text);
         }
         let ours = self.sender().cluster;
@@ -67,16 +68,20 @@ impl Cluster {
         self.member_count() == 0 && self.log.last().index.0 == 0
     }
 
-    /// The servers for which the first start waits, each with the reason.
+    /// Lists the servers that block the bootstrap, each with the reason.
     fn waits_for(&self) -> Vec<String> {
         let digest = configured_digest(&self.config);
         let mut waits = Vec::new();
         for (server, peer) in &self.peers {
             match peer.link.as_ref().map(|link| link.hello) {
-                None => waits.push(format!("{server} (no link)")),
-                Some(None) => waits.push(format!("{server} (hasn't said what it is)")),
-                Some(Some(hello)) if hello.cluster.0 != 0 => waits.push(format!("{server} (to hand over the members)")),
-                Some(Some(hello)) if hello.digest != digest => waits.push(format!("{server} (configured differently)")),
+                None => waits.push(format!("{server} (not connected)")),
+                Some(None) => waits.push(format!("{server} (no hello received)")),
+                Some(Some(hello)) if hello.cluster.0 != 0 => {
+                    waits.push(format!("{server} (has not sent the membership yet)"))
+                }
+                Some(Some(hello)) if hello.digest != digest => {
+                    waits.push(format!("{server} (different configuration)"))
+                }
                 Some(Some(hello)) if hello.replaced => waits.push(format!("{server} ({REPLACED})")),
                 Some(Some(_)) => {}
             }
@@ -87,7 +92,7 @@ impl Cluster {
         waits
     }
 
-    /// Forms the cluster, if all servers are there with empty logs and this one has the highest ring position.
+    /// Bootstraps the cluster if all servers are connected with empty logs and this one has the highest ring position.
     pub(in crate::cluster) fn form(&mut self) {
         let highest = self.config.servers.iter().max_by_key(|server| server.ring).map(|server| server.id);
         if !self.is_empty() || highest != Some(self.me) || !self.waits_for().is_empty() {
@@ -104,11 +109,11 @@ impl Cluster {
         }
         members.sort_unstable_by_key(|member| member.id);
         let cluster = ClusterId(self.rng.between(1, u64::MAX - 1));
-        self.event(Level::Info, format!("all {} servers are there: the cluster is formed", members.len()));
+        self.event(Level::Info, format!("all {} servers are connected: cluster formed", members.len()));
         self.take_members(ClusterMembers { cluster, members });
     }
 
-    /// Writes the first entry. It is committed as soon as it is durable here.
+    /// Writes the first entry, which is committed as soon as it is durable locally.
     fn take_members(&mut self, members: ClusterMembers) {
         let term = Term(1);
         if self.hard.term < term {
@@ -129,15 +134,17 @@ impl Cluster {
         }
         let ours = members.members.iter().any(|member| member.id == self.me && member.directory == self.directory);
         if !ours {
-            let text = format!("{from} belongs to a cluster that knows {} with another data directory", self.me);
+            let text =
+                format!("{from} belongs to a cluster in which {} is listed with another data directory", self.me);
             self.event(Level::Error, text);
             return;
         }
-        self.event(Level::Info, format!("{from} has formed the cluster"));
+        self.event(Level::Info, format!("cluster formed by {from}"));
         self.take_members(members);
     }
 
-    /// Commits the first entry as soon as it is durable here. It needs no majority, as there can be no other first entry.
+    /// Commits the first entry as soon as it is durable locally. No quorum is needed, because no other first entry can
+    /// exist.
     pub(in crate::cluster) fn first_entry_durable(&mut self) {
         let ours = self.is_member(self.me, self.directory);
         if ours
@@ -149,7 +156,7 @@ impl Cluster {
         }
     }
 
-    /// This server has joined the cluster: tells the others at once.
+    /// Notifies the peers immediately after this server has joined the cluster.
     pub(in crate::cluster) fn now_formed(&mut self) {
         self.beat_due = true;
         let linked: Vec<_> = self.links().collect();
@@ -161,7 +168,7 @@ impl Cluster {
         self.consider();
     }
 
-    /// Logs now and then for which servers the first start waits.
+    /// Periodically logs which servers block the bootstrap.
     pub(in crate::cluster) fn report_formation(&mut self) {
         if self.formed() || self.now.tick < self.formation_report_at {
             return;
@@ -169,7 +176,7 @@ impl Cluster {
         self.formation_report_at = self.now.tick.after(limits::FORMATION_REPORT_INTERVAL);
         let waits = self.waits_for();
         if !waits.is_empty() && self.is_empty() {
-            self.event(Level::Info, format!("the first start waits for {}", waits.join(", ")));
+            self.event(Level::Info, format!("cluster bootstrap is waiting for {}", waits.join(", ")));
         }
     }
 }

@@ -1,9 +1,12 @@
-//! The failure detector. Every server sends heartbeats, as datagrams and over its links, since many networks drop all datagrams.
+//! The failure detector. Every server sends heartbeats both as datagrams and over its links, because many networks drop
+//! all datagrams.
 //!
-//! - A reset link means that the process has probably died. The server is suspected at once, until it sends anything again.
-//! - A server that is silent for the failure time-out is suspected too. A wrong suspicion costs a pre-vote that the others refuse.
-//! - Datagrams show that a server lives. To lead or to be followed it also needs a working link, and a link that carried nothing for the
-//!   failure time-out doesn't work, long before the system closes the connection.
+//! - A link reset means that the process has probably died. The server is suspected immediately, until it sends
+//!   something again.
+//! - A server that is silent for the failure timeout is also suspected. A false suspicion only costs a pre-vote, which
+//!   the others reject.
+//! - Datagrams show that a server is alive, but leading and following also require a working link. A link that has
+//!   carried nothing for the failure timeout counts as broken, long before the OS would close the connection.
 
 use crate::cluster::membership::peer::{PeerBeat, PeerLink, PeerState};
 use crate::cluster::message::{ClusterMember, ClusterMessage, Datagram, Flags, GroupBeat, Heartbeat};
@@ -14,7 +17,7 @@ use crate::limits;
 use crate::types::{Boot, DirectoryId, GroupId, Level, LogIndex, Now, ServerId, Span, Tick};
 
 impl Cluster {
-    /// A new link to a server is ready. It replaces an earlier one, which counts as reset.
+    /// Registers a newly established link to a server. An existing link to that server is treated as reset.
     pub fn link_up(&mut self, now: Now, server: ServerId, directory: DirectoryId, boot: Boot) {
         self.wake(now);
         let at = self.now.tick;
@@ -38,7 +41,7 @@ impl Cluster {
         self.consider();
     }
 
-    /// The link to a server was reset or closed.
+    /// Handles a link that was reset or closed.
     pub fn link_down(&mut self, now: Now, server: ServerId) {
         self.wake(now);
         if self.peer(server).is_some_and(|peer| peer.link.is_some()) {
@@ -60,8 +63,8 @@ impl Cluster {
         self.consider();
     }
 
-    /// Bytes came over the link that are no complete message yet, or none for the cluster: a sign of life. On a slow link, an append may take
-    /// longer than the failure time-out.
+    /// Records activity on a link: bytes that are not a complete message yet, or not a consensus message. This matters
+    /// on a slow link, where one append can take longer than the failure timeout.
     pub fn heard(&mut self, now: Now, server: ServerId) {
         self.wake(now);
         self.link_spoke(server);
@@ -79,13 +82,13 @@ impl Cluster {
         };
         link.heard_at = at;
         if std::mem::take(&mut link.is_silent) {
-            self.event(Level::Info, format!("the link to {server} works again"));
+            self.event(Level::Info, format!("the link to {server} has recovered"));
             self.beat_due = true;
             self.consider();
         }
     }
 
-    /// Takes a datagram that is proven to be from that server.
+    /// Handles a datagram that has been authenticated as coming from `from`.
     pub fn datagram(&mut self, now: Now, from: ServerId, directory: DirectoryId, datagram: Datagram) {
         self.wake(now);
         if !self.peers.contains_key(&from) {
@@ -102,7 +105,7 @@ impl Cluster {
         }
     }
 
-    /// Takes a heartbeat that came over a link.
+    /// Handles a heartbeat received over a link.
     pub fn link_heartbeat(&mut self, now: Now, from: ServerId, heartbeat: Heartbeat) {
         self.wake(now);
         self.link_spoke(from);
@@ -140,7 +143,7 @@ impl Cluster {
             self.greet(from);
         }
         self.leader_beat(from, group.term, group.leader);
-        // A server that has just lost its leader, or has just joined, may complete a majority for us.
+        // A server that has just joined or just lost its leader may give us a majority.
         let joined = before.is_none_or(|(formed, leader)| !formed || leader.is_some());
         if joined && formed && group.leader.is_none() {
             self.encourage();
@@ -148,7 +151,7 @@ impl Cluster {
         self.consider();
     }
 
-    /// Our own heartbeat.
+    /// Builds this server's heartbeat.
     pub(in crate::cluster) fn heartbeat(&self) -> Heartbeat {
         let flags = Flags { formed: self.formed(), fit: self.could_lead(), stopping: self.stopping.is_some() };
         let beat = GroupBeat {
@@ -163,7 +166,7 @@ impl Cluster {
         Heartbeat { flags, links, groups: vec![beat] }
     }
 
-    /// Each heartbeat interval: sends a heartbeat to all, and makes sure that every link carries something.
+    /// Runs on every heartbeat interval: schedules a heartbeat and makes sure that no link stays idle.
     pub(in crate::cluster) fn pulse(&mut self) {
         self.beat_due = true;
         let mut pings = Vec::new();
@@ -187,7 +190,8 @@ impl Cluster {
         }
     }
 
-    /// Logs when a server is suspected or alive again. `why` is the reason of a suspicion; empty after a sign of life.
+    /// Logs when a peer becomes suspected or alive. `why` is the reason for the suspicion, or empty if the peer was
+    /// just heard from.
     pub(in crate::cluster) fn report_peer(&mut self, server: ServerId, why: &str) {
         let (now, timing) = (self.now.tick, self.config.timing);
         let Some(peer) = self.peers.get_mut(&server) else {
@@ -200,13 +204,13 @@ impl Cluster {
         }
         peer.reported = Some(alive);
         match (before, alive) {
-            (None, _) => self.event(Level::Info, format!("{server} is there")),
-            (_, true) => self.event(Level::Info, format!("{server} is back")),
-            (_, false) => self.event(Level::Warn, format!("{server} is suspected: {why}")),
+            (None, _) => self.event(Level::Info, format!("{server} is up")),
+            (_, true) => self.event(Level::Info, format!("{server} is up again")),
+            (_, false) => self.event(Level::Warn, format!("{server} appears to be down: {why}")),
         }
     }
 
-    /// Suspects servers and links that were silent for the failure time-out.
+    /// Suspects servers and links that have been silent for the failure timeout.
     pub(in crate::cluster) fn check_silence(&mut self) {
         if self.now.tick < self.guard_until {
             return;
@@ -219,13 +223,13 @@ impl Cluster {
         let silent = |peer: &PeerState| peer.reported == Some(true) && !peer.is_alive(now, &timing);
         let servers: Vec<_> = self.peers.iter().filter(|(_, peer)| silent(peer)).map(|(&id, _)| id).collect();
         for server in servers {
-            let why = format!("silent for {} ms", timing.failure_timeout.as_ms());
+            let why = format!("no contact for {} ms", timing.failure_timeout.as_ms());
             self.report_peer(server, &why);
             self.consider();
         }
     }
 
-    /// When the next link reaches the failure time-out, if nothing comes.
+    /// Returns when the next link will reach the failure timeout if nothing arrives.
     pub(in crate::cluster) fn silence_at(&self) -> Option<Tick> {
         let links = self.peers.values().filter_map(|peer| peer.link.as_ref());
         let heard = links.filter(|link| !link.is_silent).map(|link| link.heard_at).min()?;
@@ -233,7 +237,7 @@ impl Cluster {
         Some(silent.max(self.guard_until))
     }
 
-    /// Marks links as silent. A leader behind a silent link is given up.
+    /// Marks links as silent. If the leader's link is among them, the leader is declared lost.
     fn fell_silent(&mut self, servers: &[ServerId]) {
         let (now, timing) = (self.now.tick, self.config.timing);
         let ms = timing.failure_timeout.as_ms();
@@ -257,7 +261,7 @@ impl Cluster {
         }
     }
 
-    /// Takes the digest of our state at a multiple of `limits::DIGEST_EVERY`, to compare it with the other servers.
+    /// Records the digest of our state at a multiple of `limits::DIGEST_EVERY`, for comparison with the other servers.
     pub fn digest(&mut self, index: LogIndex, value: u64) {
         if self.digests.back().is_some_and(|&(last, _)| last >= index) {
             return;
@@ -274,8 +278,8 @@ impl Cluster {
         }
     }
 
-    /// The highest index at which a majority of the members, by their heartbeats, had the same state as we. A digest covers all earlier
-    /// entries, so the states were the same at every earlier index too.
+    /// Returns the highest index at which a majority of members reported the same state digest as ours. A digest covers
+    /// all earlier entries, so the states also matched at every earlier index.
     #[must_use]
     pub fn agreed(&self) -> LogIndex {
         let own = self.digests.back().map_or(LogIndex(0), |&(index, _)| index);
@@ -308,22 +312,23 @@ impl Cluster {
             return;
         }
         peer.digest_reported = index;
-        let text = format!("the state of {from} differs from ours at index {index}: one of the two is damaged");
+        let text = format!("the state of {from} differs from ours at index {index}: one of the two is corrupt");
         self.event(Level::Error, text);
     }
 
-    /// Warns that a server has another data directory than the members entry says, and so no vote. Once for each directory.
+    /// Warns, once per directory, that a server has no vote because its data directory is not the one in the membership
+    /// entry.
     pub(in crate::cluster) fn report_stranger(&mut self, server: ServerId, directory: DirectoryId) {
         let now = self.now.tick;
         if self.leader() == Some(server) {
-            return; // a leader is a member: the entry that admits it will reach us
+            return; // A leader is a member; we just do not have its admission entry yet.
         }
         let quiet = |(known, at): (DirectoryId, Tick)| known == directory || now.since(at) < limits::COMPLAINT_INTERVAL;
         if let Some(peer) = self.peers.get_mut(&server)
             && !peer.stranger_reported.is_some_and(quiet)
         {
             peer.stranger_reported = Some((directory, now));
-            let text = format!("{server} has a new data directory: it has no vote until it holds everything");
+            let text = format!("{server} has a new data directory and cannot vote until it has caught up");
             self.event(Level::Warn, text);
         }
     }
@@ -332,7 +337,7 @@ impl Cluster {
         self.peers.get(&server)
     }
 
-    /// The preference of a server as leader: the higher, the better.
+    /// Returns a server's preference as leader. Higher is better.
     pub(in crate::cluster) fn rank_of(&self, server: ServerId) -> u64 {
         let ring = if server == self.me { Some(self.ring) } else { self.peer(server).map(|peer| peer.ring) };
         ring.map_or(0, |ring| config::rank(GroupId::ROOT, ring))

@@ -1,5 +1,5 @@
-//! Which servers belong to the cluster, and which of them are alive. Read `roster` (the members, and how a replaced data directory gets
-//! its vote back), then `heartbeat` (the failure detector), then `formation` (the first start of a cluster).
+//! Cluster membership and liveness. Read `roster` (the members, and how a server with a replaced data directory regains
+//! its vote), then `heartbeat` (the failure detector), then `formation` (cluster bootstrap).
 
 mod formation;
 mod heartbeat;

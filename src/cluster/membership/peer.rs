@@ -1,18 +1,18 @@
-//! What this server knows of another one, from its link and its heartbeats.
+//! Per-peer state, derived from the peer's link and heartbeats.
 
 use crate::cluster::message::{Flags, LogPosition};
 use crate::config::Timing;
 use crate::types::{Boot, ClusterId, DirectoryId, LogIndex, RingPosition, ServerId, Span, Term, Tick};
 
-/// Another server, as this one sees it.
+/// The status of a peer as seen by this server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Sight {
     pub server: ServerId,
-    /// Whether it gives signs of life.
+    /// Whether the failure detector considers the peer alive.
     pub is_here: bool,
-    /// Whether it has said that it stops.
+    /// Whether the peer has announced that it is shutting down.
     pub is_stopping: bool,
-    /// The end of its log, and when it said so.
+    /// The peer's last log index, and when it was reported.
     pub last: Option<(LogIndex, Tick)>,
 }
 
@@ -21,17 +21,17 @@ pub(in crate::cluster) struct PeerState {
     pub(in crate::cluster) ring: RingPosition,
     pub(in crate::cluster) link: Option<PeerLink>,
     pub(in crate::cluster) beat: Option<PeerBeat>,
-    /// When its last link was reset; `None` while there is a link.
+    /// When the last link was reset. `None` while a link is up.
     pub(super) reset_at: Option<Tick>,
-    /// Whether it was last reported as alive; `None` before its first sign of life.
+    /// Whether the peer was last logged as alive. `None` until it is first heard from.
     pub(super) reported: Option<bool>,
-    /// The last index at which a different state was reported.
+    /// The last index at which a digest mismatch was logged.
     pub(super) digest_reported: LogIndex,
-    /// The last index at which its state had the same digest as ours, and its data directory then.
+    /// The peer's data directory and the last index at which its state digest matched ours.
     pub(super) agreed: Option<(DirectoryId, LogIndex)>,
-    /// Its digest at an index that we haven't applied yet.
+    /// The peer's digest for an index that we have not applied yet.
     pub(super) early_digest: Option<(DirectoryId, (LogIndex, u64))>,
-    /// The data directory that was last reported as not a member's, and when.
+    /// The last non-member data directory that was logged for this peer, and when.
     pub(in crate::cluster) stranger_reported: Option<(DirectoryId, Tick)>,
 }
 
@@ -40,7 +40,7 @@ pub(in crate::cluster) struct PeerLink {
     pub(in crate::cluster) directory: DirectoryId,
     pub(in crate::cluster) boot: Boot,
     pub(super) heard_at: Tick,
-    /// Whether nothing has come over it for the failure time-out.
+    /// Whether nothing has been received for the failure timeout.
     pub(super) is_silent: bool,
     /// Whether anything was sent since the last heartbeat.
     pub(in crate::cluster) is_busy: bool,
@@ -50,11 +50,11 @@ pub(in crate::cluster) struct PeerLink {
 /// The contents of a peer's `Hello`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::cluster) struct PeerHello {
-    /// 0 while it isn't formed.
+    /// 0 until the peer has joined a cluster.
     pub(in crate::cluster) cluster: ClusterId,
-    /// The digest of its configured servers.
+    /// The digest of the peer's configured servers.
     pub(in crate::cluster) digest: u64,
-    /// Whether its data directory replaces another one.
+    /// Whether the peer's data directory replaces an earlier one.
     pub(in crate::cluster) replaced: bool,
 }
 
@@ -95,8 +95,9 @@ impl PeerState {
         }
     }
 
-    /// Whether the peer gave a sign of life within the failure time-out. After a reset link, a heartbeat counts only if it came at least half
-    /// an interval later: earlier ones of a dead process may still have waited in our socket.
+    /// Returns whether the peer was heard from within the failure timeout. After a link reset, a heartbeat counts only
+    /// if it arrived at least half an interval later, because earlier heartbeats from a dead process may still have
+    /// been queued in our socket.
     pub(in crate::cluster) fn is_alive(&self, now: Tick, timing: &Timing) -> bool {
         let recent = |at: Tick| now.since(at) <= timing.failure_timeout;
         let rest = Span(timing.heartbeat_interval.0 / 2);

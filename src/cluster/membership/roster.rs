@@ -1,13 +1,14 @@
-//! The members, as the log has them, and how a server with a replaced data directory gets its vote back.
+//! The membership as recorded in the log, and how a server with a replaced data directory regains its vote.
 //!
-//! A members entry names each server with its data directory. A server with another directory is a learner: it receives the log and has no
-//! vote. Once it has caught up, the leader proposes a new members entry with the new directory ("admission"). Two rules make that safe, for
-//! one server at a time:
+//! A membership entry lists each server with its data directory. A server with a different directory is a learner: it
+//! receives the log but cannot vote. Once it has caught up, the leader proposes a membership entry with the new
+//! directory ("admission"). Two rules make this safe, for one server at a time:
 //!
-//! 1. While the new entry is in a server's log and not known to be committed, that server counts neither the former nor the new directory,
-//!    neither for commits nor for elections. So any majority without the entry shares a server with the majority that committed it.
-//! 2. The leader that proposes the entry was elected without that server's vote. A vote of the former directory is then of an earlier term,
-//!    and the new directory can't give it a second time.
+//! 1. While a server has the new entry in its log but does not know it to be committed, it counts neither the old nor
+//!    the new directory, for commits or for elections. Any majority without the entry therefore overlaps the majority
+//!    that committed it.
+//! 2. The leader that proposes the entry must have been elected without the replaced server's vote. Any vote from the
+//!    old directory then belongs to an earlier term, so the new directory cannot cast it a second time.
 
 use std::collections::BTreeSet;
 
@@ -19,32 +20,35 @@ use crate::cluster::{Cluster, ClusterOutput};
 use crate::limits;
 use crate::types::{Blob, DirectoryId, GroupId, Level, LogIndex, ServerId};
 
-/// The members entry in force, which is the last one known to be committed (or the first of all), and the uncommitted ones after it.
+/// The active membership entry, followed by any uncommitted ones. The active entry is the last one known to be
+/// committed, or the very first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::cluster) struct Roster {
     entries: Vec<(LogIndex, ClusterMembers)>,
-    /// Data directories that were replaced while this process ran: a handful in the life of a cluster.
+    /// Data directories that were replaced while this process was running. A cluster sees only a handful in its
+    /// lifetime.
     former: BTreeSet<DirectoryId>,
 }
 
 impl Roster {
-    /// The members whose votes and answers count.
+    /// Returns the active membership, whose votes and responses count.
     pub(in crate::cluster) fn in_force(&self) -> Option<&ClusterMembers> {
         self.entries.first().map(|(_, members)| members)
     }
 
-    /// The members of log entry 1, while that entry is in force.
+    /// Returns the membership of log entry 1 if that entry is still the active one.
     pub(in crate::cluster) fn first_entry(&self) -> Option<&ClusterMembers> {
         let (index, members) = self.entries.first()?;
         (index.0 == 1).then_some(members)
     }
 
-    /// Whether no change of the members waits to be committed.
+    /// Returns whether there is no uncommitted membership change.
     pub(in crate::cluster) fn is_settled(&self) -> bool {
         self.entries.len() <= 1
     }
 
-    /// Whether a member's data directory counts. While its replacement waits to be committed, neither the former nor the new one does.
+    /// Returns whether a member's data directory counts toward a quorum. While a replacement is uncommitted, neither
+    /// the old nor the new directory counts.
     pub(in crate::cluster) fn is_certain(&self, member: &ClusterMember) -> bool {
         let same = |(_, members): &(LogIndex, ClusterMembers)| {
             find(members, member.id).is_some_and(|other| other.directory == member.directory)
@@ -52,7 +56,7 @@ impl Roster {
         self.entries.iter().all(same)
     }
 
-    /// Whether a server is a member with that data directory once all entries are committed.
+    /// Returns whether the server will be a member with this data directory once all entries are committed.
     pub(in crate::cluster) fn will_have(&self, server: ServerId, directory: DirectoryId) -> bool {
         let last = self.entries.last();
         last.and_then(|(_, members)| find(members, server)).is_some_and(|member| member.directory == directory)
@@ -63,7 +67,7 @@ impl Roster {
         self.entries.push((index, members));
     }
 
-    /// Adds a members entry that was repaired.
+    /// Inserts a repaired membership entry.
     pub(in crate::cluster) fn insert(&mut self, index: LogIndex, members: ClusterMembers) {
         let at = self.entries.partition_point(|&(other, _)| other < index);
         if at > 0 && self.entries.get(at).is_none_or(|&(other, _)| other != index) {
@@ -75,12 +79,12 @@ impl Roster {
         self.entries.retain(|&(index, _)| index <= to);
     }
 
-    /// The log begins behind a checkpoint, with these members in force.
+    /// Resets the roster to the membership of an installed checkpoint.
     pub(in crate::cluster) fn begin_at(&mut self, index: LogIndex, members: ClusterMembers) {
         self.entries = vec![(index, members)];
     }
 
-    /// Takes a new commit index. Returns the members whose data directory has changed.
+    /// Advances to a new commit index. Returns the members whose data directory changed.
     fn committed(&mut self, commit: LogIndex) -> Vec<ClusterMember> {
         let mut changed = Vec::new();
         while self.entries.len() > 1 && self.entries[1].0 <= commit {
@@ -107,12 +111,12 @@ impl Cluster {
         self.roster.in_force().map_or(0, |members| members.members.len())
     }
 
-    /// Whether a server is a member with that data directory, so that its votes and answers count.
+    /// Returns whether the server is a member with this data directory, so that its votes and responses count.
     pub(in crate::cluster) fn is_member(&self, server: ServerId, directory: DirectoryId) -> bool {
         self.member(server).is_some_and(|member| member.directory == directory && self.roster.is_certain(member))
     }
 
-    /// Whether any members entry in our log, committed or not, names a server with that data directory.
+    /// Returns whether any membership entry in our log, committed or not, lists the server with this data directory.
     pub(in crate::cluster) fn is_known(&self, server: ServerId, directory: DirectoryId) -> bool {
         let names = |(_, members): &(LogIndex, ClusterMembers)| {
             find(members, server).is_some_and(|member| member.directory == directory)
@@ -124,19 +128,20 @@ impl Cluster {
         Some(self.peer(server)?.link.as_ref()?.directory)
     }
 
-    /// As [`is_member`](Cluster::is_member), for the server behind a link.
+    /// Like [`is_member`](Cluster::is_member), using the data directory of the server's link.
     pub(in crate::cluster) fn is_link_member(&self, server: ServerId) -> bool {
         self.link_directory(server).is_some_and(|directory| self.is_member(server, directory))
     }
 
-    /// As [`is_known`](Cluster::is_known), for the server behind a link.
+    /// Like [`is_known`](Cluster::is_known), using the data directory of the server's link.
     pub(in crate::cluster) fn is_link_known(&self, server: ServerId) -> bool {
         self.link_directory(server).is_some_and(|directory| self.is_known(server, directory))
     }
 
-    /// Whether we accept the server behind a link as leader or candidate. Its data directory may be unknown to us, if we lack the entry that
-    /// admitted it; we will get that entry from this very leader. Accepting it is safe: a server stands only if it knows itself to be a member
-    /// (Ongaro's thesis, 2014, §4.1), and an elected server has all committed entries.
+    /// Returns whether we accept a connected server as leader or candidate. We may not know its data directory if we
+    /// lack the entry that admitted it, which this same leader will send us. Accepting it is safe: a server campaigns
+    /// only if it knows that it is a member (Ongaro's thesis, 2014, §4.1), and an elected server has all committed
+    /// entries.
     pub(in crate::cluster) fn may_lead_us(&self, server: ServerId) -> bool {
         let Some(link) = self.peer(server).and_then(|peer| peer.link.as_ref()) else {
             return false;
@@ -148,7 +153,7 @@ impl Cluster {
         self.is_known(server, link.directory) || (same_cluster && !self.roster.former.contains(&link.directory))
     }
 
-    /// Puts members entries into force that are now committed.
+    /// Activates membership entries that are now committed.
     pub(in crate::cluster) fn commit_members(&mut self) {
         let changed = self.roster.committed(self.commit);
         if changed.is_empty() {
@@ -156,14 +161,11 @@ impl Cluster {
         }
         for member in &changed {
             let text = if member.id != self.me {
-                format!("{} holds everything: it has a vote with its new data directory", member.id)
+                format!("{} has caught up and can vote with its new data directory", member.id)
             } else if member.directory == self.directory {
-                format!("{} holds everything: it has a vote again", self.me)
+                format!("{} has caught up and can vote again", self.me)
             } else {
-                format!(
-                    "another data directory of {} has taken the place of this one: it has no vote any more",
-                    self.me
-                )
+                format!("this data directory of {} has been replaced by another one and can no longer vote", self.me)
             };
             self.event(Level::Info, text);
         }
@@ -175,10 +177,11 @@ impl Cluster {
         self.encourage();
     }
 
-    /// Checks a members entry from the leader, and adds it to the roster. Returns whether it may be written to the log.
+    /// Validates a membership entry from the leader and adds it to the roster. Returns whether it may be written to the
+    /// log.
     pub(in crate::cluster) fn learn_members(&mut self, entry: &Entry) -> bool {
         let Some(found) = decode_members(&entry.payload).filter(|_| entry.kind == EntryKind::Members) else {
-            let text = format!("entry {} of the leader's log doesn't hold the members", entry.index);
+            let text = format!("entry {} from the leader is not a valid membership entry", entry.index);
             self.event(Level::Error, text);
             return false;
         };
@@ -187,7 +190,7 @@ impl Cluster {
             return false;
         }
         if self.roster.in_force().is_some_and(|ours| ours.cluster != found.cluster) && entry.index.0 > 1 {
-            let text = format!("entry {} of the leader's log is of another cluster", entry.index);
+            let text = format!("entry {} from the leader belongs to another cluster", entry.index);
             self.event(Level::Error, text);
             return false;
         }
@@ -199,22 +202,23 @@ impl Cluster {
         true
     }
 
-    /// Warns that this server has a new data directory and no vote yet. `commit_members` logs the end of it.
+    /// Warns that this server has a new data directory and cannot vote yet. `commit_members` logs when it can.
     pub(in crate::cluster) fn report_filling(&mut self) {
         if self.member_count() > 0 && !self.is_known(self.me, self.directory) {
             let text = format!(
-                "{} has a new data directory: it is filled by the others, and has no vote until it holds everything",
+                "{} has a new data directory: it is copying data from its peers and cannot vote until it \
+                     has caught up",
                 self.me
             );
             self.event(Level::Warn, text);
         }
     }
 
-    /// Takes the members entries that recovery found. Fails if they differ from the configuration.
+    /// Loads the membership entries found during recovery. Fails if they do not match the configuration.
     pub(in crate::cluster) fn recover_members(&mut self, entries: &[Entry]) -> Result<(), String> {
         for entry in entries {
             let members = decode_members(&entry.payload)
-                .ok_or_else(|| format!("the members entry {} of the log can't be read", entry.index))?;
+                .ok_or_else(|| format!("cannot decode the membership entry at log index {}", entry.index))?;
             if let Some(difference) = members::difference(&members, &self.config) {
                 return Err(difference);
             }
@@ -225,7 +229,7 @@ impl Cluster {
 
     // --- Admission --------------------------------------------------------------------------------
 
-    /// While leading: admits a learner that has caught up.
+    /// On the leader, admits a learner that has caught up.
     pub(in crate::cluster) fn check_admission(&mut self) {
         let RoleState::Leader(leader) = &self.role else {
             return;
@@ -249,7 +253,8 @@ impl Cluster {
             if self.stood_again != Some(directory) {
                 self.stood_again = Some(directory);
                 let text = format!(
-                    "{} stands again before {server} is admitted, which voted for it with its former data directory",
+                    "{} is seeking re-election before admitting {server}, which voted for it with its old \
+                         data directory",
                     self.me
                 );
                 self.event(Level::Info, text);
@@ -266,14 +271,15 @@ impl Cluster {
         let payload = Blob::new(&encode_members(&members));
         if let Some(index) = self.propose(self.now, EntryKind::Members, payload) {
             self.roster.push(index, members);
-            let text = format!("{server} has caught up with its new data directory: its admission is entry {index}");
+            let text =
+                format!("{server} has caught up with its new data directory: admission proposed at index {index}");
             self.event(Level::Info, text);
         }
     }
 
-    // --- What is committed ------------------------------------------------------------------------
+    // --- Commit index exchange --------------------------------------------------------------------
 
-    /// Tells a server the commit index that we know.
+    /// Sends our commit index to a server.
     pub(in crate::cluster) fn send_committed(&mut self, to: ServerId) {
         if let Some(at) = self.log.position(self.commit).filter(|at| at.index.0 > 0) {
             let group = GroupId::ROOT;
@@ -281,7 +287,8 @@ impl Cluster {
         }
     }
 
-    /// Another server knows that an entry is committed. If our log has the same entry, it is committed here too, with all entries before.
+    /// Handles a peer's notice that an entry is committed. If our log has the same entry, it and all earlier entries
+    /// are committed here too.
     pub(in crate::cluster) fn on_committed(&mut self, from: ServerId, at: LogPosition) {
         if self.may_lead_us(from)
             && self.formed()

@@ -1,9 +1,9 @@
-//! Checkpoints, for followers that need trimmed entries.
+//! Checkpoint transfer to followers that need trimmed entries.
 //!
-//! 1. The leader asks how much of the checkpoint the follower has.
-//! 2. It sends the rest, one piece at a time. Pieces that have arrived survive a reset link and even a new leader, because a checkpoint id
-//!    names the same bytes on every server.
-//! 3. The follower installs the checkpoint, and its log continues behind it with ordinary appends.
+//! 1. The leader asks how many bytes of the checkpoint the follower has.
+//! 2. It sends the rest, one chunk at a time. Received chunks survive a link reset and even a leader change, because a
+//!    checkpoint id identifies the same bytes on every server.
+//! 3. The follower installs the checkpoint, and normal replication resumes after it.
 
 use crate::cluster::members::{self, decode_members};
 use crate::cluster::message::{CheckpointId, ClusterMessage, Entry, LogPosition, Record};
@@ -14,9 +14,9 @@ use crate::limits;
 use crate::types::{Blob, GroupId, Level, LogIndex, Now, ServerId, Term, Tick};
 
 impl Cluster {
-    // --- The leader -------------------------------------------------------------------------------
+    // --- Leader -----------------------------------------------------------------------------------
 
-    /// Takes the next step with a follower that gets a checkpoint.
+    /// Advances the checkpoint transfer to a follower.
     pub(in crate::cluster) fn flush_checkpoint_to(&mut self, server: ServerId) {
         let now = self.now.tick;
         let term = self.hard.term;
@@ -46,7 +46,8 @@ impl Cluster {
         }
     }
 
-    /// The answer to [`ClusterOutput::ReadCheckpoint`]: id, offset and bytes; `None` if there is no such checkpoint.
+    /// Delivers the result of [`ClusterOutput::ReadCheckpoint`]: id, offset and bytes, or `None` if the checkpoint does
+    /// not exist.
     pub fn checkpoint_read(&mut self, now: Now, follower: ServerId, piece: Option<(CheckpointId, u64, Blob)>) {
         self.wake(now);
         let at = self.now.tick;
@@ -64,11 +65,11 @@ impl Cluster {
             return;
         };
         match piece {
-            Some((id, offset, _)) if offset != wanted || sending.id.is_some_and(|ours| ours != id) => {} // requested before a reset
+            Some((id, offset, _)) if offset != wanted || sending.id.is_some_and(|ours| ours != id) => {} // Stale read.
             Some((id, ..)) if sending.id.is_none() => {
                 *sending = CheckpointSending { id: Some(id), stage: CheckpointStage::Ask };
                 let text = format!(
-                    "{follower} needs entries that aren't kept any more: it gets the checkpoint at {} ({} bytes)",
+                    "{follower} needs trimmed entries: sending the checkpoint at index {} ({} bytes)",
                     id.at.index, id.bytes
                 );
                 self.event(Level::Info, text);
@@ -78,14 +79,13 @@ impl Cluster {
                 let piece = ClusterMessage::Checkpoint { group, term, id, offset, bytes };
                 self.send(follower, piece);
             }
-            _ if sending.id.is_some() => *sending = CheckpointSending::new(at), // a newer checkpoint has replaced it
+            _ if sending.id.is_some() => *sending = CheckpointSending::new(at), // Superseded by a newer checkpoint.
             _ => {
                 sending.stage = CheckpointStage::Due { offset: 0, not_before: at.after(limits::CHECKPOINT_REST) };
                 let quiet = |since: Tick| at.since(since) < limits::COMPLAINT_INTERVAL;
                 if !leader.no_checkpoint_at.is_some_and(quiet) {
                     leader.no_checkpoint_at = Some(at);
-                    let text =
-                        format!("{follower} needs entries that aren't kept, and there is no checkpoint to send it");
+                    let text = format!("{follower} needs trimmed entries, but there is no checkpoint to send");
                     self.event(Level::Error, text);
                 }
             }
@@ -121,9 +121,9 @@ impl Cluster {
         }
     }
 
-    // --- The follower -----------------------------------------------------------------------------
+    // --- Follower ---------------------------------------------------------------------------------
 
-    /// Whether we need a checkpoint. If not, we still learn from it that its last entry is committed.
+    /// Returns whether we need the checkpoint. If we do not, it still tells us that its last entry is committed.
     fn needs_checkpoint(&mut self, at: LogPosition) -> bool {
         let held = self.log.term_at(at.index) == Some(at.term);
         let damaged = self.repair.is_vain() && self.log.first_hole().is_some_and(|hole| hole <= at.index);
@@ -134,15 +134,16 @@ impl Cluster {
             return !held && at.index > self.commit;
         }
         if self.log.last().index > at.index && (held || at.index <= self.commit) {
-            // We have acknowledged entries behind the checkpoint, and installing it would drop them. Only a new data directory may do that.
-            let text = "entries of the log can't be read, and no server keeps them any more".to_owned();
+            // Installing the checkpoint would drop later entries that we have acknowledged. That is only safe with a
+            // new data directory.
+            let text = "the log has unreadable entries that no other server still retains".to_owned();
             self.renounce(text);
             return false;
         }
         true
     }
 
-    /// Stores a piece of our leader's checkpoint. An empty piece only asks how much of it we have.
+    /// Stores a chunk of the leader's checkpoint. An empty chunk only asks how many bytes we have.
     pub(in crate::cluster) fn on_checkpoint(
         &mut self,
         from: ServerId,
@@ -163,7 +164,7 @@ impl Cluster {
         let end = offset.checked_add(bytes.len() as u64);
         let sane = id.at.index.0 > 0 && id.at.term <= term && end.is_some_and(|end| end <= id.bytes);
         if !sane || id.bytes == 0 || bytes.len() > limits::CHECKPOINT_PIECE_BYTES_MAX {
-            self.event(Level::Error, format!("{from} sent a piece of a checkpoint that makes no sense"));
+            self.event(Level::Error, format!("{from} sent an invalid checkpoint chunk"));
             return;
         }
         if !self.needs_checkpoint(id.at) {
@@ -172,7 +173,7 @@ impl Cluster {
         }
         let waits = |since: Tick| now.since(since) < limits::CHECKPOINT_TIMEOUT;
         if self.storing_since.is_some_and(waits) {
-            return; // one piece at a time: the leader will ask again
+            return; // One chunk at a time; the leader will retry.
         }
         self.storing_since = Some(now);
         self.outputs.push_back(ClusterOutput::StoreCheckpoint { id, offset, bytes });
@@ -186,7 +187,8 @@ impl Cluster {
         }
     }
 
-    /// The first `next` bytes of a checkpoint are stored. When it is complete, call [`checkpoint_installed`](Cluster::checkpoint_installed).
+    /// Reports that the first `next` bytes of a checkpoint are stored. Once it is complete, call
+    /// [`checkpoint_installed`](Cluster::checkpoint_installed).
     pub fn checkpoint_stored(&mut self, now: Now, id: CheckpointId, next: u64) {
         self.wake(now);
         self.storing_since = None;
@@ -195,8 +197,9 @@ impl Cluster {
         }
     }
 
-    /// A complete checkpoint is on the disk; `members` is the members entry in force at its end. Returns `true` if the log now begins behind
-    /// it: the state machine must load it. Returns `false` if it is no longer needed.
+    /// Reports that a complete checkpoint is on disk. `members` is the membership entry that is active at its last
+    /// index. Returns `true` if the log now starts after the checkpoint, in which case the state machine must load it,
+    /// or `false` if the checkpoint is no longer needed.
     pub fn checkpoint_installed(&mut self, now: Now, id: CheckpointId, members: Entry) -> bool {
         self.wake(now);
         self.storing_since = None;
@@ -205,7 +208,7 @@ impl Cluster {
             return false;
         }
         let Some(found) = decode_members(&members.payload).filter(|_| members.index <= id.at.index) else {
-            self.event(Level::Error, "the checkpoint doesn't hold the members".to_owned());
+            self.event(Level::Error, "the checkpoint has no valid membership entry".to_owned());
             return false;
         };
         if let Some(difference) = members::difference(&found, &self.config) {
@@ -230,7 +233,7 @@ impl Cluster {
             following.is_answer_due = true;
         }
         self.applied = LogIndex(id.at.index.0.max(self.applied.0));
-        self.event(Level::Info, format!("the log begins anew behind the checkpoint at {}", id.at.index));
+        self.event(Level::Info, format!("checkpoint installed: the log now starts after index {}", id.at.index));
         if id.at.index > self.commit {
             self.set_commit(id.at.index);
         }

@@ -1,4 +1,4 @@
-//! This replica's own log: entries are appended, become durable, are committed and applied, in this order.
+//! The life cycle of entries in the local log: appended, durable, committed, applied.
 
 use crate::cluster::message::{Entry, EntryKind, Record};
 use crate::cluster::role::RoleState;
@@ -6,14 +6,14 @@ use crate::cluster::{Cluster, ClusterOutput};
 use crate::types::{AppendId, Blob, GroupId, LogIndex, Now, ServerId, Term};
 
 impl Cluster {
-    /// Appends an entry of our own term.
+    /// Appends an entry with the current term.
     pub(in crate::cluster) fn append_own(&mut self, kind: EntryKind, payload: Blob) -> LogIndex {
         let index = self.log.last().index.next();
         self.write_entry(Entry { index, term: self.hard.term, kind, payload });
         index
     }
 
-    /// Appends an entry to the log in memory and sends it to the disk.
+    /// Appends an entry to the in-memory log and queues it for writing to disk.
     pub(in crate::cluster) fn write_entry(&mut self, entry: Entry) {
         let group = GroupId::ROOT;
         let chain = self.log.append(entry.clone());
@@ -21,12 +21,13 @@ impl Cluster {
         self.outputs.push_back(ClusterOutput::Record(Record::Entry { group, entry, chain }));
     }
 
-    /// All records that were drained since the last call went into this append.
+    /// Reports that all records drained since the last call were written by the append `id`.
     pub fn appended(&mut self, id: AppendId) {
         self.durability.appended(id, self.now.tick);
     }
 
-    /// All appends up to this one are durable. Sends the votes and answers that waited for them, and counts our own entries for the commit.
+    /// Reports that all appends up to `id` are durable. Sends the votes and responses that were waiting for them, and
+    /// counts our own entries toward the commit index.
     pub fn persisted(&mut self, now: Now, id: AppendId) {
         self.wake(now);
         let before = self.durable();
@@ -52,7 +53,8 @@ impl Cluster {
         self.shrink();
     }
 
-    /// The state machine has applied the log up to here. So that part is committed, even if this server didn't know it after a restart.
+    /// Reports that the state machine has applied the log up to `index`. That prefix is therefore committed, even if
+    /// this server lost that knowledge in a restart.
     pub fn applied(&mut self, index: LogIndex) {
         let index = index.min(self.log.last().index);
         if index > self.commit {
@@ -67,12 +69,15 @@ impl Cluster {
             RoleState::Leader(leader) => leader.progress.values().map(|progress| progress.durable).min(),
             _ => None,
         };
-        // Not `self.durable()`: entries behind an unreadable one can be read from the disk too.
+        // Not `self.durable()`: entries after an unreadable one can also be read from disk.
         self.log.shrink(self.durability.index(), self.applied, self.commit, elsewhere.unwrap_or(self.applied));
     }
 
     pub(in crate::cluster) fn set_commit(&mut self, commit: LogIndex) {
-        assert!(commit >= self.commit && commit <= self.log.last().index, "commit goes forward, within the log");
+        assert!(
+            commit >= self.commit && commit <= self.log.last().index,
+            "the commit index must not decrease or exceed the log"
+        );
         if commit == self.commit {
             return;
         }
@@ -85,8 +90,8 @@ impl Cluster {
             leader.untold_since.get_or_insert(self.now.tick);
         }
         self.commit_members();
-        // Not on every commit: under load no round of requests would ever end, and a leader with an unreadable entry that no server has
-        // would never hand over.
+        // Do not restart the repair on every commit. Under load no round of fetches would ever finish, so a leader with
+        // an unrecoverable entry would never transfer leadership.
         if self.log.missing_between(before, commit).is_some() {
             self.ask_again();
         }
@@ -95,20 +100,21 @@ impl Cluster {
         }
     }
 
-    /// Our leader says that our log ends before an entry that we had acknowledged. The disk may have lost a vote too, so this data directory
-    /// goes into quarantine.
+    /// Handles the leader's notice that our log ends before an entry that we had acknowledged. The disk may also have
+    /// lost a vote, so the data directory is quarantined.
     pub(in crate::cluster) fn on_log_lost(&mut self, from: ServerId, term: Term, acknowledged: LogIndex) {
         let leads = matches!(&self.role, RoleState::Following(following) if following.leader == from);
         if leads && term == self.hard.term && self.is_voter() {
             let text = format!(
-                "the log ends before entry {acknowledged}, and the leader {from} knows that this was on the disk: the disk has \
-                 lost something"
+                "the log ends before entry {acknowledged}, which this server had acknowledged to leader {from}: the \
+                 disk has lost data"
             );
             self.renounce(text);
         }
     }
 
-    /// Asks for quarantine of this data directory. From now on this replica neither votes nor acknowledges entries.
+    /// Requests that this data directory be quarantined. From now on this replica neither votes nor acknowledges
+    /// entries.
     pub(in crate::cluster) fn renounce(&mut self, text: String) {
         if !self.renounced {
             self.renounced = true;

@@ -1,6 +1,6 @@
-//! Which part of the log, and which term and vote, are on the disk. A record is handed out first, gets an append id later, and is durable
-//! later still. If the log is truncated in between, an old append that becomes durable proves nothing about the new entries at the same
-//! indexes.
+//! Tracks which entries, term and vote are durable. A record is first emitted, then assigned an append id, and later
+//! becomes durable. If the log is truncated in between, the old append becoming durable says nothing about the new
+//! entries at the same indexes.
 
 use std::collections::VecDeque;
 
@@ -10,7 +10,8 @@ use crate::types::{AppendId, LogIndex, Span, Tick};
 /// Records that become durable together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Batch {
-    /// The log is durable up to here once this batch is. Truncation lowers it, so that it never covers entries that were written later.
+    /// The index up to which the log is durable once this batch is. Truncation lowers it, so it never covers entries
+    /// written later.
     end: LogIndex,
     /// Entries that replace unreadable ones.
     fills: Vec<LogIndex>,
@@ -31,7 +32,7 @@ impl Durability {
         Durability { durable, state, open: Batch::default(), pending: VecDeque::new() }
     }
 
-    /// The highest durable index.
+    /// Returns the highest durable index.
     pub(in crate::cluster) fn index(&self) -> LogIndex {
         self.durable
     }
@@ -50,7 +51,7 @@ impl Durability {
         self.open.records += 1;
     }
 
-    /// The log begins anew after `at`. Until that is durable, only entries up to `held` are.
+    /// Records that the log restarts after `at`. Until that is durable, only entries up to `held` count as durable.
     pub(in crate::cluster) fn wrote_base(&mut self, at: LogIndex, held: LogIndex) {
         self.truncated(held);
         self.wrote_entry(at);
@@ -76,7 +77,7 @@ impl Durability {
         }
     }
 
-    /// Returns the unreadable entries that are now replaced.
+    /// Marks appends up to `id` as durable. Returns the unreadable entries that they replaced.
     pub(in crate::cluster) fn persisted(&mut self, id: AppendId) -> Vec<LogIndex> {
         let mut fills = Vec::new();
         while self.pending.front().is_some_and(|&(pending, _, _)| pending <= id) {
@@ -89,12 +90,12 @@ impl Durability {
         fills
     }
 
-    /// How many appends wait for the disk.
+    /// Returns the number of appends that are not durable yet.
     pub(in crate::cluster) fn pending(&self) -> usize {
         self.pending.len()
     }
 
-    /// Whether the oldest append has waited for longer than `span`.
+    /// Returns whether the oldest append has been pending for longer than `span`.
     pub(in crate::cluster) fn is_stalled(&self, now: Tick, span: Span) -> bool {
         self.pending.front().is_some_and(|&(_, since, _)| now.since(since) > span)
     }
@@ -105,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_old_append_proves_nothing_about_entries_that_came_after_a_cut() {
+    fn old_append_does_not_cover_entries_written_after_truncation() {
         let mut disk = Durability::new(LogIndex(4), HardState::default());
         for index in 5..=8 {
             disk.wrote_entry(LogIndex(index));
@@ -123,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fill_that_was_cut_off_fills_nothing() {
+    fn truncated_fill_is_discarded() {
         let mut disk = Durability::new(LogIndex(9), HardState::default());
         disk.wrote_fill(LogIndex(3));
         disk.wrote_fill(LogIndex(7));
@@ -134,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_and_its_new_entries_in_one_append_count_to_their_end() {
+    fn truncation_and_new_entries_in_one_append_become_durable() {
         let mut disk = Durability::new(LogIndex(4), HardState::default());
         disk.wrote_entry(LogIndex(5));
         disk.wrote_entry(LogIndex(6));

@@ -1,4 +1,4 @@
-//! The follower's side of replication: which entries of an append it writes, and what it answers.
+//! The follower side of replication: validating appends, writing their entries and responding.
 
 use crate::cluster::Cluster;
 use crate::cluster::chain::chain;
@@ -9,7 +9,8 @@ use crate::limits;
 use crate::types::{GroupId, Level, LogIndex, ServerId, Span, Term};
 
 impl Cluster {
-    /// Whether our log contradicts the leader's where both must be the same, so that we refuse its entries.
+    /// Returns whether our log conflicts with the leader's where the two must be identical. If so, we reject the
+    /// leader's entries.
     #[must_use]
     pub fn is_out_of_step(&self) -> bool {
         matches!(&self.role, RoleState::Following(following) if following.is_difference_reported)
@@ -34,7 +35,7 @@ impl Cluster {
             return;
         }
         if !is_consecutive(prev, term, &entries) {
-            self.event(Level::Error, format!("{from} sent an append that makes no sense"));
+            self.event(Level::Error, format!("{from} sent an invalid append"));
             return;
         }
         if term > self.hard.term {
@@ -44,7 +45,7 @@ impl Cluster {
             RoleState::Seeking(_) | RoleState::Candidate(_) => self.become_following(from),
             RoleState::Following(following) if following.leader == from => {}
             RoleState::Following(_) | RoleState::Leader(_) => {
-                self.event(Level::Error, format!("{from} also claims to lead in term {term}"));
+                self.event(Level::Error, format!("{from} also claims to be leader in term {term}"));
                 return;
             }
         }
@@ -57,7 +58,7 @@ impl Cluster {
         self.take_entries(from, commit, stretch);
     }
 
-    /// Joins an append to the undecided one before it, if it continues that one.
+    /// Merges an append with the previous undecided one if it continues it.
     fn after_undecided(&mut self, stretch: LogSlice) -> LogSlice {
         let RoleState::Following(following) = &mut self.role else {
             return stretch;
@@ -82,7 +83,7 @@ impl Cluster {
         let (prev, prev_chain) = (stretch.prev, stretch.prev_chain);
         let held = match self.log.term_at(prev.index) {
             Some(term) => term == prev.term,
-            // The term of an unreadable entry may be unknown. If the entry is committed, it matches every leader's log.
+            // The term of an unreadable entry may be unknown, but a committed entry matches every leader's log.
             None => prev.index <= self.commit,
         };
         if !held {
@@ -98,14 +99,15 @@ impl Cluster {
             return;
         }
         if ours.is_none() {
-            // The chain checksum is unknown only at the end of the log, after a truncation into entries that are no longer in memory.
+            // The chain checksum is unknown only at the end of the log, after truncating to an entry that is no longer
+            // in memory.
             self.log.adopt_chain(prev.index, prev_chain);
         }
         if commit.min(prev.index) > self.commit {
             self.set_commit(commit.min(prev.index));
         }
-        // Unreadable committed entries are fetched from any server (`repair`) while the log goes on. If no server has them, or if they
-        // aren't known to be committed, the leader must send them again.
+        // Unreadable committed entries are fetched from any peer (see `repair`) while replication continues. If no peer
+        // has them, or they are not known to be committed, the leader must resend them.
         let vain = self.log.first_hole().filter(|_| self.repair.is_vain());
         let hole = vain.or(self.log.missing_between(self.commit, prev.index));
         if let Some(hole) = hole.filter(|&hole| hole <= prev.index) {
@@ -154,7 +156,8 @@ impl Cluster {
         }
     }
 
-    /// An append that begins before our first entry. What our checkpoint covers is committed and matches every leader's log: skip it.
+    /// Handles an append that starts before our first entry. Entries covered by our checkpoint are committed and match
+    /// every leader's log, so they are skipped.
     fn skip_to_start(&mut self, from: ServerId, commit: LogIndex, mut stretch: LogSlice) {
         let start = self.log.start();
         let skipped = usize::try_from(start.index.0 - stretch.prev.index.0).unwrap_or(usize::MAX);
@@ -173,13 +176,14 @@ impl Cluster {
         }
     }
 
-    /// Counts the entries, from the first on, that our log already holds, and writes those of them that our disk can't read. `None` if
-    /// these entries leave open whether the logs match.
+    /// Returns how many leading entries our log already contains, and rewrites those that are unreadable on disk.
+    /// Returns `None` if these entries are not enough to decide whether the logs match.
     ///
-    /// If the term of our entry can't be read, the next entry of ours with a known term T decides. The leader's entry at our index is
-    /// - of term T: the leader of T made both entries, so they are the same;
-    /// - of a later term: they differ;
-    /// - of an earlier term: they are the same if the logs match at the entry with the known term.
+    /// If the term of our entry is unknown, the decision depends on our next entry with a known term T. If the leader's
+    /// entry at our index has
+    /// - term T, the leader of T created both entries, so they are identical;
+    /// - a later term, they differ;
+    /// - an earlier term, they are identical if the logs match at the entry with the known term.
     fn fill_from(&mut self, entries: &[Entry]) -> Option<usize> {
         let last = self.log.last().index;
         let mut news = 0;
@@ -219,7 +223,7 @@ impl Cluster {
         Some(news)
     }
 
-    /// Truncates the log after an index. On the disk, the records that follow replace the old ones.
+    /// Removes all entries after `to`. On disk, subsequent records supersede the old ones.
     fn truncate(&mut self, to: LogIndex) {
         self.log.truncate(to);
         self.durability.truncated(to);
@@ -257,13 +261,14 @@ impl Cluster {
         };
         if !following.is_difference_reported {
             following.is_difference_reported = true;
-            let text = format!("our history and that of the leader {from} differ at index {index}: nothing is taken");
+            let text = format!("our log differs from that of leader {from} at index {index}: rejecting its entries");
             self.event(Level::Error, text);
         }
     }
 
-    /// Sends one answer for all appends that came or became durable since the last answer. Entries are acknowledged once they are durable:
-    /// the leader can't use an earlier answer. Without news, an answer still follows each heartbeat, so that the leader knows that we live.
+    /// Sends one response for all appends that arrived or became durable since the last response. Entries are
+    /// acknowledged once they are durable, because an earlier response is of no use to the leader. Even without
+    /// progress, every heartbeat gets a response so that the leader knows we are alive.
     pub(in crate::cluster) fn flush_answer(&mut self) {
         let (durable, at) = (self.durable(), self.now.tick);
         let pulse = Span(self.config.timing.heartbeat_interval.0 / 2);
@@ -284,7 +289,8 @@ impl Cluster {
     }
 }
 
-/// Whether the entries follow `prev` without gaps, with terms that never decrease and don't exceed the leader's.
+/// Returns whether the entries follow `prev` without gaps, with terms that never decrease and do not exceed the
+/// leader's.
 fn is_consecutive(prev: LogPosition, term: Term, entries: &[Entry]) -> bool {
     let mut last = prev;
     let follows = entries.iter().all(|entry| {

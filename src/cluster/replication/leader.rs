@@ -1,5 +1,5 @@
-//! The leader's side of replication: proposals, appends, the followers' answers, and the commit index. Appends are built when the outputs
-//! are drained, so that all proposals of a turn go to a follower in one message.
+//! The leader side of replication: proposals, appends, follower responses and the commit index. Appends are built when
+//! the outputs are drained, so all proposals from one iteration reach a follower in a single message.
 
 use crate::cluster::message::{AppendResult, ClusterMember, ClusterMessage, Entry, EntryKind};
 use crate::cluster::replication::memory_log::entry_bytes;
@@ -10,14 +10,14 @@ use crate::limits;
 use crate::types::{Blob, GroupId, Level, LogIndex, Now, ServerId, Term};
 
 impl Cluster {
-    /// Whether [`propose`](Cluster::propose) would accept an entry.
+    /// Returns whether [`propose`](Cluster::propose) would accept an entry.
     #[must_use]
     pub fn can_propose(&self) -> bool {
         self.room_for_proposals() > 0
     }
 
-    /// How many bytes of entries [`propose`](Cluster::propose) would accept now. An entry counts with its payload and
-    /// [`limits::ENTRY_OVERHEAD_BYTES`]; the last one may exceed the room.
+    /// Returns how many bytes of entries [`propose`](Cluster::propose) would accept now. Each entry counts as its
+    /// payload plus [`limits::ENTRY_OVERHEAD_BYTES`]. The last entry may exceed the budget.
     #[must_use]
     pub fn room_for_proposals(&self) -> usize {
         match &self.role {
@@ -32,7 +32,7 @@ impl Cluster {
         }
     }
 
-    /// Appends a new entry and returns its index; `None` if we don't lead or have no room.
+    /// Appends a new entry and returns its index, or `None` if we are not the leader or cannot accept it now.
     pub fn propose(&mut self, now: Now, kind: EntryKind, payload: Blob) -> Option<LogIndex> {
         self.wake(now);
         if !self.can_propose() || payload.len() > limits::PAYLOAD_BYTES_MAX {
@@ -47,7 +47,7 @@ impl Cluster {
         Some(index)
     }
 
-    /// The other servers, and up to where the log of each is known to be on its disk. Nobody, unless we lead.
+    /// Returns each follower with the index up to which its log is known to be durable. Empty unless we are the leader.
     pub fn followers(&self) -> impl Iterator<Item = (ServerId, LogIndex)> + '_ {
         let progress = match &self.role {
             RoleState::Leader(leader) => Some(&leader.progress),
@@ -56,7 +56,8 @@ impl Cluster {
         progress.into_iter().flatten().map(|(&server, progress)| (server, progress.durable))
     }
 
-    /// Notes that a follower has forwarded a command. Its client waits, so the follower hears of the commit at once.
+    /// Records that a follower forwarded a command. Its client is waiting, so the follower is notified of the commit
+    /// immediately.
     pub fn forwarded(&mut self, now: Now, server: ServerId) {
         self.wake(now);
         if let RoleState::Leader(leader) = &mut self.role
@@ -66,7 +67,7 @@ impl Cluster {
         }
     }
 
-    /// Sends every follower the appends that are due.
+    /// Sends all due appends to the followers.
     pub(in crate::cluster) fn flush_appends(&mut self) {
         let RoleState::Leader(leader) = &mut self.role else {
             return;
@@ -125,7 +126,7 @@ impl Cluster {
                 });
                 continue;
             }
-            // While probing below what is in memory, an append without entries is enough to find where the logs match.
+            // When probing below the in-memory entries, an empty append is enough to find where the logs match.
             let probes = progress.mode == SendMode::Probe { is_out: false };
             let waits = progress.forwarded_at.is_some_and(|at| now.since(at) < waiting);
             let is_time = waits || tell_at.is_none_or(|at| now >= at);
@@ -140,7 +141,7 @@ impl Cluster {
         }
     }
 
-    /// Sends an append from the follower's next index on.
+    /// Sends an append that starts at the follower's next index.
     fn send_append(&mut self, server: ServerId, entries: Vec<Entry>) {
         let (group, term, commit) = (GroupId::ROOT, self.hard.term, self.commit);
         let RoleState::Leader(leader) = &mut self.role else {
@@ -150,7 +151,8 @@ impl Cluster {
         let Some(progress) = leader.progress.get_mut(&server) else {
             return;
         };
-        // While a checkpoint is sent, the append has no entries: it is a heartbeat, and finds out when the follower has caught up.
+        // During a checkpoint transfer the append is empty. It serves as a heartbeat and detects when the follower has
+        // caught up.
         let prev = self.log.position(progress.next.previous()).unwrap_or(self.log.start());
         let follows = prev.index.next() == progress.next;
         let entries = if follows { entries } else { Vec::new() };
@@ -166,7 +168,7 @@ impl Cluster {
         self.send(server, ClusterMessage::Append { group, term, prev, prev_chain, commit, round, entries });
     }
 
-    /// The answer to [`ClusterOutput::ReadEntries`]; no entries if they can't be read.
+    /// Delivers the result of [`ClusterOutput::ReadEntries`]. `entries` is empty if the read failed.
     pub fn entries_read(
         &mut self,
         now: Now,
@@ -191,7 +193,7 @@ impl Cluster {
             return;
         };
         if progress.reading != Some(from) {
-            return; // requested before the link was reset
+            return; // Requested before the link was reset.
         }
         progress.reading = None;
         if progress.next != from || progress.mode != SendMode::Replicate {
@@ -243,8 +245,9 @@ impl Cluster {
         if term < self.hard.term {
             return;
         }
-        // On the first answer over a new link, check that the follower still has what it acknowledged. A "matched" with less doesn't
-        // prove a loss, as it covers only what was sent; a refusal names the end of the log.
+        // On the first response over a new link, verify that the follower still has what it acknowledged. A `Matched`
+        // with a lower index does not prove a loss, because it covers only what was sent. A rejection does report the
+        // end of the log.
         let is_fresh = progress.verify.is_some_and(|verify| round >= verify);
         let (is_first, held) = match result {
             AppendResult::Matched { received, .. } => (is_fresh && received >= progress.acknowledged, received),
@@ -268,11 +271,11 @@ impl Cluster {
         match result {
             AppendResult::Matched { received, durable } => {
                 if received > last || durable > received {
-                    self.event(Level::Error, format!("{from} claims entries that {} doesn't have", self.me));
+                    self.event(Level::Error, format!("{from} acknowledged entries that {} does not have", self.me));
                     return;
                 }
                 if is_first {
-                    progress.vouches_to(durable); // it may have found unreadable entries since
+                    progress.vouches_to(durable); // It may have found unreadable entries since.
                 }
                 progress.matched(received, durable);
                 if counts {
@@ -301,8 +304,8 @@ impl Cluster {
         }
     }
 
-    /// A follower's log ends before an entry that it had acknowledged as durable. Its disk may have lost a vote too, so none of its answers
-    /// counts until it has restarted with an empty data directory.
+    /// Handles a follower whose log ends before an entry that it had acknowledged as durable. Its disk may also have
+    /// lost a vote, so its responses do not count until it restarts with an empty data directory.
     fn lost_log(&mut self, server: ServerId, held: LogIndex, acknowledged: LogIndex) {
         let (group, term, next) = (GroupId::ROOT, self.hard.term, held.next());
         if let RoleState::Leader(leader) = &mut self.role
@@ -313,15 +316,16 @@ impl Cluster {
             progress.probe(next);
         }
         let text = format!(
-            "the log of {server} ends at {held}, and it had acknowledged {acknowledged}: its disk has lost something. Nothing that \
-             it says counts until it has begun anew"
+            "the log of {server} ends at {held}, but it had acknowledged {acknowledged}: its disk has lost data. \
+             Its responses are ignored until it restarts with an empty data directory"
         );
         self.event(Level::Error, text);
         self.send(server, ClusterMessage::LogLost { group, term, acknowledged });
     }
 
-    /// Moves the commit index to the highest entry that is durable at a majority, if that entry is of our own term. An older entry could
-    /// still be replaced, however many servers hold it (Raft §5.4.2).
+    /// Advances the commit index to the highest entry that is durable on a majority, provided that entry is from the
+    /// current term. An entry from an older term could still be overwritten, no matter how many servers have it (Raft
+    /// §5.4.2).
     pub(in crate::cluster) fn advance_commit(&mut self) {
         let RoleState::Leader(leader) = &self.role else {
             return;

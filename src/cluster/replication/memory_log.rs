@@ -1,5 +1,6 @@
-//! The log as far as it is in memory: the recent entries, the first index of every term, and which entries the disk can't read ("holes").
-//! The disk has all entries after `start`. Followers and the state machine are nearly always close to the end, so the cache serves them.
+//! The in-memory view of the log: a cache of recent entries, the first index of every term, and the entries that cannot
+//! be read from disk ("holes"). All entries after `start` are on disk. Followers and the state machine are almost
+//! always near the end of the log, so the cache serves them.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,36 +9,36 @@ use crate::cluster::message::{Entry, Hole, LogPosition, Recovered};
 use crate::limits;
 use crate::types::{LogIndex, Term};
 
-/// The bytes that an entry counts for in every budget.
+/// Returns the size of an entry as counted in all byte budgets.
 pub(in crate::cluster) fn entry_bytes(entry: &Entry) -> usize {
     entry.payload.len() + limits::ENTRY_OVERHEAD_BYTES
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::cluster) struct MemoryLog {
-    /// Consecutive entries that end at `last`, each with the chain checksum up to and including it.
+    /// Consecutive entries ending at `last`, each with the chain checksum up to and including it.
     cache: VecDeque<(Entry, Option<u32>)>,
-    /// The size of the cached entries.
+    /// The total size of the cached entries.
     bytes: usize,
-    /// The entry before the first in the log. Entries up to it are trimmed and covered by a checkpoint.
+    /// The position before the first entry in the log. Entries up to it are trimmed and covered by a checkpoint.
     start: LogPosition,
     /// The chain checksum up to and including `start`.
     start_chain: Option<u32>,
-    /// The first index of each term, ascending. For the term of `start`, the index of `start`.
+    /// The first index of each term, in ascending order. The term of `start` is listed with the index of `start`.
     terms: Vec<(LogIndex, Term)>,
     last: LogPosition,
-    /// The chain checksum up to the entry before the first cached one. `None` after a truncation into entries that are only on the disk; the
-    /// leader's next append brings it.
+    /// The chain checksum of the entry before the first cached one. `None` after truncating to an entry that is only on
+    /// disk, until the leader's next append supplies it.
     edge: Option<u32>,
-    /// Entries after `start` that the disk should have and can't read.
+    /// Entries after `start` that should be on disk but cannot be read.
     holes: BTreeMap<LogIndex, HoleState>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct HoleState {
-    /// `None` if the term is unknown: the entries before and after have different ones.
+    /// `None` if the term is unknown because the neighboring entries have different terms.
     term: Option<Term>,
-    /// Whether the record that replaces the entry is on its way to the disk.
+    /// Whether the replacement record is being written to disk.
     is_filling: bool,
 }
 
@@ -75,7 +76,7 @@ impl MemoryLog {
         self.last
     }
 
-    /// The index of the first cached entry, or the one after the last if there is none.
+    /// Returns the index of the first cached entry, or the next index if the cache is empty.
     pub(in crate::cluster) fn first(&self) -> LogIndex {
         LogIndex(self.last.index.0 - self.cache.len() as u64 + 1)
     }
@@ -89,7 +90,8 @@ impl MemoryLog {
         self.cache.get(usize::try_from(at).ok()?)
     }
 
-    /// The term of the entry at an index: 0 for index 0, `None` if the entry is trimmed, missing, or unreadable with an unknown term.
+    /// Returns the term of the entry at `index` (0 for index 0), or `None` if the entry is trimmed, absent, or
+    /// unreadable with an unknown term.
     pub(in crate::cluster) fn term_at(&self, index: LogIndex) -> Option<Term> {
         if index == self.start.index {
             return Some(self.start.term);
@@ -103,7 +105,7 @@ impl MemoryLog {
         }
     }
 
-    /// The term at an index by `terms` alone, which may be wrong at unreadable entries.
+    /// Returns the term at `index` according to `terms` alone, which may be wrong for unreadable entries.
     fn run_at(&self, index: LogIndex) -> Option<Term> {
         let after = self.terms.partition_point(|&(first, _)| first <= index);
         Some(self.terms.get(after.checked_sub(1)?)?.1)
@@ -113,7 +115,7 @@ impl MemoryLog {
         Some(LogPosition { term: self.term_at(index)?, index })
     }
 
-    /// The chain checksum up to and including an index, if it is known.
+    /// Returns the chain checksum up to and including `index`, if known.
     pub(in crate::cluster) fn chain_at(&self, index: LogIndex) -> Option<u32> {
         if index == self.start.index {
             return self.start_chain;
@@ -124,15 +126,15 @@ impl MemoryLog {
         self.cached(index)?.1
     }
 
-    /// Takes the chain checksum at the end of the log from a leader whose log matches ours there.
+    /// Adopts the chain checksum for the end of the log from a leader whose log matches ours at that index.
     pub(in crate::cluster) fn adopt_chain(&mut self, at: LogIndex, check: u32) {
         if at == self.last.index && self.cache.is_empty() && self.edge.is_none() && check != 0 {
             self.edge = Some(check);
         }
     }
 
-    /// The last position at or before `index` with a term not above `term`: the last place where two logs that differ at `index` can still
-    /// match. Position 0 if that is before our first entry.
+    /// Returns the last position at or before `index` whose term is at most `term`. This is the last point at which two
+    /// logs that differ at `index` can still match. Returns position 0 if it precedes our first entry.
     pub(in crate::cluster) fn agreeable(&self, index: LogIndex, term: Term) -> LogPosition {
         let mut at = index.min(self.last.index);
         for &(first, run) in self.terms.iter().rev() {
@@ -147,10 +149,10 @@ impl MemoryLog {
         LogPosition::default()
     }
 
-    /// Appends the next entry. Returns the chain checksum up to and including it, 0 if unknown.
+    /// Appends the next entry. Returns the chain checksum up to and including it, or 0 if unknown.
     pub(in crate::cluster) fn append(&mut self, entry: Entry) -> u32 {
-        assert!(entry.index == self.last.index.next(), "entries are appended without gaps");
-        assert!(entry.term >= self.last.term, "terms never go down in a log");
+        assert!(entry.index == self.last.index.next(), "entries must be appended without gaps");
+        assert!(entry.term >= self.last.term, "terms must not decrease within a log");
         let check =
             self.chain_at(self.last.index).map(|prev| chain(prev, entry.term, entry.index, entry.kind, &entry.payload));
         if self.terms.last().is_none_or(|&(_, term)| term != entry.term) {
@@ -162,7 +164,7 @@ impl MemoryLog {
         check.unwrap_or(0)
     }
 
-    /// Removes all entries after an index, which isn't before `start`.
+    /// Removes all entries after `to`, which must not be before `start`.
     pub(in crate::cluster) fn truncate(&mut self, to: LogIndex) {
         if to >= self.last.index {
             return;
@@ -183,7 +185,7 @@ impl MemoryLog {
         self.last = LogPosition { term, index: to };
     }
 
-    /// The log on the disk is trimmed and begins at `first`. Returns whether that is new.
+    /// Records that the on-disk log was trimmed and now starts at `first`. Returns whether the start moved.
     pub(in crate::cluster) fn kept_from(&mut self, first: LogIndex) -> bool {
         let at = first.previous();
         if at <= self.start.index {
@@ -221,7 +223,7 @@ impl MemoryLog {
 
     // --- Unreadable entries -----------------------------------------------------------------------
 
-    /// Notes entries that the disk can't read. Returns how many of them are new.
+    /// Marks entries as unreadable. Returns how many were newly marked.
     pub(in crate::cluster) fn lose(&mut self, holes: &[Hole]) -> usize {
         let before = self.holes.len();
         for hole in holes {
@@ -234,13 +236,14 @@ impl MemoryLog {
         self.holes.len() - before
     }
 
-    /// Sets unknown terms of unreadable entries where the terms on both sides are the same. The term of the last entry is always known.
+    /// Infers the term of unreadable entries whose neighbors on both sides have the same term. The term of the last
+    /// entry is always known.
     fn infer_terms(&mut self) {
         let unknown = |(&index, gap): (&LogIndex, &HoleState)| gap.term.is_none().then_some(index);
         let unknown: Vec<_> = self.holes.iter().filter_map(unknown).collect();
         let mut lows = Vec::with_capacity(unknown.len());
         for &index in &unknown {
-            // Consecutive unreadable entries share the term before the first of them.
+            // A run of unreadable entries shares the lower bound given by the entry before the run.
             let low = match lows.last() {
                 Some(&(before, low)) if index == LogIndex::next(before) => low,
                 _ => self.term_at(index.previous()),
@@ -259,7 +262,7 @@ impl MemoryLog {
         }
     }
 
-    /// The first entry at or after an index with a known term, and that term.
+    /// Returns the index and term of the first entry at or after `index` whose term is known.
     pub(in crate::cluster) fn certain_from(&self, index: LogIndex) -> (LogIndex, Term) {
         let mut at = index;
         for (&hole, gap) in self.holes.range(index..) {
@@ -286,7 +289,7 @@ impl MemoryLog {
         self.holes.last_key_value().map(|(&index, _)| index)
     }
 
-    /// The first hole after an index.
+    /// Returns the first hole after the given index.
     pub(in crate::cluster) fn next_hole(&self, after: LogIndex) -> Option<LogIndex> {
         self.holes.range(after.next()..).next().map(|(&index, _)| index)
     }
@@ -295,23 +298,23 @@ impl MemoryLog {
         self.holes.contains_key(&index)
     }
 
-    /// Whether an entry is unreadable and its replacement isn't on its way to the disk.
+    /// Returns whether an entry is unreadable and no replacement is being written.
     pub(in crate::cluster) fn is_missing(&self, index: LogIndex) -> bool {
         self.holes.get(&index).is_some_and(|gap| !gap.is_filling)
     }
 
-    /// The first missing entry after one index, up to and including another. See [`is_missing`](MemoryLog::is_missing).
+    /// Returns the first missing entry in `(after, to]`. See [`is_missing`](MemoryLog::is_missing).
     pub(in crate::cluster) fn missing_between(&self, after: LogIndex, to: LogIndex) -> Option<LogIndex> {
         let mut holes = self.holes.range(after.next()..).take_while(|&(&index, _)| index <= to);
         holes.find(|(_, gap)| !gap.is_filling).map(|(&index, _)| index)
     }
 
-    /// Whether any replacement is on its way to the disk.
+    /// Returns whether any replacement is being written to disk.
     pub(in crate::cluster) fn is_filling(&self) -> bool {
         self.holes.values().any(|gap| gap.is_filling)
     }
 
-    /// The first consecutive missing entries up to `to`: (first, last).
+    /// Returns the first and last index of the first run of missing entries up to `to`.
     pub(in crate::cluster) fn missing(&self, to: LogIndex) -> Option<(LogIndex, LogIndex)> {
         let mut open = self.holes.range(..=to).filter(|(_, gap)| !gap.is_filling).map(|(&index, _)| index);
         let first = open.next()?;
@@ -325,7 +328,8 @@ impl MemoryLog {
         Some((first, last))
     }
 
-    /// The replacement of an unreadable entry goes to the disk. Returns the chain checksum up to and including it, 0 if unknown.
+    /// Records that the replacement for an unreadable entry is being written. Returns the chain checksum up to and
+    /// including it, or 0 if unknown.
     pub(in crate::cluster) fn fill(&mut self, entry: &Entry) -> u32 {
         if let Some(gap) = self.holes.get_mut(&entry.index) {
             *gap = HoleState { term: Some(entry.term), is_filling: true };
@@ -338,7 +342,7 @@ impl MemoryLog {
         self.chain_at(entry.index).or_else(computed).unwrap_or(0)
     }
 
-    /// The replacement is durable.
+    /// Records that the replacement is durable.
     pub(in crate::cluster) fn filled(&mut self, index: LogIndex) {
         self.holes.remove(&index);
     }
@@ -359,10 +363,10 @@ impl MemoryLog {
         }
     }
 
-    /// Drops cached entries from the front. Only durable ones, and depending on the size of the cache:
-    /// - normally, entries that are applied here and durable at all followers (`elsewhere`);
-    /// - above the limit, entries that are applied here: a slow follower is served from the disk;
-    /// - above twice the limit, committed entries: a slow state machine reads them from the disk too.
+    /// Evicts durable entries from the front of the cache. Which ones depends on the cache size:
+    /// - Normally, entries that are applied locally and durable on all followers (`elsewhere`).
+    /// - Above the limit, entries that are applied locally. A slow follower is then served from disk.
+    /// - Above twice the limit, committed entries. A slow state machine then reads them from disk too.
     pub(in crate::cluster) fn shrink(
         &mut self,
         durable: LogIndex,
@@ -386,13 +390,13 @@ impl MemoryLog {
                 self.edge = check;
             }
         }
-        // Otherwise the queue would keep its largest capacity for ever.
+        // Otherwise the queue would keep its peak capacity forever.
         if self.cache.capacity() / 8 > self.cache.len().max(64) {
             self.cache.shrink_to(2 * self.cache.len());
         }
     }
 
-    /// Drops all entries up to an index from memory.
+    /// Evicts all entries up to and including `to`.
     #[cfg(test)]
     pub(in crate::cluster) fn forget(&mut self, to: LogIndex) {
         while self.cache.front().is_some_and(|(entry, _)| entry.index <= to) {
@@ -403,7 +407,7 @@ impl MemoryLog {
         }
     }
 
-    /// Cached entries from `from` on, as many as fit into one append.
+    /// Returns as many cached entries starting at `from` as fit into one append.
     pub(in crate::cluster) fn gather(&self, from: LogIndex, bytes_max: usize) -> Vec<Entry> {
         if from < self.first() {
             return Vec::new();
@@ -420,7 +424,7 @@ impl MemoryLog {
         entries
     }
 
-    /// The bytes of the cached entries after one index, up to and including another.
+    /// Returns the total size of the cached entries in `(after, to]`.
     pub(in crate::cluster) fn bytes_between(&self, after: LogIndex, to: LogIndex) -> usize {
         let cached = self.cached_from(after.next()).take_while(|(entry, _)| entry.index <= to);
         cached.map(|(entry, _)| entry_bytes(entry)).sum()

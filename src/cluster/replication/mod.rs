@@ -1,9 +1,9 @@
-//! How the log gets to every server and what is committed. Read `leader` (what the leader sends and how it commits) with `progress`
-//! (what it knows of each follower), then `follower` (what a follower takes and answers).
+//! Log replication and commit. Read `leader` (sending appends and committing) together with `progress` (the leader's
+//! per-follower state), then `follower` (accepting appends and responding).
 //!
-//! Below them: `memory_log` (the part of the log that is in memory) and `durability` (how much of it is on this server's disk). Beside
-//! them: `checkpoint` (for a follower that needs entries which are trimmed), `repair` (for entries that the disk has lost) and
-//! `read_index` (reads that show everything committed).
+//! These build on `memory_log` (the in-memory part of the log) and `durability` (how much of it is on the local disk).
+//! Related modules are `checkpoint` (catching up a follower that needs trimmed entries), `repair` (recovering
+//! unreadable entries) and `read_index` (linearizable reads).
 
 mod checkpoint;
 mod commit;

@@ -1,4 +1,4 @@
-//! What a leader knows of one follower's log, and how it sends to that follower.
+//! The leader's per-follower replication state and flow control.
 
 use std::collections::VecDeque;
 
@@ -8,78 +8,84 @@ use crate::types::{DirectoryId, LogIndex, Span, Tick};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::cluster) enum SendMode {
-    /// The leader searches the last entry that both logs share: one append at a time, repeated with each heartbeat.
+    /// The leader is searching for the last entry common to both logs. It sends one append at a time and repeats it on
+    /// every heartbeat.
     Probe {
-        /// Whether an append waits for its answer.
+        /// Whether an append is awaiting a response.
         is_out: bool,
     },
-    /// The logs match up to `received`: appends are sent without waiting for answers.
+    /// The logs match up to `received`. Appends are pipelined without waiting for responses.
     Replicate,
-    /// The follower needs entries that the leader has trimmed: it gets a checkpoint, and meanwhile appends without entries.
+    /// The follower needs entries that the leader has trimmed. It receives a checkpoint, and only empty appends in the
+    /// meantime.
     Checkpoint,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::cluster) struct FollowerProgress {
-    /// The follower's data directory. With another one, nothing below is true of it.
+    /// The follower's data directory. The fields below are valid only for this directory.
     pub(in crate::cluster) directory: Option<DirectoryId>,
     pub(in crate::cluster) mode: SendMode,
     /// The next entry to send.
     pub(in crate::cluster) next: LogIndex,
     /// The highest index up to which its log matches ours.
     pub(in crate::cluster) received: LogIndex,
-    /// The part of `received` that is on its disk.
+    /// The prefix of `received` that is durable on the follower.
     pub(in crate::cluster) durable: LogIndex,
-    /// As `durable`, but only from answers that count for a commit: those of a member with the data directory in the members entry.
+    /// Like `durable`, but only from responses that count toward a commit: those from a member with the data directory
+    /// listed in the membership entry.
     pub(in crate::cluster) counted: LogIndex,
-    /// Appends that aren't durable at the follower yet: (last index, bytes). They bound what is sent to a follower whose disk hangs.
+    /// The last index and size of each append that is not yet durable on the follower. Bounds how much is sent to a
+    /// follower whose disk is stalled.
     inflight: VecDeque<(LogIndex, usize)>,
-    /// The highest entry that it has acknowledged as durable in this term. If its log ends before that, its disk has lost something.
+    /// The highest index that the follower acknowledged as durable in this term. If its log ends earlier, its disk has
+    /// lost data.
     pub(in crate::cluster) acknowledged: LogIndex,
-    /// Set when a link comes up, until an append of this round or later is answered. That answer shows whether the follower still has
-    /// what it acknowledged.
+    /// Set when a link comes up, until an append from this round or later gets a response. That response shows whether
+    /// the follower still has what it acknowledged.
     pub(in crate::cluster) verify: Option<u64>,
-    /// The follower has lost acknowledged entries: its answers no longer count.
+    /// Whether the follower lost acknowledged entries, in which case its responses no longer count.
     pub(in crate::cluster) has_lost: bool,
     pub(in crate::cluster) sending: Option<CheckpointSending>,
     inflight_bytes: usize,
-    /// The first entry of the read that is outstanding.
+    /// The first index of the outstanding disk read.
     pub(in crate::cluster) reading: Option<LogIndex>,
-    /// The last read found nothing: don't read again before this.
+    /// The earliest time for the next disk read, after a read that returned nothing.
     pub(in crate::cluster) rest_until: Tick,
-    /// When it last answered an append of this term, as a member.
+    /// When the follower last responded to an append of this term as a member.
     pub(in crate::cluster) answered_at: Tick,
-    /// The highest round that it has answered, as a member.
+    /// The highest round that the follower has acknowledged as a member.
     pub(in crate::cluster) round: u64,
-    /// The highest round that it was sent.
+    /// The highest round sent to the follower.
     pub(in crate::cluster) round_sent: u64,
-    /// When it last forwarded a command, whose client waits for the commit.
+    /// When the follower last forwarded a command, whose client is waiting for the commit.
     pub(in crate::cluster) forwarded_at: Option<Tick>,
-    /// The commit index that it was last sent.
+    /// The last commit index sent to the follower.
     pub(in crate::cluster) commit_sent: LogIndex,
-    /// Whether an append is due, if only an empty one.
+    /// Whether an append is due, even if it is empty.
     pub(in crate::cluster) is_pulse_due: bool,
-    /// After a failed hand-over the follower is passed over: until when, and for how long (doubled each time).
+    /// After a failed leadership transfer, the follower is skipped as a target. Holds the end of that backoff and its
+    /// length, which doubles each time.
     passed_over: (Tick, Span),
 }
 
-/// A checkpoint that the leader sends to a follower.
+/// The state of a checkpoint transfer to a follower.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::cluster) struct CheckpointSending {
-    /// `None` until the reader has named the oldest checkpoint.
+    /// `None` until the first read has identified the oldest checkpoint.
     pub(super) id: Option<CheckpointId>,
     pub(super) stage: CheckpointStage,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum CheckpointStage {
-    /// The follower must be asked how much of it is already there.
+    /// The follower must be asked how many bytes it already has.
     Ask,
-    /// The piece at `offset` must be read.
+    /// The chunk at `offset` must be read.
     Due { offset: u64, not_before: Tick },
-    /// The reader reads the piece.
+    /// The chunk is being read.
     Reading { offset: u64 },
-    /// The follower's answer is outstanding.
+    /// Waiting for the follower's response.
     Out { since: Tick },
 }
 
@@ -89,7 +95,8 @@ impl CheckpointSending {
         CheckpointSending { id: None, stage }
     }
 
-    /// After a reset link. The follower keeps the pieces that have arrived, so it is asked how much it has.
+    /// Returns the state to resume from after a link reset. The follower keeps the chunks it received, so it is asked
+    /// how many bytes it has.
     pub(super) fn again(&self, now: Tick) -> CheckpointSending {
         match self.id {
             Some(_) => CheckpointSending { id: self.id, stage: CheckpointStage::Ask },
@@ -99,7 +106,7 @@ impl CheckpointSending {
 }
 
 impl FollowerProgress {
-    /// At the start of a term, when nothing is known: the leader first assumes that the logs match.
+    /// Creates the state for the start of a term, when the leader optimistically assumes that the logs match.
     pub(in crate::cluster) fn new(next: LogIndex, now: Tick) -> FollowerProgress {
         FollowerProgress {
             directory: None,
@@ -126,7 +133,7 @@ impl FollowerProgress {
         }
     }
 
-    /// The follower didn't take the lead when it was handed over.
+    /// Starts a backoff after the follower failed to take over leadership.
     pub(in crate::cluster) fn pass_over(&mut self, now: Tick) {
         let (least, most) = limits::PASSED_OVER;
         let span = self.passed_over.1.times(2).clamp(least, most);
@@ -137,7 +144,7 @@ impl FollowerProgress {
         now < self.passed_over.0
     }
 
-    /// Forgets the appends that were under way on a lost link. What was durable at the follower still is.
+    /// Discards the appends that were in flight on a lost link. Entries that were durable on the follower remain so.
     pub(in crate::cluster) fn disconnect(&mut self, next: LogIndex, now: Tick) {
         let fresh = FollowerProgress::new(next, now);
         *self = FollowerProgress {
@@ -153,8 +160,8 @@ impl FollowerProgress {
         };
     }
 
-    /// Begins anew on a new link; forgets everything if the follower has another data directory. Appends from `round` on are sent over
-    /// this link.
+    /// Restarts replication on a new link, and resets all state if the follower has a different data directory. Appends
+    /// from `round` on are sent over this link.
     pub(in crate::cluster) fn connect(&mut self, directory: DirectoryId, next: LogIndex, now: Tick, round: u64) {
         self.disconnect(next, now);
         if self.directory.is_some_and(|before| before != directory) {
@@ -165,7 +172,8 @@ impl FollowerProgress {
         self.verify = (self.acknowledged.0 > 0).then_some(round);
     }
 
-    /// Switches to sending a checkpoint. A piece that was read for an earlier one was never sent, so the follower is asked again.
+    /// Switches to checkpoint transfer. A chunk read for an earlier transfer was never sent, so the follower is queried
+    /// again.
     pub(in crate::cluster) fn send_checkpoint(&mut self, now: Tick) {
         self.mode = SendMode::Checkpoint;
         self.sending = self.sending.as_ref().map(|sending| sending.again(now));
@@ -174,7 +182,7 @@ impl FollowerProgress {
         self.inflight_bytes = 0;
     }
 
-    /// The follower no longer guarantees entries after this one.
+    /// Records that the follower no longer guarantees the entries after `index`.
     pub(in crate::cluster) fn vouches_to(&mut self, index: LogIndex) {
         self.durable = self.durable.min(index);
         self.counted = self.counted.min(index);
@@ -188,7 +196,7 @@ impl FollowerProgress {
         self.inflight_bytes = 0;
     }
 
-    /// Whether another append with entries may be sent.
+    /// Returns whether another non-empty append may be sent.
     pub(in crate::cluster) fn has_room(&self) -> bool {
         match self.mode {
             SendMode::Probe { is_out } => !is_out,
@@ -209,7 +217,7 @@ impl FollowerProgress {
         }
     }
 
-    /// Takes a "matched" answer.
+    /// Handles a `Matched` response.
     pub(in crate::cluster) fn matched(&mut self, received: LogIndex, durable: LogIndex) {
         self.received = self.received.max(received);
         self.durable = self.durable.max(durable);
@@ -222,7 +230,7 @@ impl FollowerProgress {
         if self.next <= self.received {
             self.next = self.received.next();
             if self.mode == SendMode::Checkpoint {
-                self.mode = SendMode::Replicate; // it caught up without the checkpoint
+                self.mode = SendMode::Replicate; // It caught up without the checkpoint.
                 self.sending = None;
             }
         }
@@ -231,7 +239,8 @@ impl FollowerProgress {
         }
     }
 
-    /// Whether a refusal is new. Several appends under way are refused for the same reason; only the first refusal matters.
+    /// Returns whether a rejection carries new information. Pipelined appends are all rejected for the same reason, and
+    /// only the first rejection matters.
     pub(in crate::cluster) fn is_news(&self, refused: LogIndex) -> bool {
         match self.mode {
             SendMode::Probe { .. } => refused.next() == self.next,
@@ -246,7 +255,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_probe_sends_one_append_and_then_flows() {
+    fn probe_sends_one_append_then_pipelines() {
         let mut progress = FollowerProgress::new(LogIndex(5), Tick(0));
         assert!(progress.has_room());
         progress.sent(LogIndex(7), 10);
@@ -257,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_durable_at_the_follower_bounds_what_it_is_sent() {
+    fn non_durable_bytes_limit_what_is_sent() {
         let mut progress = FollowerProgress::new(LogIndex(1), Tick(0));
         progress.matched(LogIndex(0), LogIndex(0));
         progress.sent(LogIndex(9), limits::INFLIGHT_BYTES_MAX);
@@ -268,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_refusal_is_not_news() {
+    fn stale_rejection_is_ignored() {
         let mut progress = FollowerProgress::new(LogIndex(10), Tick(0));
         assert!(progress.is_news(LogIndex(9)));
         progress.probe(LogIndex(4));

@@ -1,7 +1,8 @@
-//! Linearizable reads (Ongaro's thesis, 2014, §6.4). A server that is asked for the latest state asks the leader up to which index it must
-//! have applied the log. The leader answers once
-//! 1. an entry of its own term is committed, and
-//! 2. a majority has answered an append that was sent after the question. Otherwise a leader that hung could answer from the past.
+//! Linearizable reads (Ongaro's thesis, 2014, §6.4). To serve the latest state, a server asks the leader for the index
+//! up to which it must have applied the log. The leader responds once
+//! 1. an entry from its own term is committed, and
+//! 2. a quorum has responded to an append sent after the request arrived. Otherwise a leader that was paused could
+//!    serve stale state.
 
 use std::collections::VecDeque;
 
@@ -11,7 +12,7 @@ use crate::cluster::{Cluster, ClusterOutput, quorum};
 use crate::limits;
 use crate::types::{GroupId, LogIndex, Now, ServerId, Span, Tick};
 
-/// Reads of this server's own clients.
+/// Pending reads from this server's own clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::cluster) struct Reads {
     last_token: u64,
@@ -24,9 +25,10 @@ pub(in crate::cluster) struct Reads {
 struct Waiting {
     token: u64,
     since: Tick,
-    /// The last request to a leader that covered this read: to whom, and when.
+    /// The recipient and time of the last request that covered this read.
     asked: Option<(ServerId, Tick)>,
-    /// The id of the first request that covered this read. The answer to that request or to any later one answers the read.
+    /// The id of the first request that covered this read. A response to that request or any later one completes the
+    /// read.
     first: Option<u64>,
 }
 
@@ -45,15 +47,15 @@ impl Reads {
         }
     }
 
-    /// When the oldest read times out.
+    /// Returns when the oldest read times out.
     pub(in crate::cluster) fn deadline(&self) -> Option<Tick> {
         Some(self.waiting.front()?.since.after(limits::READ_TIMEOUT))
     }
 }
 
 impl Cluster {
-    /// Asks for an index that covers everything committed by now. Returns the token of the later [`ClusterOutput::ReadDone`], or `None` if too
-    /// many reads wait.
+    /// Requests an index that covers everything committed so far. Returns the token for the matching
+    /// [`ClusterOutput::ReadDone`], or `None` if too many reads are pending.
     pub fn read(&mut self, now: Now) -> Option<u64> {
         self.wake(now);
         if self.reads.waiting.len() >= limits::READS_WAITING_MAX {
@@ -65,7 +67,7 @@ impl Cluster {
         Some(token)
     }
 
-    /// Sends one request to the leader for all reads that have none under way.
+    /// Sends one request to the leader for all reads that have none in flight.
     pub(in crate::cluster) fn flush_reads(&mut self) {
         let (at, me) = (self.now.tick, self.me);
         let Some(leader) = self.leader() else {
@@ -92,7 +94,7 @@ impl Cluster {
         let (since, commit) = (self.now.tick, self.commit);
         match &mut self.role {
             RoleState::Leader(leader) if leader.questions.len() < limits::READS_WAITING_MAX => {
-                // A round that no append has carried yet begins after this question too.
+                // A round that has not been sent yet also starts after this request, so it can be shared.
                 if !leader.is_round_open {
                     leader.is_round_open = true;
                     leader.round += 1;
@@ -103,7 +105,7 @@ impl Cluster {
         }
     }
 
-    /// Answers the questions whose round a majority has answered.
+    /// Responds to the requests whose round a quorum has acknowledged.
     pub(in crate::cluster) fn flush_questions(&mut self) {
         let RoleState::Leader(leader) = &mut self.role else {
             return;
@@ -125,7 +127,7 @@ impl Cluster {
         let confirmed = quorum::reached(members.members.iter().map(certain).collect());
         let mut done = Vec::new();
         while let Some(question) = leader.questions.front().filter(|question| question.round <= confirmed) {
-            // Everything that earlier leaders committed is before our first entry.
+            // Everything committed by earlier leaders precedes the first entry of our term.
             done.push((question.from, question.id, question.commit.max(leader.term_start)));
             leader.questions.pop_front();
         }
@@ -142,19 +144,20 @@ impl Cluster {
         }
     }
 
-    /// Refuses all questions, because this server no longer leads.
+    /// Rejects all pending requests because this server is no longer the leader.
     pub(in crate::cluster) fn drop_questions(&mut self, questions: VecDeque<ReadQuestion>) {
         for question in questions {
             self.answer_question(question.from, question.id, None);
         }
     }
 
-    /// The leader's answer, perhaps to an earlier request than the last; without an index, if that server doesn't lead.
+    /// Handles the leader's response, which may be for an earlier request than the latest. `index` is `None` if the
+    /// responder is not the leader.
     pub(in crate::cluster) fn on_read_index_answer(&mut self, id: u64, index: Option<LogIndex>) {
         let asked = id <= self.reads.last_id;
         let ours = |waiting: &Waiting| asked && waiting.first.is_some_and(|first| first <= id);
         let Some(index) = index else {
-            return; // asked again by `check_reads`, not at once: two servers could disagree on the leader for a while
+            return; // `check_reads` retries later, because two servers can disagree about the leader for a while.
         };
         let answered: Vec<_> =
             self.reads.waiting.iter().filter(|waiting| ours(waiting)).map(|waiting| waiting.token).collect();
@@ -164,7 +167,7 @@ impl Cluster {
         }
     }
 
-    /// Repeats requests without an answer, and gives up reads that have timed out.
+    /// Retries requests that got no response, and fails reads that have timed out.
     pub(in crate::cluster) fn check_reads(&mut self) {
         let now = self.now.tick;
         let again = Span(self.config.timing.heartbeat_interval.0.saturating_mul(3));

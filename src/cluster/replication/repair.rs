@@ -1,7 +1,8 @@
-//! Repair of entries that our disk can't read ("holes"). An unreadable entry doesn't count as durable.
+//! Repair of entries that cannot be read from the local disk ("holes"). An unreadable entry does not count as durable.
 //!
-//! Committed entries are the same everywhere, so any server may send them, even without a leader. Above the commit index only a leader
-//! knows the right entry: the follower answers its append with `Damaged`, and the leader sends the log again from there.
+//! Committed entries are identical on all servers, so any peer can supply them, even without a leader. Above the commit
+//! index only the leader knows the correct entry, so the follower responds to its append with `Damaged` and the leader
+//! resends the log from there.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,25 +13,26 @@ use crate::cluster::{Cluster, ClusterOutput, ReadPurpose};
 use crate::limits;
 use crate::types::{GroupId, Level, LogIndex, Now, ServerId, Term, Tick};
 
-/// The search for our unreadable entries, and reads for other servers that repair theirs.
+/// The state of fetching our unreadable entries, and of disk reads for peers that are repairing theirs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::cluster) struct Repair {
-    /// The request that is outstanding: server, first entry, time.
+    /// The outstanding request: server, first index and time sent.
     asked: Option<(ServerId, LogIndex, Tick)>,
-    /// Servers that don't have the entry.
+    /// Servers that do not have the entry.
     tried: BTreeSet<ServerId>,
-    /// No server had the entry: don't ask again before this.
+    /// The earliest time for the next attempt, after no server had the entry.
     rest_until: Option<Tick>,
-    /// How often all linked servers were asked without success since the last repaired entry.
+    /// The number of rounds in which all connected servers were asked without success, since the last repaired entry.
     vain: u32,
-    /// When it was last reported that no server has the entry.
+    /// When it was last logged that no server has the entry.
     reported_at: Option<Tick>,
-    /// Reads for other servers that are under way: (server, first entry).
+    /// The first index of the disk read in progress for each peer.
     reading: BTreeMap<ServerId, LogIndex>,
 }
 
 impl Repair {
-    /// Whether no linked server has the missing entry. One round isn't enough: at a start, servers connect one by one.
+    /// Returns whether no connected server has the missing entry. One round is not enough to conclude that, because
+    /// servers connect one by one at startup.
     pub(in crate::cluster) fn is_vain(&self) -> bool {
         self.vain > 1
     }
@@ -42,7 +44,7 @@ impl Repair {
 }
 
 impl Cluster {
-    /// The number of unreadable entries.
+    /// Returns the number of unreadable entries.
     #[must_use]
     pub fn holes(&self) -> usize {
         self.log.holes()
@@ -53,13 +55,14 @@ impl Cluster {
         self.log.first_hole()
     }
 
-    /// Whether this server is incomplete: it has unreadable entries, contradicts the leader's log, or is a learner.
+    /// Returns whether this server is incomplete: it has unreadable entries, has diverged from the leader's log, or is
+    /// a learner.
     #[must_use]
     pub fn is_repairing(&self) -> bool {
         self.log.holes() > 0 || self.is_out_of_step() || (self.formed() && !self.is_voter())
     }
 
-    /// The highest index up to which our log is durable and readable.
+    /// Returns the highest index up to which our log is durable and readable.
     #[must_use]
     pub fn durable(&self) -> LogIndex {
         let durable = self.durability.index();
@@ -67,7 +70,8 @@ impl Cluster {
         durable.min(whole)
     }
 
-    /// The highest index that may be applied. As [`durable`](Cluster::durable), but ignores unreadable entries that are already applied.
+    /// Returns the highest index that may be applied. Like [`durable`](Cluster::durable), but ignores unreadable
+    /// entries that were already applied.
     #[must_use]
     pub fn applicable(&self) -> LogIndex {
         let durable = self.durability.index();
@@ -75,7 +79,8 @@ impl Cluster {
         durable.min(next.map_or(durable, LogIndex::previous))
     }
 
-    /// These entries turned out to be unreadable. Those still in memory are written again at once; the others are fetched.
+    /// Reports entries that were found to be unreadable. Those still in memory are rewritten immediately, and the
+    /// others are fetched from peers.
     pub fn damaged(&mut self, now: Now, holes: &[Hole]) {
         self.wake(now);
         let known: Vec<_> =
@@ -95,7 +100,8 @@ impl Cluster {
         }
     }
 
-    /// The log is trimmed: it holds entries from `first` on, and a checkpoint covers the others.
+    /// Reports that the log was trimmed. It now holds the entries from `first` on, and a checkpoint covers the earlier
+    /// ones.
     pub fn kept_from(&mut self, now: Now, first: LogIndex) {
         self.wake(now);
         let had = self.log.holes();
@@ -109,28 +115,28 @@ impl Cluster {
         if let (Some(first), Some(last)) = (self.log.first_hole(), self.log.last_hole()) {
             let holes = self.log.holes();
             let what = if first == last {
-                format!("entry {first} of the log can't be read")
+                format!("log entry {first} is unreadable")
             } else {
-                format!("{holes} entries of the log can't be read (from {first} to {last})")
+                format!("{holes} log entries between {first} and {last} are unreadable")
             };
             if self.peers.is_empty() {
                 self.repair.reported_at = Some(self.now.tick);
                 let text = format!(
-                    "{what}, and there is no other server to ask: nothing after it is shown and nothing new is taken; restore the file from \
-                     where it is still whole, and start again"
+                    "{what}, and there is no other server to fetch from: later messages are unavailable and new \
+                     writes are rejected; restore the file from an intact copy and restart"
                 );
                 self.event(Level::Error, text);
             } else {
-                self.event(Level::Warn, format!("{what}: the others are asked for what is missing"));
+                self.event(Level::Warn, format!("{what}: fetching the missing data from peers"));
             }
         }
     }
 
-    /// Reports the end of a repair, once no entry is missing.
+    /// Finishes the repair if no entry is missing anymore.
     pub(in crate::cluster) fn whole_again(&mut self) {
         if self.log.holes() == 0 {
             self.repair = Repair { reading: std::mem::take(&mut self.repair.reading), ..Repair::default() };
-            self.event(Level::Info, "all entries of the log can be read again".to_owned());
+            self.event(Level::Info, "log repair complete: all entries are readable".to_owned());
             self.beat_due = true;
             self.wait_again();
             self.encourage();
@@ -138,7 +144,7 @@ impl Cluster {
         }
     }
 
-    /// Writes an entry again that can't be read.
+    /// Rewrites an unreadable entry.
     pub(in crate::cluster) fn write_fill(&mut self, entry: Entry) {
         let group = GroupId::ROOT;
         let chain = self.log.fill(&entry);
@@ -150,9 +156,10 @@ impl Cluster {
         self.outputs.push_back(ClusterOutput::Record(Record::Fill { group, entry, chain }));
     }
 
-    // --- Asking -----------------------------------------------------------------------------------
+    // --- Fetching ---------------------------------------------------------------------------------
 
-    /// Asks the next server for missing entries: one request at a time, and none until the entries of the last one are durable.
+    /// Requests missing entries from the next server. Only one request is outstanding at a time, and the next one waits
+    /// until the previously fetched entries are durable.
     pub(in crate::cluster) fn flush_repair(&mut self) {
         let now = self.now.tick;
         let resting = self.repair.rest_until.is_some_and(|until| now < until);
@@ -160,7 +167,7 @@ impl Cluster {
             return;
         }
         let Some((from, to)) = self.log.missing(self.commit) else {
-            // The missing entries aren't known to be committed: only a leader can send them.
+            // The missing entries are not known to be committed, so only a leader can send them.
             if let Some(hole) = self.log.first_hole().filter(|_| self.leader().is_none()) {
                 self.asked_in_vain(hole);
             }
@@ -176,7 +183,7 @@ impl Cluster {
         self.send(server, ClusterMessage::Fetch { group, from, to });
     }
 
-    /// The leader first, then the others.
+    /// Returns the next server to fetch from, starting with the leader.
     fn next_to_ask(&self) -> Option<ServerId> {
         let mut servers = self.linked_members();
         servers.retain(|server| !self.repair.tried.contains(server));
@@ -195,12 +202,13 @@ impl Cluster {
                 return self.report_holes();
             }
             self.repair.reported_at = Some(now);
-            let text = format!("entry {index} of the log can't be read, and no server that is there has it");
+            let text = format!("log entry {index} is unreadable, and no connected server has it");
             self.event(Level::Error, text);
         }
     }
 
-    /// Lets all servers be asked again: one has connected, or the commit index has passed a missing entry.
+    /// Makes all servers available for fetching again. Called when a server connects or the commit index passes a
+    /// missing entry.
     pub(in crate::cluster) fn ask_again(&mut self) {
         self.repair.tried.clear();
         self.repair.rest_until = None;
@@ -212,7 +220,7 @@ impl Cluster {
         }
     }
 
-    /// Gives up a request that isn't answered in time, so that the next server is asked.
+    /// Abandons a request that has timed out, so that the next server is tried.
     pub(in crate::cluster) fn check_repair(&mut self) {
         let now = self.now.tick;
         if let Some((server, _, at)) = self.repair.asked
@@ -244,7 +252,7 @@ impl Cluster {
             }
             let term = self.log.term_at(index);
             if term.is_some_and(|term| term != entry.term) || entry.term < low || entry.term > ahead.1 {
-                let text = format!("our history and that of {server} differ at index {index}: nothing is taken");
+                let text = format!("our log differs from that of {server} at index {index}: rejecting its entries");
                 self.event(Level::Error, text);
                 break;
             }
@@ -260,9 +268,9 @@ impl Cluster {
         }
     }
 
-    // --- Answering --------------------------------------------------------------------------------
+    // --- Serving fetches --------------------------------------------------------------------------
 
-    /// Another server repairs its log: it gets the entries that we know to be committed.
+    /// Sends a peer that is repairing its log the requested entries that we know to be committed.
     pub(in crate::cluster) fn on_fetch(&mut self, from: ServerId, first: LogIndex, last: LogIndex) {
         let mut last = last.min(self.commit);
         if let Some(hole) = self.log.next_hole(first.previous()) {
@@ -279,7 +287,7 @@ impl Cluster {
             return;
         }
         if self.repair.reading.contains_key(&from) {
-            return; // one read at a time; the server asks again
+            return; // One read at a time; the peer will retry.
         }
         self.repair.reading.insert(from, first);
         self.outputs.push_back(ClusterOutput::ReadEntries {
@@ -296,7 +304,7 @@ impl Cluster {
         self.send(to, ClusterMessage::Fetched { group, from, entries });
     }
 
-    /// Sends the entries that were read for another server.
+    /// Sends the entries that were read from disk for a peer.
     pub(in crate::cluster) fn fetch_read(&mut self, to: ServerId, from: LogIndex, entries: Vec<Entry>) {
         if self.repair.reading.get(&to) != Some(&from) {
             return;

@@ -1,4 +1,4 @@
-//! Data directories that are replaced: how their servers are filled, admitted and vote again.
+//! Replaced data directories: catching up, admission and regaining the vote.
 
 use super::harness::{World, id};
 use super::repair::{say, settled};
@@ -6,7 +6,7 @@ use crate::cluster::ReplicaRole;
 use crate::types::Span;
 
 #[test]
-fn a_replaced_disk_is_filled_and_admitted_and_its_vote_counts_again() {
+fn server_with_replaced_disk_catches_up_and_regains_its_vote() {
     for servers in [3, 5] {
         for seed in 0..8 {
             let mut world = settled(servers, seed);
@@ -21,9 +21,9 @@ fn a_replaced_disk_is_filled_and_admitted_and_its_vote_counts_again() {
             assert!(!world.cluster(id(1)).is_repairing());
             for n in 1..=servers {
                 let cluster = world.cluster(id(n));
-                assert!(!cluster.is_known(id(1), former), "the former directory is refused");
+                assert!(!cluster.is_known(id(1), former), "the old directory must be rejected");
             }
-            // Its vote is needed now.
+            // Make its vote necessary for a quorum.
             let majority = servers / 2 + 1;
             let leader = world.leader().unwrap();
             let killed: Vec<_> = (2..=servers).map(id).filter(|&server| server != leader).collect();
@@ -39,9 +39,9 @@ fn a_replaced_disk_is_filled_and_admitted_and_its_vote_counts_again() {
 }
 
 #[test]
-fn who_voted_for_the_leader_with_its_lost_disk_is_admitted_only_after_another_election() {
+fn admission_requires_reelection_if_the_old_directory_voted_for_the_leader() {
     let mut world = settled(3, 46);
-    // The leader was elected by 1 and itself.
+    // Get the leader elected by s1 and itself.
     world.kill(id(2));
     world.kill(id(3));
     world.start(id(3));
@@ -54,22 +54,22 @@ fn who_voted_for_the_leader_with_its_lost_disk_is_admitted_only_after_another_el
     world.replace_disk(id(1));
     world.start(id(1));
     world.run_ms(4000);
-    assert!(world.said("stands again before s1 is admitted"), "{:#?}", world.tail());
+    assert!(world.said("is seeking re-election before admitting s1"), "{:#?}", world.tail());
     assert!(world.cluster(id(3)).term() > term);
     assert_eq!(world.cluster(id(1)).role(), ReplicaRole::Follower, "{:#?}", world.tail());
-    // Its operator reads both what it is doing and when that is over.
-    assert!(world.said("s1 has a new data directory: it is filled by the others"));
-    assert!(world.said("s1 holds everything: it has a vote again"));
+    // Both the start and the end of catching up are logged.
+    assert!(world.said("s1 has a new data directory: it is copying data from its peers"));
+    assert!(world.said("s1 has caught up and can vote again"));
 }
 
 #[test]
-fn an_admission_needs_a_majority_of_the_others() {
+fn admission_needs_a_majority_of_the_other_members() {
     let mut world = settled(3, 47);
     say(&mut world, 10);
     world.kill(id(1));
     world.replace_disk(id(1));
     world.start(id(1));
-    // The learner gets the entry, the other member doesn't.
+    // The learner receives the entry, but the other member does not.
     world.run_until(3000, |world| {
         let latest = world.cluster(id(3)).roster.is_settled();
         !latest
@@ -78,9 +78,9 @@ fn an_admission_needs_a_majority_of_the_others() {
     let commit = world.cluster(id(3)).commit();
     let admission = world.cluster(id(3)).last().index;
     world.run_ms(300);
-    assert!(world.servers[&id(1)].disk.last().index >= admission, "the learner has it");
+    assert!(world.servers[&id(1)].disk.last().index >= admission, "the learner must have the admission entry");
     if world.servers[&id(2)].disk.last().index < admission {
-        assert!(world.cluster(id(3)).commit() < admission, "and it is committed without a member");
+        assert!(world.cluster(id(3)).commit() < admission, "the learner must not count toward the commit");
     }
     assert!(world.cluster(id(3)).commit() >= commit);
     world.run_ms(2000);
@@ -88,7 +88,7 @@ fn an_admission_needs_a_majority_of_the_others() {
 }
 
 #[test]
-fn an_admission_that_is_cut_off_puts_the_former_members_back() {
+fn truncated_admission_restores_the_previous_membership() {
     let mut world = settled(3, 48);
     say(&mut world, 10);
     world.kill(id(1));
@@ -96,7 +96,7 @@ fn an_admission_that_is_cut_off_puts_the_former_members_back() {
     world.replace_disk(id(1));
     world.start(id(1));
     world.run_until(3000, |world| !world.cluster(id(3)).roster.is_settled());
-    // Nobody else gets it: the leader dies with it, and the lost disk turns up again.
+    // No other server receives the entry: the leader crashes, and the lost disk reappears.
     world.kill(id(1));
     world.cut(id(3), id(2));
     world.run_ms(50);
@@ -119,7 +119,7 @@ fn an_admission_that_is_cut_off_puts_the_former_members_back() {
 }
 
 #[test]
-fn a_cluster_of_which_all_but_one_disk_was_replaced_in_turn_goes_on() {
+fn cluster_survives_replacing_disks_one_at_a_time() {
     for servers in [3, 5] {
         let mut world = settled(servers, 49);
         for n in (1..=servers).rev() {
@@ -132,13 +132,13 @@ fn a_cluster_of_which_all_but_one_disk_was_replaced_in_turn_goes_on() {
             assert_eq!(world.cluster(id(n)).holes(), 0);
             assert_ne!(world.cluster(id(n)).role(), ReplicaRole::Learner, "{n}: {:#?}", world.tail());
         }
-        // One that was away all the time would follow a leader whose directory it has never heard of.
+        // A server that had been down throughout would now have to follow a leader with an unknown directory.
         say(&mut world, 10);
         world.check_same_logs();
     }
 }
 
-/// Five servers, of which the first is away, and has missed that 5 and 4 were admitted with new disks.
+/// Creates five servers, of which s1 is down and has missed the admission of s5 and s4 with new disks.
 fn away_while_disks_are_replaced(seed: u64) -> World {
     let mut world = settled(5, seed);
     say(&mut world, 10);
@@ -154,7 +154,7 @@ fn away_while_disks_are_replaced(seed: u64) -> World {
     world
 }
 
-/// Those that run find a leader and go on.
+/// Checks that the running servers elect a leader and make progress.
 fn go_on(world: &mut World) {
     world.run_until(10_000, |world| world.leader().is_some());
     say(world, 10);
@@ -163,9 +163,9 @@ fn go_on(world: &mut World) {
 }
 
 #[test]
-fn a_server_that_was_away_follows_a_leader_that_was_admitted_meanwhile() {
+fn returning_server_follows_a_leader_admitted_in_its_absence() {
     let mut world = away_while_disks_are_replaced(50);
-    // Only the admitted ones and one more are left, and the one that comes back.
+    // Move leadership to one of the newly admitted servers before s1 returns.
     let heir = id(5);
     for n in [2, 3, 4] {
         world.run_until(5000, |world| world.leader().is_some());
@@ -185,11 +185,11 @@ fn a_server_that_was_away_follows_a_leader_that_was_admitted_meanwhile() {
 }
 
 #[test]
-fn a_server_that_was_away_votes_for_one_that_was_admitted_meanwhile() {
+fn returning_server_votes_for_a_candidate_admitted_in_its_absence() {
     for seed in 60..68 {
         let mut world = away_while_disks_are_replaced(seed);
         say(&mut world, 10);
-        // Three of five are left, and one of them knows neither of the others' directories.
+        // Three of five servers remain, and one of them knows neither of the other two directories.
         world.kill(id(2));
         world.kill(id(3));
         world.run_ms(3000);
@@ -199,7 +199,8 @@ fn a_server_that_was_away_votes_for_one_that_was_admitted_meanwhile() {
     }
 }
 
-/// Server 1 gets a new disk and holds the entry that admits it, but hears no more of these others, so not that it is committed.
+/// Gives s1 a new disk and lets it receive its admission entry, then partitions it from `cut` so that it never learns
+/// that the entry is committed.
 fn admit_unheard(world: &mut World, servers: usize, cut: &[usize]) {
     world.kill(id(1));
     world.replace_disk(id(1));
@@ -214,7 +215,7 @@ fn admit_unheard(world: &mut World, servers: usize, cut: &[usize]) {
 }
 
 #[test]
-fn who_has_not_heard_of_its_admission_votes() {
+fn server_votes_before_learning_that_its_admission_is_committed() {
     for seed in 70..78 {
         let mut world = settled(3, seed);
         say(&mut world, 10);
@@ -225,7 +226,7 @@ fn who_has_not_heard_of_its_admission_votes() {
 }
 
 #[test]
-fn who_has_not_heard_of_its_admission_votes_for_one_that_was_admitted_after_it() {
+fn server_with_unconfirmed_admission_votes_for_one_admitted_later() {
     for seed in 80..88 {
         let mut world = settled(5, seed);
         say(&mut world, 10);
@@ -247,7 +248,7 @@ fn who_has_not_heard_of_its_admission_votes_for_one_that_was_admitted_after_it()
 }
 
 #[test]
-fn replaced_disks_form_no_cluster() {
+fn replaced_disks_do_not_bootstrap_a_cluster() {
     let mut world = settled(3, 51);
     for n in 1..=3 {
         world.kill(id(n));
@@ -256,5 +257,5 @@ fn replaced_disks_form_no_cluster() {
     (1..=3).for_each(|n| world.start(id(n)));
     world.run_ms(10_000);
     assert!((1..=3).all(|n| !world.cluster(id(n)).formed()));
-    assert!(world.said("its data directory is new in the place of another"));
+    assert!(world.said("its data directory replaces an earlier one"));
 }

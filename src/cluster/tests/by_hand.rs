@@ -1,4 +1,4 @@
-//! One server whose messages and disk are played by hand.
+//! Tests of a single server whose messages and disk completions are scripted.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use crate::cluster::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
 use crate::config::{Election, LeaderMode};
 use crate::types::{AppendId, Blob, DirectoryId, GroupId, Level, LogIndex, Now, ServerId, Span, Term, Tick};
 
-/// A formed server that follows nobody, with links to two silent others; its appends are named but not persisted.
+/// A leaderless member with links to two silent peers. Its appends get ids but become durable only on request.
 struct ByHand {
     cluster: Cluster,
     now: Now,
@@ -64,7 +64,7 @@ impl ByHand {
 
 const GROUP: GroupId = GroupId::ROOT;
 
-/// From a leader of term 9, all of whose log this server has.
+/// Builds an empty append from a leader of term 9 whose log this server already has in full.
 fn empty_append(prev: LogPosition) -> ClusterMessage {
     ClusterMessage::Append {
         group: GROUP,
@@ -78,7 +78,7 @@ fn empty_append(prev: LogPosition) -> ClusterMessage {
 }
 
 #[test]
-fn a_vote_is_durable_before_it_is_answered_and_given_once() {
+fn vote_is_durable_before_it_is_sent_and_is_granted_once() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 20);
     let mut hand = ByHand::new(&world, id(1));
     let last = hand.cluster.last();
@@ -92,7 +92,7 @@ fn a_vote_is_durable_before_it_is_answered_and_given_once() {
 }
 
 #[test]
-fn a_silent_leader_is_lost_after_a_timeout_of_two_heartbeats() {
+fn silent_leader_is_lost_with_a_timeout_of_two_heartbeats() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 20);
     let timing = &mut Arc::make_mut(&mut world.config).timing;
     timing.failure_timeout = timing.heartbeat_interval.times(2);
@@ -102,8 +102,8 @@ fn a_silent_leader_is_lost_after_a_timeout_of_two_heartbeats() {
     assert_eq!(hand.cluster.leader(), Some(id(2)));
     let heard = hand.now.tick;
     while hand.cluster.leader().is_some() {
-        assert!(hand.now.tick.since(heard) <= patience, "the leader is never suspected");
-        // Real timers are a little late.
+        assert!(hand.now.tick.since(heard) <= patience, "the leader was never suspected");
+        // Real timers fire slightly late.
         hand.now.tick = hand.cluster.deadline().unwrap().after(Span::from_ms(1));
         hand.cluster.timer(hand.now);
         hand.sent();
@@ -111,7 +111,7 @@ fn a_silent_leader_is_lost_after_a_timeout_of_two_heartbeats() {
 }
 
 #[test]
-fn a_server_with_holes_still_votes() {
+fn server_with_holes_still_votes() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 30);
     world.damage(id(1), LogIndex(2), false);
     let mut hand = ByHand::new(&world, id(1));
@@ -124,7 +124,7 @@ fn a_server_with_holes_still_votes() {
 }
 
 #[test]
-fn an_admission_counts_neither_directory_before_it_is_committed() {
+fn uncommitted_admission_counts_neither_directory() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 31);
     let mut hand = ByHand::new(&world, id(2));
     let (former, new) = (world.servers[&id(1)].directory, DirectoryId(4711));
@@ -149,7 +149,7 @@ fn an_admission_counts_neither_directory_before_it_is_committed() {
     hand.say(3, append(prev.index, vec![entry.clone()], prev));
     let cluster = &hand.cluster;
     assert!(!cluster.is_member(id(1), former) && !cluster.is_member(id(1), new));
-    assert!(cluster.is_known(id(1), former) && cluster.is_known(id(1), new), "either may ask for a vote");
+    assert!(cluster.is_known(id(1), former) && cluster.is_known(id(1), new), "either directory may request a vote");
     hand.persisted();
     let at = LogPosition { term: Term(9), index: entry.index };
     hand.say(3, append(entry.index, Vec::new(), at));
@@ -158,7 +158,7 @@ fn an_admission_counts_neither_directory_before_it_is_committed() {
 }
 
 #[test]
-fn nobody_leads_before_its_own_vote_is_durable() {
+fn candidate_does_not_lead_before_its_own_vote_is_durable() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 29);
     let mut hand = ByHand::new(&world, id(3));
     let prev = hand.cluster.last();
@@ -168,13 +168,13 @@ fn nobody_leads_before_its_own_vote_is_durable() {
     for voter in [1, 2] {
         hand.say(voter, ClusterMessage::VoteAnswer { group: GROUP, term: Term(10), granted: true });
     }
-    assert_eq!(hand.cluster.role(), ReplicaRole::Candidate, "it might forget that it stood in this term");
+    assert_eq!(hand.cluster.role(), ReplicaRole::Candidate, "a crash could still erase its candidacy for this term");
     hand.persisted();
     assert_eq!(hand.cluster.role(), ReplicaRole::Leader);
 }
 
 #[test]
-fn a_vote_goes_only_to_a_log_that_is_as_complete() {
+fn vote_is_granted_only_to_an_up_to_date_log() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 26);
     let mut hand = ByHand::new(&world, id(1));
     let last = hand.cluster.last();
@@ -188,7 +188,7 @@ fn a_vote_goes_only_to_a_log_that_is_as_complete() {
 }
 
 #[test]
-fn a_read_position_needs_an_answer_that_was_sent_after_the_question() {
+fn read_index_needs_a_response_sent_after_the_request() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 27);
     let mut hand = ByHand::new(&world, id(3));
     let prev = hand.cluster.last();
@@ -217,16 +217,20 @@ fn a_read_position_needs_an_answer_that_was_sent_after_the_question() {
         })
     };
     let asked = round(&hand.say(2, ask(7))).unwrap();
-    assert_eq!(position(&hand.say(1, answer(prev.index, asked)), 7), None, "nothing of its own term is committed");
+    assert_eq!(
+        position(&hand.say(1, answer(prev.index, asked)), 7),
+        None,
+        "no entry from its own term is committed yet"
+    );
     assert_eq!(position(&hand.say(1, answer(own, asked)), 7), Some(Some(own)));
     let next = round(&hand.say(2, ask(8))).unwrap();
     assert!(next > asked);
-    assert_eq!(position(&hand.say(1, answer(own, asked)), 8), None, "sent before the question, for all we know");
+    assert_eq!(position(&hand.say(1, answer(own, asked)), 8), None, "this response may predate the request");
     assert_eq!(position(&hand.say(1, answer(own, next)), 8), Some(Some(own)));
 }
 
 #[test]
-fn an_answer_that_comes_after_the_question_was_asked_again_is_one() {
+fn read_index_response_is_accepted_after_a_retry() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 32);
     let mut hand = ByHand::new(&world, id(1));
     let (prev, commit) = (hand.cluster.last(), hand.cluster.last().index);
@@ -256,12 +260,12 @@ fn an_answer_that_comes_after_the_question_was_asked_again_is_one() {
         }
         done
     };
-    assert_eq!(answer(first), [early], "the other came after this question");
+    assert_eq!(answer(first), [early], "the second read started after this request");
     assert_eq!(answer(second), [late]);
 }
 
 #[test]
-fn received_is_answered_at_once_and_durable_when_it_is() {
+fn append_is_acknowledged_on_receipt_and_again_when_durable() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 21);
     let mut hand = ByHand::new(&world, id(1));
     let prev = hand.cluster.last();
@@ -286,7 +290,7 @@ fn received_is_answered_at_once_and_durable_when_it_is() {
 }
 
 #[test]
-fn a_history_that_differs_is_refused_and_reported() {
+fn divergent_log_is_rejected_and_reported() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 22);
     let mut hand = ByHand::new(&world, id(1));
     let prev = hand.cluster.last();
@@ -303,8 +307,10 @@ fn a_history_that_differs_is_refused_and_reported() {
     let mut said = false;
     while let Some(output) = hand.cluster.poll() {
         match output {
-            ClusterOutput::Event { level: Level::Error, text } => said |= text.contains("differ"),
-            ClusterOutput::Send(_, ClusterMessage::AppendAnswer { .. }) => panic!("it is not answered"),
+            ClusterOutput::Event { level: Level::Error, text } => said |= text.contains("differs"),
+            ClusterOutput::Send(_, ClusterMessage::AppendAnswer { .. }) => {
+                panic!("a divergent append must not get a response")
+            }
             _ => {}
         }
     }
@@ -312,10 +318,10 @@ fn a_history_that_differs_is_refused_and_reported() {
 }
 
 #[test]
-fn an_entry_of_an_older_term_is_not_committed_by_counting() {
+fn entry_from_an_older_term_is_not_committed_by_counting_replicas() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 23);
     let mut hand = ByHand::new(&world, id(3));
-    // It holds an entry of term 9 that nobody else has, and is elected in term 10.
+    // The server has an entry from term 9 that no other server has, and is elected in term 10.
     let prev = hand.cluster.last();
     let old = prev.index.next();
     let entry =
@@ -344,13 +350,13 @@ fn an_entry_of_an_older_term_is_not_committed_by_counting() {
     };
     hand.say(1, answer(old));
     hand.persisted();
-    assert_eq!(hand.cluster.commit(), commit, "held by a majority, but of an older term");
+    assert_eq!(hand.cluster.commit(), commit, "the entry is on a majority but is from an older term");
     hand.say(1, answer(own));
     assert_eq!(hand.cluster.commit(), own);
 }
 
 #[test]
-fn a_loyal_server_refuses_until_the_leaders_link_is_reset() {
+fn pre_vote_is_rejected_until_the_leader_link_is_reset() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 24);
     let mut hand = ByHand::new(&world, id(1));
     let prev = hand.cluster.last();
@@ -365,11 +371,11 @@ fn a_loyal_server_refuses_until_the_leaders_link_is_reset() {
     };
     assert!(!granted(&hand.say(2, ask)));
     hand.cluster.link_down(hand.now, id(3));
-    assert!(granted(&hand.sent()), "who was refused a moment ago needn't ask again");
+    assert!(granted(&hand.sent()), "a recently rejected pre-vote must be granted without a new request");
 }
 
 #[test]
-fn after_a_pause_nobody_is_suspected_before_his_mail_is_read() {
+fn no_peer_is_suspected_after_a_pause_until_queued_messages_are_read() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 28);
     let mut hand = ByHand::new(&world, id(1));
     let prev = hand.cluster.last();
@@ -387,7 +393,7 @@ fn after_a_pause_nobody_is_suspected_before_his_mail_is_read() {
 }
 
 #[test]
-fn no_message_of_a_server_makes_another_panic() {
+fn arbitrary_peer_messages_do_not_panic() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 25);
     let mut rng = crate::rng::Rng::new(1);
     for _ in 0..300 {

@@ -1,4 +1,4 @@
-//! The promises that are checked after every step.
+//! Invariants that are checked after every step.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use crate::config::{Election, LeaderMode};
 use crate::types::{Level, LogIndex, ServerId, Tick};
 
 impl World {
-    /// All servers started, and the one with the highest ring position has led for a while.
+    /// Starts all servers and runs until the one with the highest ring position has been leader for a while.
     pub fn settled(servers: usize, election: Election, leader: LeaderMode, seed: u64) -> World {
         let mut world = World::formed(servers, election, leader, seed);
         world.run_until(5000, |world| world.leader() == Some(id(servers)));
@@ -23,22 +23,22 @@ impl World {
         if cluster.role() == ReplicaRole::Leader {
             let vote = (it.disk.state.term, it.disk.state.vote);
             let own = (cluster.term(), Some((server, it.directory)));
-            assert_eq!(vote, own, "{server} leads without its own vote on its disk");
+            assert_eq!(vote, own, "{server} is leader but its own vote is not durable");
             let leader = *self.leaders.entry(cluster.term()).or_insert(server);
             assert_eq!(leader, server, "two leaders in term {}", cluster.term());
         }
         let (commit, seen) = (cluster.commit(), it.commit_seen);
-        assert!(commit >= seen, "commit went back at {server}");
+        assert!(commit >= seen, "the commit index of {server} decreased");
         assert!(cluster.durable() <= cluster.last().index && cluster.durable() <= it.disk.last().index);
         for index in (seen.0 + 1..=commit.0).map(LogIndex) {
             let entry = cluster.entry(index).or(it.disk.log.get(&index).map(|(entry, _)| entry)).cloned();
             let Some(entry) = entry else {
-                assert!(index <= cluster.base().index, "what is committed is held: {index} at {server}");
+                assert!(index <= cluster.base().index, "committed entry {index} is missing on {server}");
                 continue;
             };
             match self.committed.get(&index) {
                 Some(known) => {
-                    assert_eq!(*known, entry, "{server} has something else committed at {index}: {:#?}", self.tail())
+                    assert_eq!(*known, entry, "{server} committed a different entry at {index}: {:#?}", self.tail())
                 }
                 None => {
                     let held = self
@@ -47,7 +47,7 @@ impl World {
                         .filter(|&(&other, it)| it.disk.holds(&entry) || self.victim == Some(other))
                         .count();
                     let needed = if index.0 == 1 { 1 } else { self.servers.len() / 2 + 1 };
-                    assert!(held >= needed, "{index} is committed and on {held} disks only");
+                    assert!(held >= needed, "entry {index} is committed but is on only {held} disks");
                     self.committed.insert(index, entry);
                 }
             }
@@ -58,11 +58,11 @@ impl World {
         while applied < end {
             let index = applied.next();
             let Some(entry) = cluster.entry(index).or(it.disk.entry(index)) else {
-                assert!(it.disk.bad.contains_key(&index), "{server} can't apply {index}");
+                assert!(it.disk.bad.contains_key(&index), "{server} cannot apply entry {index}");
                 found = Some(Hole { index, term: None });
                 break;
             };
-            assert_eq!(self.committed.get(&index), Some(entry), "{server} applies something else at {index}");
+            assert_eq!(self.committed.get(&index), Some(entry), "{server} applied a different entry at {index}");
             applied = index;
         }
         let now = self.now();
@@ -76,7 +76,7 @@ impl World {
         }
     }
 
-    /// All that run have the same log, to its end.
+    /// Asserts that all running servers have identical logs.
     pub fn check_same_logs(&self) {
         let mut logs = self.servers.iter().filter(|(_, it)| it.cluster.is_some());
         let Some((first, one)) = logs.next() else {
@@ -85,17 +85,21 @@ impl World {
         for (server, other) in logs {
             for (index, ours) in &one.disk.log {
                 let Some(theirs) = other.disk.log.get(index) else {
-                    assert!(*index <= other.disk.base.index, "{first} has {index}, {server} not");
+                    assert!(*index <= other.disk.base.index, "{first} has entry {index} but {server} does not");
                     continue;
                 };
-                assert_eq!(ours.0, theirs.0, "{first} and {server} differ in the end");
+                assert_eq!(ours.0, theirs.0, "the final logs of {first} and {server} differ");
                 let known = ours.1 != 0 && theirs.1 != 0;
-                assert!(!known || ours.1 == theirs.1, "the checks of {first} and {server} differ at {index}");
+                assert!(!known || ours.1 == theirs.1, "the chain checksums of {first} and {server} differ at {index}");
             }
-            assert_eq!(one.disk.last(), other.disk.last(), "{first} and {server} end differently");
+            assert_eq!(
+                one.disk.last(),
+                other.disk.last(),
+                "the logs of {first} and {server} end at different positions"
+            );
         }
         for (server, it) in &self.servers {
-            assert_eq!(it.disk.broken_chains(), BTreeSet::new(), "{server}'s checks don't follow from each other");
+            assert_eq!(it.disk.broken_chains(), BTreeSet::new(), "the checksum chain of {server} is broken");
         }
     }
 
@@ -103,7 +107,7 @@ impl World {
         self.events.iter().any(|(_, _, _, said)| said.contains(text))
     }
 
-    /// The last events, for the message of a failure.
+    /// Returns the most recent events, for failure messages.
     pub fn tail(&self) -> Vec<String> {
         let from = self.events.len().saturating_sub(60);
         let line = |(tick, server, level, text): &(Tick, ServerId, Level, String)| {
@@ -112,7 +116,7 @@ impl World {
         self.events[from..].iter().map(line).collect()
     }
 
-    /// Read questions without an answer.
+    /// Returns the number of pending reads.
     pub fn reads_waiting(&self, server: ServerId) -> usize {
         self.servers[&server].reads.len()
     }

@@ -1,4 +1,4 @@
-//! What the servers of a test world stand on: disks that keep what was synced, and a configuration.
+//! The simulated disk, which retains only what was synced, and the test configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use crate::config::{ChatConfig, Config, Election, LeaderMode, LogConfig, Retenti
 use crate::talk::Auth;
 use crate::types::{Blob, LogIndex, RingPosition, Span, Term};
 
-/// A checkpoint of the tests: there is no state, so only what the consensus core sees of it is real.
+/// A test checkpoint. There is no state machine, so only the parts that the consensus core sees are realistic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
     pub id: CheckpointId,
@@ -17,21 +17,21 @@ pub struct Checkpoint {
     pub bytes: Vec<u8>,
 }
 
-/// A server's disk: what is durable.
+/// The durable contents of a server's disk.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
     pub state: HardState,
     pub log: BTreeMap<LogIndex, (Entry, u32)>,
-    /// What can't be read of `log`: whether what is left of it says its term.
+    /// The unreadable entries of `log`, and for each whether its term is still readable.
     pub bad: BTreeMap<LogIndex, bool>,
-    /// The entry before the first.
+    /// The position before the first entry.
     pub base: LogPosition,
     pub base_chain: u32,
-    /// The members entry in force at `base`.
+    /// The membership entry that is active at `base`.
     pub members: Option<Entry>,
     /// The checkpoint at `base`.
     pub checkpoint: Option<Checkpoint>,
-    /// Another server's checkpoint on its way, and how much of it is there.
+    /// A partially received checkpoint from another server.
     pub partial: Option<(CheckpointId, Vec<u8>)>,
 }
 
@@ -45,16 +45,16 @@ impl Disk {
             Record::Entry { entry, chain, .. } => {
                 self.log.retain(|&index, _| index < entry.index);
                 self.bad.retain(|&index, _| index < entry.index);
-                assert_eq!(self.last().index.next(), entry.index, "a log without gaps");
+                assert_eq!(self.last().index.next(), entry.index, "the log must have no gaps");
                 self.log.insert(entry.index, (entry.clone(), *chain));
             }
             Record::Fill { entry, chain, .. } => {
                 if entry.index <= self.base.index {
-                    return; // it has become part of a checkpoint meanwhile
+                    return; // Already covered by a checkpoint.
                 }
                 let old = self.log.insert(entry.index, (entry.clone(), *chain));
-                let (old, _) = old.expect("only what was there is filled");
-                assert_eq!(&old, entry, "filled with something else");
+                let (old, _) = old.expect("a fill must replace an existing entry");
+                assert_eq!(&old, entry, "a fill must restore the original entry");
                 self.bad.remove(&entry.index);
             }
             Record::Base { at, chain, members, .. } => {
@@ -67,7 +67,7 @@ impl Disk {
         }
     }
 
-    /// A batch has told how far the log was committed.
+    /// Records the commit index carried by a batch.
     pub fn knows(&mut self, commit: LogIndex) {
         self.state.commit = self.state.commit.max(commit);
     }
@@ -77,18 +77,18 @@ impl Disk {
         self.log.last_key_value().map_or(self.base, |(_, held)| position(held))
     }
 
-    /// An entry that can be read.
+    /// Returns the entry if it is readable.
     pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
         let (entry, _) = self.log.get(&index).filter(|_| !self.bad.contains_key(&index))?;
         Some(entry)
     }
 
-    /// Whether an entry is there, in the log or in the checkpoint.
+    /// Returns whether the entry is in the log or covered by the checkpoint.
     pub fn holds(&self, entry: &Entry) -> bool {
         entry.index <= self.base.index || self.entry(entry.index) == Some(entry)
     }
 
-    /// Makes a checkpoint at an entry that is there, and removes the log up to it.
+    /// Creates a checkpoint at an existing entry and trims the log up to it.
     pub fn trim(&mut self, index: LogIndex) {
         if index <= self.base.index || (self.base.index.0..=index.0).any(|at| self.bad.contains_key(&LogIndex(at))) {
             return;
@@ -106,7 +106,7 @@ impl Disk {
         let bytes: Vec<u8> = (0..size).map(|at| (at % 251) as u8 ^ index.0 as u8).collect();
         self.checkpoint = Some(Checkpoint {
             id: CheckpointId { at: self.base, chain: check, digest: index.0, bytes: size, check: 1 },
-            members: self.members.clone().expect("the first entry is one"),
+            members: self.members.clone().expect("the first entry is a membership entry"),
             bytes,
         });
     }
@@ -117,7 +117,7 @@ impl Disk {
             terms.push((self.base.index, self.base.term));
         }
         for (entry, _) in self.log.values() {
-            // A record that says nothing says nothing of its term either.
+            // A completely unreadable record does not reveal its term.
             let silent = self.bad.get(&entry.index) == Some(&false) && entry.index != self.last().index;
             if !silent && terms.last().is_none_or(|&(_, term)| term != entry.term) {
                 terms.push((entry.index, entry.term));
@@ -138,7 +138,7 @@ impl Disk {
         }
     }
 
-    /// The indexes at which this disk's running checks don't follow from each other.
+    /// Returns the indexes at which the checksum chain is broken.
     pub fn broken_chains(&self) -> BTreeSet<LogIndex> {
         let mut prev = self.base_chain;
         let mut broken = BTreeSet::new();
@@ -152,12 +152,12 @@ impl Disk {
         broken
     }
 
-    /// Takes a piece of a checkpoint; how much of it is there, and the whole if it is whole.
+    /// Stores a checkpoint chunk. Returns the number of bytes stored so far.
     pub fn store(&mut self, id: CheckpointId, offset: u64, bytes: &Blob) -> u64 {
         if self.partial.as_ref().is_none_or(|&(other, _)| other != id) {
             self.partial = Some((id, Vec::new()));
         }
-        let (_, held) = self.partial.as_mut().expect("just made");
+        let (_, held) = self.partial.as_mut().expect("set above");
         if offset == held.len() as u64 {
             held.extend_from_slice(bytes);
         }

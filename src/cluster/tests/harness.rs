@@ -1,5 +1,6 @@
-//! A small world for the consensus core: servers, links, datagrams and disks in virtual time, and the promises checked at
-//! every step. Processing takes no time, messages and disks take some, and everything is decided by one seed.
+//! A small simulator for the consensus core: servers, links, datagrams and disks in virtual time, with invariants
+//! checked at every step. Processing is instantaneous, messages and disk I/O have latency, and a single seed determines
+//! everything.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -11,14 +12,14 @@ use crate::config::{Config, Election, LeaderMode};
 use crate::rng::Rng;
 use crate::types::{AppendId, Blob, Boot, DirectoryId, Level, LogIndex, Now, ServerId, Span, Term, Tick};
 
-/// What can go wrong at random, in percent.
+/// Probabilities of random faults, in percent.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Chances {
-    /// A frame is lost although its link lives.
+    /// A frame is lost although its link stays up.
     pub lose_message: u64,
     /// A datagram is lost.
     pub lose_datagram: u64,
-    /// A frame overtakes others.
+    /// A frame is delivered out of order.
     pub reorder: u64,
 }
 
@@ -27,22 +28,22 @@ pub struct Server {
     pub directory: DirectoryId,
     pub boot: Boot,
     pub disk: Disk,
-    /// Handed to the disk, not durable yet.
+    /// Appends that were submitted to the disk but are not durable yet.
     pub(super) unsynced: VecDeque<(AppendId, LogIndex, Vec<Record>)>,
     pub(super) next_append: AppendId,
     hung_until: Tick,
-    /// No append becomes durable before this.
+    /// No append becomes durable before this time.
     stalled_until: Tick,
     pub(super) commit_seen: LogIndex,
     pub(super) reads: BTreeMap<u64, LogIndex>,
     pub reads_done: u64,
-    /// Whether the directory is new in the place of another.
+    /// Whether the data directory replaces an earlier one.
     pub replaced: bool,
-    /// What it said when its directory's word didn't count any more.
+    /// The reason given when the server requested quarantine.
     pub renounced: Option<String>,
-    /// Checkpoints that it has got.
+    /// The number of checkpoints installed.
     pub installed: u64,
-    /// How far its state machine has come.
+    /// The last index applied by the state machine.
     pub(super) applied: LogIndex,
 }
 
@@ -106,20 +107,20 @@ pub struct World {
     pub servers: BTreeMap<ServerId, Server>,
     happenings: BTreeMap<(Tick, u64), Happening>,
     counter: u64,
-    /// The links that are up, with the number of each.
+    /// The links that are up, each with its epoch.
     pub(super) links: BTreeMap<(ServerId, ServerId), u64>,
     pub cuts: BTreeSet<(ServerId, ServerId)>,
-    /// The last arrival on each direction of each link, so that frames stay in order.
+    /// The last arrival time per link and direction, which keeps frames in order.
     pub(super) arrivals: BTreeMap<(ServerId, ServerId), Tick>,
-    /// Every entry that anybody has said to be committed.
+    /// Every entry that any server has reported as committed.
     pub committed: BTreeMap<LogIndex, Entry>,
     pub(super) leaders: BTreeMap<Term, ServerId>,
-    /// Events of all servers, from warnings up also on failure.
+    /// The log messages of all servers.
     pub events: Vec<(Tick, ServerId, Level, String)>,
     pub misconfigured: Vec<(ServerId, String)>,
-    /// Whose disk may lose what it has acknowledged.
+    /// The server whose disk may lose acknowledged entries.
     pub victim: Option<ServerId>,
-    /// Every checkpoint of which a piece was ever handed out: whoever has all of one knows what is in it.
+    /// Every checkpoint from which a chunk was read, so that a complete transfer can be matched to its contents.
     pub(super) handed_out: Vec<Checkpoint>,
 }
 
@@ -171,14 +172,14 @@ impl World {
         }
     }
 
-    /// All servers started and a leader elected.
+    /// Starts all servers and runs until a leader is elected.
     pub fn formed(servers: usize, election: Election, leader: LeaderMode, seed: u64) -> World {
         let mut world = World::new(config(servers, election, leader), seed);
         for n in 1..=servers {
             world.start(id(n));
         }
         world.run_ms(2000);
-        assert!(world.leader().is_some(), "a cluster forms and elects: {:#?}", world.events);
+        assert!(world.leader().is_some(), "the cluster must form and elect a leader: {:#?}", world.events);
         world
     }
 
@@ -187,7 +188,7 @@ impl World {
     }
 
     pub fn cluster(&self, server: ServerId) -> &Cluster {
-        self.servers[&server].cluster.as_ref().expect("it runs")
+        self.servers[&server].cluster.as_ref().expect("the server is running")
     }
 
     pub fn is_up(&self, server: ServerId) -> bool {
@@ -198,13 +199,13 @@ impl World {
         self.servers.keys().copied().collect()
     }
 
-    /// The leader of the highest term.
+    /// Returns the leader with the highest term.
     pub fn leader(&self) -> Option<ServerId> {
         let leads = |server: &&ServerId| self.is_up(**server) && self.cluster(**server).role() == ReplicaRole::Leader;
         self.servers.keys().filter(leads).max_by_key(|&&server| self.cluster(server).term()).copied()
     }
 
-    // --- What the test does -----------------------------------------------------------------------
+    // --- Test actions -----------------------------------------------------------------------------
 
     pub fn try_start(&mut self, server: ServerId) -> Result<(), String> {
         let seed = self.rng.draw();
@@ -237,7 +238,7 @@ impl World {
         }
     }
 
-    /// The process dies; what wasn't synced is lost, but for a part that the disk may have got.
+    /// Kills the process. A random prefix of the unsynced appends survives, and the rest is lost.
     pub fn kill(&mut self, server: ServerId) {
         let it = self.servers.get_mut(&server).unwrap();
         it.cluster = None;
@@ -252,7 +253,7 @@ impl World {
         }
     }
 
-    /// The disk is gone, and there is another: to be called while the server doesn't run.
+    /// Replaces the disk with an empty one. The server must not be running.
     pub fn replace_disk(&mut self, server: ServerId) {
         let directory = DirectoryId(self.rng.between(1000, u64::MAX));
         let it = self.servers.get_mut(&server).unwrap();
@@ -262,7 +263,7 @@ impl World {
         it.replaced = true;
     }
 
-    /// An entry on the disk of a server can't be read any more, or at least not what it says; `says`: but of which term it is.
+    /// Makes an entry on a server's disk unreadable. If `says` is set, its term remains readable.
     pub fn damage(&mut self, server: ServerId, index: LogIndex, says: bool) {
         let it = self.servers.get_mut(&server).unwrap();
         if it.disk.log.contains_key(&index) {
@@ -270,7 +271,7 @@ impl World {
         }
     }
 
-    /// The scrubber of a server has found that entries can't be read.
+    /// Simulates the scrubber finding unreadable entries.
     pub fn find(&mut self, server: ServerId, indexes: &[LogIndex]) {
         let disk = &self.servers[&server].disk;
         let bad = |index: &&LogIndex| disk.bad.contains_key(index);
@@ -279,7 +280,7 @@ impl World {
         self.act(server, |cluster, now| cluster.damaged(now, &holes));
     }
 
-    /// Removes the log of a server up to an entry, which is in a checkpoint then.
+    /// Trims a server's log up to `index`, replacing it with a checkpoint.
     pub fn trim(&mut self, server: ServerId, index: LogIndex) {
         let it = self.servers.get_mut(&server).unwrap();
         it.disk.trim(index);
@@ -287,12 +288,12 @@ impl World {
         self.act(server, |cluster, now| cluster.kept_from(now, first));
     }
 
-    /// How far a server's state machine has come.
+    /// Returns the last index applied by a server's state machine.
     pub fn applied(&self, server: ServerId) -> LogIndex {
         self.servers[&server].applied
     }
 
-    /// The link is reset; both sides learn of it, and try again a little later.
+    /// Resets a link. Both sides are notified and reconnect shortly afterward.
     pub fn reset(&mut self, a: ServerId, b: ServerId) {
         let Some(epoch) = self.links.remove(&pair(a, b)) else {
             return;
@@ -311,7 +312,7 @@ impl World {
         self.later(delay, Happening::LinkUp { a, b });
     }
 
-    /// Nothing passes between two servers any more.
+    /// Partitions two servers from each other.
     pub fn cut(&mut self, a: ServerId, b: ServerId) {
         self.cuts.insert(pair(a, b));
     }
@@ -323,12 +324,12 @@ impl World {
         }
     }
 
-    /// The process gets no time; all that comes waits.
+    /// Pauses the process. Incoming events are queued.
     pub fn hang(&mut self, server: ServerId, span: Span) {
         self.servers.get_mut(&server).unwrap().hung_until = self.now.after(span);
     }
 
-    /// The disk stands still.
+    /// Stalls the disk.
     pub fn stall(&mut self, server: ServerId, span: Span) {
         self.servers.get_mut(&server).unwrap().stalled_until = self.now.after(span);
     }
@@ -350,7 +351,7 @@ impl World {
         self.drain(server);
     }
 
-    /// Calls into a server that runs and doesn't hang, and does what it wants done.
+    /// Calls into a running server and processes its outputs.
     pub fn act<T>(&mut self, server: ServerId, call: impl FnOnce(&mut Cluster, Now) -> T) -> Option<T> {
         let now = self.now();
         let it = self.servers.get_mut(&server).unwrap();
@@ -376,12 +377,12 @@ impl World {
         self.now = end;
     }
 
-    /// Runs until something holds; the time that it took.
+    /// Runs until the condition holds. Returns the elapsed time.
     pub fn run_until(&mut self, ms_max: u64, mut holds: impl FnMut(&World) -> bool) -> Span {
         let begin = self.now;
         let end = begin.after(Span::from_ms(ms_max));
         while !holds(self) {
-            assert!(self.step(end), "not within {ms_max} ms: {:#?}", self.events);
+            assert!(self.step(end), "condition not met within {ms_max} ms: {:#?}", self.events);
         }
         self.now.since(begin)
     }

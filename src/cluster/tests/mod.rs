@@ -1,4 +1,4 @@
-//! The consensus core as a whole: several servers in one test, with virtual time.
+//! Tests of the whole consensus core, with several servers running in virtual time.
 
 mod admission;
 mod by_hand;

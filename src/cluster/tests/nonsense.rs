@@ -1,4 +1,4 @@
-//! Messages that no sane server sends.
+//! Arbitrary messages that a correct server would never send.
 
 use crate::cluster::message::{
     AppendResult, CheckpointId, ClusterMembers, ClusterMessage, Entry, EntryKind, LogPosition, PreVoteRefusal,
@@ -23,7 +23,7 @@ fn checkpoint(rng: &mut Rng) -> CheckpointId {
     CheckpointId { at: position(rng), bytes: number(rng), ..CheckpointId::default() }
 }
 
-/// Any message, with numbers that are small, huge, or in between.
+/// Generates a random message with small, huge and arbitrary numbers.
 pub fn message(rng: &mut Rng) -> ClusterMessage {
     let group = GroupId(rng.below(20) as u32 / 19);
     let (term, last) = (Term(number(rng)), position(rng));

@@ -1,21 +1,21 @@
-//! Faults by seed, then peace: whatever happens, nothing committed is lost or changed, and in the end everybody agrees.
-//! `CLUSTER_SEED` runs one history, `CLUSTER_SEEDS` says how many of them.
+//! Randomized tests: inject faults by seed, heal, and check that no committed entry was lost or changed and that all
+//! servers converge. `CLUSTER_SEED` selects a single seed, and `CLUSTER_SEEDS` sets the number of seeds.
 
 use super::harness::{Chances, Server, World, id};
 use crate::cluster::ReplicaRole;
 use crate::config::{Election, LeaderMode};
 use crate::types::{LogIndex, ServerId, Span};
 
-/// What goes wrong.
+/// The kinds of faults to inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Faults {
-    /// Processes, links and datagrams, and disks that are slow.
+    /// Process, link and datagram failures, and slow disks.
     Crashes,
-    /// Also: one server's disk loses entries and is replaced, and all logs are trimmed.
+    /// In addition, one server's disk loses entries and is replaced, and all logs are trimmed.
     Losses,
 }
 
-/// The disk of this server is the bad one.
+/// Injects a random disk fault on `victim`, or trims a random log.
 fn harm(world: &mut World, victim: ServerId) {
     match world.rng.below(5) {
         0 if world.is_up(victim) => world.kill(victim),
@@ -33,7 +33,7 @@ fn harm(world: &mut World, victim: ServerId) {
                 bad.push(if world.rng.chance(50) { near } else { any });
             }
             let says = world.rng.chance(50);
-            // Found at the next start, or when another server wants to read it.
+            // Otherwise it is found at the next start, or when the entry is read for a peer.
             let is_now = world.is_up(victim) && world.rng.chance(50);
             for &index in &bad {
                 world.damage(victim, LogIndex(index), says);
@@ -56,7 +56,7 @@ fn harm(world: &mut World, victim: ServerId) {
     }
 }
 
-/// One history of faults. What fails names the seed.
+/// Runs one randomized simulation.
 fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
     let leader = if seed.is_multiple_of(2) { LeaderMode::Preferred } else { LeaderMode::Sticky };
     let mut world = World::formed(servers, election, leader, seed);
@@ -124,11 +124,11 @@ fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
         }
     }
     world.run_ms(6000);
-    let leader = world.leader().unwrap_or_else(|| panic!("no leader after peace: {:#?}", world.tail()));
+    let leader = world.leader().unwrap_or_else(|| panic!("no leader after healing: {:#?}", world.tail()));
     let last = world.propose(leader, "peace");
     world.run_ms(1000);
     let Some(last) = last.filter(|last| world.committed.contains_key(last)) else {
-        panic!("nothing is committed after peace: {:#?}", world.tail());
+        panic!("nothing was committed after healing: {:#?}", world.tail());
     };
     for server in world.ids() {
         assert_eq!(world.cluster(server).leader(), Some(leader), "{:#?}", world.tail());
@@ -138,7 +138,14 @@ fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
         assert_eq!(world.applied(server), world.cluster(server).commit());
     }
     world.check_same_logs();
-    let wrong = ["differ", "claims", "the disk has lost something", "makes no sense", "another cluster"];
+    let wrong = [
+        "differ",
+        "another cluster",
+        "claims",
+        "acknowledged entries that",
+        "the disk has lost data",
+        "sent an invalid",
+    ];
     for (at, event) in world.events.iter().enumerate() {
         let is_wrong = wrong.iter().any(|wrong| event.3.contains(wrong));
         assert!(
@@ -151,16 +158,16 @@ fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
         );
     }
     if leader != id(servers) {
-        assert_ne!(seed % 2, 0, "with datagrams, the preferred server leads in the end: {:#?}", world.tail());
+        assert_ne!(seed % 2, 0, "in preferred mode, the highest server must end up as leader: {:#?}", world.tail());
     }
 }
 
-/// What the process does that is told that its directory's word doesn't count any more.
+/// Restarts servers that requested quarantine with an empty data directory, as the real process does.
 fn begin_anew(world: &mut World, victim: ServerId) {
     let renounced = |(&server, it): (&ServerId, &Server)| it.renounced.is_some().then_some(server);
     let renounced: Vec<_> = world.servers.iter().filter_map(renounced).collect();
     for server in renounced {
-        assert_eq!(server, victim, "nothing was lost there: {:#?}", world.tail());
+        assert_eq!(server, victim, "quarantine was requested on a healthy disk: {:#?}", world.tail());
         if world.is_up(server) {
             world.kill(server);
         }
@@ -182,10 +189,10 @@ fn histories(servers: usize, election: Election, faults: Faults, seeds: std::ops
     }
 }
 
-/// Each found a fault of the code: appends none of which could be told to agree with a log that has unreadable entries, sent again for
-/// ever; a heartbeat of a former directory that kept its server from leading.
+/// Each seed exposed a bug: appends that could not be matched against a log with unreadable entries were resent
+/// forever, and a heartbeat from an old data directory prevented its server from leading.
 #[test]
-fn histories_that_once_failed_end_well() {
+fn regression_seeds_pass() {
     for (servers, election, seed) in
         [(3, Election::Lcr, 511), (3, Election::Lcr, 774), (3, Election::Highest, 782), (5, Election::Highest, 922)]
     {
@@ -194,41 +201,41 @@ fn histories_that_once_failed_end_well() {
 }
 
 #[test]
-fn nothing_committed_is_lost_by_one_server() {
+fn one_server_loses_no_committed_entries() {
     histories(1, Election::Highest, Faults::Crashes, 0..4);
 }
 
 #[test]
-fn nothing_committed_is_lost_by_three_servers() {
+fn three_servers_lose_no_committed_entries() {
     histories(3, Election::Highest, Faults::Crashes, 0..24);
 }
 
 #[test]
-fn nothing_committed_is_lost_by_three_servers_with_a_ring_election() {
+fn three_servers_with_ring_election_lose_no_committed_entries() {
     histories(3, Election::Lcr, Faults::Crashes, 100..116);
 }
 
 #[test]
-fn nothing_committed_is_lost_by_five_servers() {
+fn five_servers_lose_no_committed_entries() {
     histories(5, Election::Highest, Faults::Crashes, 200..212);
 }
 
 #[test]
-fn nothing_committed_is_lost_by_five_servers_with_a_ring_election() {
+fn five_servers_with_ring_election_lose_no_committed_entries() {
     histories(5, Election::Lcr, Faults::Crashes, 300..308);
 }
 
 #[test]
-fn a_disk_that_loses_entries_or_everything_costs_three_servers_nothing() {
+fn three_servers_tolerate_one_faulty_disk() {
     histories(3, Election::Highest, Faults::Losses, 400..424);
 }
 
 #[test]
-fn a_disk_that_loses_entries_or_everything_costs_three_servers_nothing_with_a_ring_election() {
+fn three_servers_with_ring_election_tolerate_one_faulty_disk() {
     histories(3, Election::Lcr, Faults::Losses, 500..512);
 }
 
 #[test]
-fn a_disk_that_loses_entries_or_everything_costs_five_servers_nothing() {
+fn five_servers_tolerate_one_faulty_disk() {
     histories(5, Election::Highest, Faults::Losses, 600..612);
 }

@@ -1,4 +1,4 @@
-//! Disks that lose something, one promise at a time: entries, the whole, or the end of a log; and logs that begin later.
+//! Recovery from lost entries, lost disks and lost log tails, and replication from trimmed logs.
 
 use super::harness::{World, id};
 use crate::cluster::ReplicaRole;
@@ -12,7 +12,7 @@ pub(super) fn settled(servers: usize, seed: u64) -> World {
 
 pub(super) fn say(world: &mut World, count: usize) {
     for n in 0..count {
-        let leader = world.leader().expect("somebody leads");
+        let leader = world.leader().expect("there is a leader");
         world.propose(leader, &format!("{n}"));
         world.run_ms(2);
     }
@@ -25,7 +25,7 @@ fn is_whole(world: &World, server: ServerId) -> bool {
 }
 
 #[test]
-fn what_a_disk_has_lost_is_fetched_from_the_others_and_written_again() {
+fn unreadable_entries_are_fetched_from_peers_and_rewritten() {
     for seed in 0..10 {
         let mut world = settled(3, seed);
         say(&mut world, 60);
@@ -36,22 +36,22 @@ fn what_a_disk_has_lost_is_fetched_from_the_others_and_written_again() {
         world.start(id(1));
         assert_eq!(world.cluster(id(1)).holes(), 5);
         assert_eq!(world.cluster(id(1)).first_hole(), Some(LogIndex(5)));
-        assert_eq!(world.cluster(id(1)).durable(), LogIndex(4), "nothing behind it counts");
+        assert_eq!(world.cluster(id(1)).durable(), LogIndex(4), "entries after a hole must not count as durable");
         assert!(world.cluster(id(1)).is_repairing());
         world.run_ms(2000);
         assert!(is_whole(&world, id(1)), "seed {seed}: {:#?}", world.tail());
-        assert!(world.said("5 entries of the log can't be read (from 5 to 60)"));
-        assert!(world.said("all entries of the log can be read again"));
+        assert!(world.said("5 log entries between 5 and 60 are unreadable"));
+        assert!(world.said("log repair complete"));
         assert!(!world.cluster(id(1)).is_repairing());
         world.check_same_logs();
     }
 }
 
 #[test]
-fn a_server_with_holes_neither_stands_nor_is_handed_the_lead() {
+fn server_with_holes_neither_campaigns_nor_receives_leadership() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 40);
     say(&mut world, 30);
-    // The others have lost it too, and don't know yet.
+    // The other servers have lost the entry too, but have not noticed yet.
     for n in [1, 2, 3] {
         world.damage(id(n), LogIndex(9), true);
         world.act(id(n), |cluster, _| cluster.log.forget(LogIndex(20)));
@@ -60,22 +60,22 @@ fn a_server_with_holes_neither_stands_nor_is_handed_the_lead() {
     world.run_until(1000, |world| world.leader() == Some(id(2)));
     world.start(id(3));
     world.run_ms(6000);
-    assert_eq!(world.leader(), Some(id(2)), "s3 would be the preferred one");
-    assert!(!world.cluster(id(3)).could_lead(), "which heartbeats tell the others");
-    assert!(world.said("entry 9 of the log can't be read, and no server that is there has it"));
+    assert_eq!(world.leader(), Some(id(2)), "s3 is preferred but has a hole");
+    assert!(!world.cluster(id(3)).could_lead(), "its heartbeats must report that it cannot lead");
+    assert!(world.said("log entry 9 is unreadable, and no connected server has it"));
     world.kill(id(2));
     world.run_ms(10_000);
-    assert_eq!(world.leader(), None, "it has been found out that s1 can't read it either");
+    assert_eq!(world.leader(), None, "s1 has discovered that it cannot read the entry either");
 }
 
 #[test]
-fn a_leader_with_a_hole_stays_and_counts_only_the_others() {
+fn leader_with_a_hole_stays_leader_and_counts_only_followers() {
     let mut world = settled(3, 41);
     say(&mut world, 30);
     let term = world.cluster(id(3)).term();
     world.damage(id(3), LogIndex(9), true);
     let nowhere = crate::cluster::message::Hole { index: LogIndex(9), term: None };
-    // As after a long time: it is in nobody's memory.
+    // Evict the entry from every cache, as happens over time.
     for n in [1, 2, 3] {
         world.act(id(n), |cluster, _| cluster.log.forget(LogIndex(20)));
     }
@@ -93,7 +93,7 @@ fn a_leader_with_a_hole_stays_and_counts_only_the_others() {
 }
 
 #[test]
-fn what_is_still_in_memory_is_written_again_at_once() {
+fn cached_entry_is_rewritten_immediately() {
     let mut world = World::formed(1, Election::Highest, LeaderMode::Sticky, 42);
     say(&mut world, 20);
     world.damage(id(1), LogIndex(9), false);
@@ -105,7 +105,7 @@ fn what_is_still_in_memory_is_written_again_at_once() {
 }
 
 #[test]
-fn a_hole_that_is_not_known_to_be_committed_comes_from_the_leader() {
+fn uncommitted_hole_is_repaired_by_the_leader() {
     for (seed, says) in [(43, true), (44, false)] {
         let mut world = settled(3, seed);
         say(&mut world, 20);
@@ -113,7 +113,7 @@ fn a_hole_that_is_not_known_to_be_committed_comes_from_the_leader() {
         let end = world.servers[&id(1)].disk.last().index;
         world.damage(id(1), LogIndex(end.0 - 3), says);
         world.damage(id(1), LogIndex(end.0 - 1), says);
-        // It had heard of nothing.
+        // The server never learned that these entries were committed.
         world.servers.get_mut(&id(1)).unwrap().disk.state.commit = LogIndex(2);
         world.start(id(1));
         world.run_ms(3000);
@@ -123,7 +123,7 @@ fn a_hole_that_is_not_known_to_be_committed_comes_from_the_leader() {
 }
 
 #[test]
-fn alone_with_a_hole_nothing_is_pretended() {
+fn single_server_with_a_hole_reports_it_and_does_not_lead() {
     let mut world = World::formed(1, Election::Highest, LeaderMode::Sticky, 45);
     say(&mut world, 20);
     world.kill(id(1));
@@ -132,13 +132,13 @@ fn alone_with_a_hole_nothing_is_pretended() {
     world.run_ms(10_000);
     assert_eq!(world.leader(), None);
     assert_eq!(world.cluster(id(1)).durable(), LogIndex(8));
-    let told = "entry 9 of the log can't be read, and there is no other server to ask";
+    let told = "log entry 9 is unreadable, and there is no other server to fetch from";
     assert!(world.said(told), "{:#?}", world.tail());
-    assert!(!world.said("the others are asked") && !world.said("no server that is there"));
+    assert!(!world.said("fetching the missing data") && !world.said("no connected server has it"));
 }
 
 #[test]
-fn a_disk_that_forgot_what_it_had_acknowledged_is_told_so() {
+fn follower_that_lost_acknowledged_entries_is_quarantined() {
     for seed in 0..10 {
         let mut world = settled(3, 52 + seed);
         say(&mut world, 30);
@@ -150,9 +150,9 @@ fn a_disk_that_forgot_what_it_had_acknowledged_is_told_so() {
         world.start(id(1));
         world.run_ms(1000);
         let said = world.servers[&id(1)].renounced.clone();
-        assert!(said.is_some_and(|text| text.contains("the disk has lost something")), "{:#?}", world.tail());
+        assert!(said.is_some_and(|text| text.contains("the disk has lost data")), "{:#?}", world.tail());
         assert!(world.said("the log of s1 ends at"));
-        // It doesn't count until it has begun anew.
+        // It does not count toward a quorum until it restarts with an empty directory.
         world.kill(id(2));
         let index = world.propose(id(3), "alone").unwrap();
         world.run_ms(300);
@@ -167,7 +167,7 @@ fn a_disk_that_forgot_what_it_had_acknowledged_is_told_so() {
 }
 
 #[test]
-fn a_restart_or_a_reset_link_is_no_loss() {
+fn restart_or_link_reset_is_not_mistaken_for_data_loss() {
     let mut world = settled(3, 62);
     for n in 0..40 {
         world.propose(id(3), "x");
@@ -183,11 +183,11 @@ fn a_restart_or_a_reset_link_is_no_loss() {
         world.run_ms(n * 7 % 300);
     }
     world.run_ms(1000);
-    assert!(!world.said("its disk has lost something"), "{:#?}", world.tail());
+    assert!(!world.said("its disk has lost data"), "{:#?}", world.tail());
 }
 
 #[test]
-fn a_server_far_behind_gets_the_checkpoint_and_then_the_log() {
+fn lagging_server_receives_the_checkpoint_and_then_the_log() {
     for seed in 0..10 {
         let mut world = settled(3, 63 + seed);
         world.kill(id(1));
@@ -200,7 +200,7 @@ fn a_server_far_behind_gets_the_checkpoint_and_then_the_log() {
         }
         world.start(id(1));
         world.run_ms(200);
-        // What has arrived isn't sent again, whoever leads.
+        // Received chunks are not resent, even after a leader change.
         world.reset(id(1), id(3));
         if seed % 3 == 0 {
             world.kill(id(3));
@@ -213,7 +213,7 @@ fn a_server_far_behind_gets_the_checkpoint_and_then_the_log() {
         assert_eq!(world.cluster(id(1)).role(), ReplicaRole::Follower, "{:#?}", world.tail());
         assert_eq!(world.applied(id(1)), world.cluster(world.leader().unwrap()).commit());
         world.check_same_logs();
-        // It stands on its own feet afterwards.
+        // The server can restart from the installed checkpoint.
         world.kill(id(1));
         world.start(id(1));
         say(&mut world, 5);
@@ -223,7 +223,7 @@ fn a_server_far_behind_gets_the_checkpoint_and_then_the_log() {
 }
 
 #[test]
-fn a_leader_without_a_checkpoint_says_so_and_goes_on_when_it_has_one() {
+fn leader_reports_a_missing_checkpoint_and_resumes_once_it_exists() {
     let mut world = settled(3, 73);
     world.kill(id(1));
     say(&mut world, 40);
@@ -233,15 +233,15 @@ fn a_leader_without_a_checkpoint_says_so_and_goes_on_when_it_has_one() {
     let kept = world.servers.get_mut(&id(3)).unwrap().disk.checkpoint.take();
     world.start(id(1));
     world.run_ms(2500);
-    assert!(world.said("there is no checkpoint to send it"));
-    assert_eq!(world.cluster(id(1)).leader(), Some(id(3)), "it stays loyal meanwhile");
+    assert!(world.said("there is no checkpoint to send"));
+    assert_eq!(world.cluster(id(1)).leader(), Some(id(3)), "the follower must keep its leader in the meantime");
     world.servers.get_mut(&id(3)).unwrap().disk.checkpoint = kept;
     world.run_ms(3000);
     assert_eq!(world.cluster(id(1)).last(), world.cluster(id(3)).last());
 }
 
 #[test]
-fn a_hole_that_nobody_keeps_is_covered_by_a_checkpoint() {
+fn hole_trimmed_on_all_peers_is_replaced_by_a_checkpoint() {
     let mut world = settled(3, 74);
     say(&mut world, 10);
     world.kill(id(1));
@@ -258,7 +258,7 @@ fn a_hole_that_nobody_keeps_is_covered_by_a_checkpoint() {
 }
 
 #[test]
-fn a_leader_with_a_hole_that_nobody_keeps_hands_over_and_begins_anew() {
+fn leader_with_an_unrecoverable_hole_transfers_leadership_and_is_quarantined() {
     let mut world = settled(3, 77);
     say(&mut world, 50);
     for n in [1, 2] {
@@ -272,21 +272,21 @@ fn a_leader_with_a_hole_that_nobody_keeps_hands_over_and_begins_anew() {
     let rests = world.cluster(id(3)).repair.deadline();
     say(&mut world, 9);
     let repair = &world.cluster(id(3)).repair;
-    assert_eq!(repair.deadline(), rests, "another commit brings nobody who has it");
+    assert_eq!(repair.deadline(), rests, "a new commit must not restart the fetch round");
     for _ in 0..200 {
         world.propose(id(3), &"long".repeat(200));
         world.run_ms(2);
     }
     let first = world.cluster(id(3)).log.first();
-    assert!(first > LogIndex(100), "what is behind the hole leaves the memory");
+    assert!(first > LogIndex(100), "entries after the hole must be evicted from memory");
     world.run_ms(6_000);
-    assert!(world.said("hands the lead over to s2: it can't read entries"), "{:#?}", world.tail());
+    assert!(world.said("is transferring leadership to s2: it has unreadable log entries"), "{:#?}", world.tail());
     assert_eq!(world.leader(), Some(id(2)));
     assert!(world.servers[&id(3)].renounced.is_some(), "{:#?}", world.tail());
 }
 
 #[test]
-fn who_finds_a_hole_while_standing_stands_no_more() {
+fn candidate_that_finds_a_hole_stops_campaigning() {
     let mut world = settled(3, 78);
     say(&mut world, 30);
     world.kill(id(2));
@@ -306,7 +306,7 @@ fn who_finds_a_hole_while_standing_stands_no_more() {
 }
 
 #[test]
-fn holes_in_what_is_not_kept_any_more_are_forgotten() {
+fn holes_in_trimmed_entries_are_forgotten() {
     let mut world = settled(1, 75);
     say(&mut world, 30);
     let hole = crate::cluster::message::Hole { index: LogIndex(9), term: None };
@@ -321,7 +321,7 @@ fn holes_in_what_is_not_kept_any_more_are_forgotten() {
 }
 
 #[test]
-fn a_commit_that_another_knows_is_known_here_if_it_is_the_same_entry() {
+fn commit_index_is_learned_from_a_peer_with_the_same_entry() {
     let mut world = settled(3, 76);
     say(&mut world, 20);
     let commit = world.cluster(id(3)).commit();
@@ -337,16 +337,16 @@ fn a_commit_that_another_knows_is_known_here_if_it_is_the_same_entry() {
 }
 
 #[test]
-fn states_agree_as_far_as_a_majority_says_so() {
+fn digest_agreement_requires_a_majority() {
     let mut world = settled(3, 77);
     let agreed = |world: &World| world.cluster(id(3)).agreed();
     assert_eq!(agreed(&world), LogIndex(0));
     world.act(id(3), |cluster, _| cluster.digest(LogIndex(1024), 7));
     world.run_ms(300);
-    assert_eq!(agreed(&world), LogIndex(0), "its own word is no majority");
+    assert_eq!(agreed(&world), LogIndex(0), "the local digest alone is not a majority");
     world.act(id(2), |cluster, _| cluster.digest(LogIndex(1024), 8));
     world.run_ms(300);
-    assert_eq!(agreed(&world), LogIndex(0), "nor is another opinion");
+    assert_eq!(agreed(&world), LogIndex(0), "a different digest must not count");
     world.act(id(1), |cluster, _| cluster.digest(LogIndex(1024), 7));
     world.run_ms(300);
     assert_eq!(agreed(&world), LogIndex(1024));

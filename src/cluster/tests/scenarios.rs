@@ -1,4 +1,4 @@
-//! One promise at a time.
+//! Scenario tests, each of which checks one guarantee.
 
 use super::disk::config;
 use super::harness::{World, id};
@@ -7,21 +7,22 @@ use crate::config::{Election, LeaderMode};
 use crate::types::{Level, LogIndex, ServerId, Span, Tick};
 
 #[test]
-fn a_killed_leader_is_replaced_by_the_highest_without_waiting() {
+fn killed_leader_is_replaced_immediately_by_the_highest_server() {
     for election in [Election::Highest, Election::Lcr] {
         for seed in 0..20 {
             let mut world = World::settled(5, election, LeaderMode::Preferred, seed);
             world.kill(id(5));
             let took = world.run_until(1000, |world| world.leader().is_some());
             assert_eq!(world.leader(), Some(id(4)), "seed {seed}: {:#?}", world.events);
-            // Not a heartbeat, let alone a time-out: resets, one round trip each for the pre-vote and the vote, two syncs.
+            // Failover waits for no heartbeat or timeout: only link resets, one round trip each for the pre-vote and
+            // the vote, and two syncs.
             assert!(took < Span::from_ms(50), "{election:?}, seed {seed}: {took:?} {:#?}", world.tail());
         }
     }
 }
 
 #[test]
-fn a_killed_leader_is_replaced_in_mid_stream() {
+fn killed_leader_is_replaced_under_load() {
     for seed in 0..20 {
         let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, seed);
         for n in 0..50 {
@@ -35,7 +36,7 @@ fn a_killed_leader_is_replaced_in_mid_stream() {
 }
 
 #[test]
-fn a_hung_leader_is_replaced_and_steps_down_when_it_wakes() {
+fn hung_leader_is_replaced_and_steps_down_on_resuming() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 4);
     world.hang(id(3), Span::from_ms(3000));
     let took = world.run_until(2000, |world| world.leader() == Some(id(2)));
@@ -46,26 +47,26 @@ fn a_hung_leader_is_replaced_and_steps_down_when_it_wakes() {
 }
 
 #[test]
-fn a_hung_leader_answers_no_read_from_the_past() {
+fn hung_leader_serves_no_stale_reads() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 5);
     world.hang(id(3), Span::from_ms(2000));
     world.run_until(2000, |world| world.leader() == Some(id(2)));
     world.run_ms(100);
     assert!(world.propose(id(2), "new").is_some());
     world.run_ms(100);
-    // It wakes, and is asked before it has read what waits for it. The harness checks each answer against what was
-    // committed when it was asked.
+    // The old leader resumes and gets a read before it processes its queued messages. The harness checks each result
+    // against what was committed when the read started.
     world.hang(id(3), Span(0));
     assert_eq!(world.cluster(id(3)).role(), ReplicaRole::Leader);
     let before = world.servers[&id(3)].reads_done;
     world.read(id(3));
     world.run_ms(2000);
     assert_eq!(world.cluster(id(3)).leader(), Some(id(2)));
-    assert_eq!(world.servers[&id(3)].reads_done, before + 1, "the new leader answers it");
+    assert_eq!(world.servers[&id(3)].reads_done, before + 1, "the new leader must complete the read");
 }
 
 #[test]
-fn a_leader_that_was_cut_off_steps_down_and_reads_there_end_without_an_answer() {
+fn partitioned_leader_steps_down_and_its_reads_time_out() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 6);
     world.cut(id(3), id(1));
     world.cut(id(3), id(2));
@@ -80,7 +81,7 @@ fn a_leader_that_was_cut_off_steps_down_and_reads_there_end_without_an_answer() 
 }
 
 #[test]
-fn a_partial_partition_keeps_a_stable_leader() {
+fn partial_partition_keeps_a_stable_leader() {
     for (leader, other) in [(id(3), id(2)), (id(3), id(1))] {
         let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 7);
         let term = world.cluster(id(3)).term();
@@ -89,7 +90,7 @@ fn a_partial_partition_keeps_a_stable_leader() {
         world.reset(leader, other);
         world.run_ms(10_000);
         assert_eq!(world.leader(), Some(id(3)));
-        assert_eq!(world.cluster(id(3)).term(), term, "nobody disturbs a leader that a majority hears");
+        assert_eq!(world.cluster(id(3)).term(), term, "a leader in contact with a quorum must not be disrupted");
         world.propose(id(3), "still here").unwrap();
         world.run_ms(100);
         world.heal();
@@ -99,24 +100,24 @@ fn a_partial_partition_keeps_a_stable_leader() {
 }
 
 #[test]
-fn the_only_server_that_sees_both_others_leads_in_the_end() {
+fn server_connected_to_both_peers_remains_leader() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 8);
     world.kill(id(3));
     world.run_until(1000, |world| world.leader() == Some(id(2)));
     world.cut(id(3), id(2));
     world.start(id(3));
     world.run_ms(5000);
-    assert_eq!(world.leader(), Some(id(2)), "a server without a link to the leader isn't handed the lead");
+    assert_eq!(world.leader(), Some(id(2)), "leadership must not move to a server with no link to the leader");
     let term = world.cluster(id(2)).term();
     world.run_ms(5000);
     assert_eq!(world.cluster(id(2)).term(), term);
 }
 
 #[test]
-fn the_preferred_server_is_not_given_the_lead_while_others_do_not_reach_it() {
+fn leadership_is_not_transferred_to_a_partly_unreachable_server() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 7);
     world.cut(id(3), id(2));
-    // So that it doesn't stand before the one that is handed the lead has it.
+    // Pause s2 so that it does not campaign before the transfer completes.
     world.hang(id(2), Span::from_ms(1000));
     world.act(id(3), |cluster, now| cluster.stop(now));
     world.run_until(3000, |world| world.leader() == Some(id(1)));
@@ -131,7 +132,7 @@ fn the_preferred_server_is_not_given_the_lead_while_others_do_not_reach_it() {
 }
 
 #[test]
-fn the_preferred_server_gets_the_lead_back_and_nothing_is_lost() {
+fn preferred_server_regains_leadership_without_losing_entries() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 9);
     world.kill(id(3));
     world.run_until(1000, |world| world.leader() == Some(id(2)));
@@ -143,13 +144,19 @@ fn the_preferred_server_gets_the_lead_back_and_nothing_is_lost() {
         sent.extend(world.propose(id(2), "on the way"));
         world.run_ms(1);
     }
-    assert!(world.now.since(begin) >= Span::from_ms(2000), "not before it has been back for 2 s");
+    assert!(
+        world.now.since(begin) >= Span::from_ms(2000),
+        "the transfer must wait until the server has been back for 2 s"
+    );
     world.run_ms(100);
-    assert!(sent.iter().all(|index| world.committed.contains_key(index)), "what was proposed before is committed");
+    assert!(
+        sent.iter().all(|index| world.committed.contains_key(index)),
+        "entries proposed before the transfer must be committed"
+    );
 }
 
 #[test]
-fn a_sticky_leader_stays() {
+fn sticky_leader_keeps_leadership() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 10);
     world.kill(id(3));
     world.run_until(1000, |world| world.leader() == Some(id(2)));
@@ -159,7 +166,7 @@ fn a_sticky_leader_stays() {
 }
 
 #[test]
-fn a_leader_that_stops_hands_over_first() {
+fn leader_transfers_leadership_before_shutting_down() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 11);
     world.act(id(3), |cluster, now| cluster.stop(now));
     assert!(!world.act(id(3), |cluster, now| cluster.stopped(now)).unwrap());
@@ -168,11 +175,11 @@ fn a_leader_that_stops_hands_over_first() {
     world.run_ms(5);
     assert!(world.act(id(3), |cluster, now| cluster.stopped(now)).unwrap());
     world.run_ms(5000);
-    assert_eq!(world.leader(), Some(id(2)), "a server that stops isn't handed the lead");
+    assert_eq!(world.leader(), Some(id(2)), "leadership must not move to a server that is shutting down");
 }
 
 #[test]
-fn a_stalled_disk_deposes_only_its_own_leader() {
+fn leader_steps_down_only_for_its_own_stalled_disk() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 12);
     let term = world.cluster(id(3)).term();
     world.stall(id(2), Span::from_ms(3000));
@@ -184,18 +191,18 @@ fn a_stalled_disk_deposes_only_its_own_leader() {
     world.propose(id(3), "slower");
     world.run_ms(2000);
     assert_eq!(world.leader(), Some(id(2)));
-    assert!(world.said("its disk hasn't answered"));
+    assert!(world.said("its disk has been stalled"));
 }
 
 #[test]
-fn formation_needs_all_servers() {
+fn bootstrap_needs_all_servers() {
     for election in [Election::Highest, Election::Lcr] {
         let mut world = World::new(config(3, election, LeaderMode::Sticky), 3);
         world.start(id(3));
         world.start(id(2));
         world.run_ms(10_000);
         assert!(!world.cluster(id(3)).formed() && !world.cluster(id(2)).formed());
-        assert!(world.said("the first start waits for s1"));
+        assert!(world.said("cluster bootstrap is waiting for s1"));
         world.start(id(1));
         world.run_until(1000, |world| world.leader().is_some());
         assert_eq!(world.leader(), Some(id(3)), "{:#?}", world.events);
@@ -203,7 +210,7 @@ fn formation_needs_all_servers() {
 }
 
 #[test]
-fn a_cluster_forms_and_elects_without_datagrams() {
+fn cluster_forms_and_elects_without_datagrams() {
     let mut world = World::new(config(3, Election::Highest, LeaderMode::Sticky), 3);
     world.chances.lose_datagram = 100;
     (1..=3).for_each(|n| world.start(id(n)));
@@ -211,7 +218,7 @@ fn a_cluster_forms_and_elects_without_datagrams() {
 }
 
 #[test]
-fn a_server_that_lost_its_disk_has_no_vote_and_forms_nothing() {
+fn server_that_lost_its_disk_cannot_vote_or_bootstrap() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 13);
     world.kill(id(1));
     world.replace_disk(id(1));
@@ -223,25 +230,25 @@ fn a_server_that_lost_its_disk_has_no_vote_and_forms_nothing() {
     let commit = world.cluster(id(3)).commit();
     world.propose(id(3), "not committed");
     world.run_ms(100);
-    // What becomes durable here counts what is known of the others once more.
+    // Another locally durable entry makes the leader recompute the commit index.
     world.propose(id(3), "nor this");
     world.run_ms(3000);
-    assert!(world.leader().is_none(), "one member and a stranger are no majority");
-    assert_eq!(world.cluster(id(3)).commit(), commit, "a stranger's disk doesn't count");
+    assert!(world.leader().is_none(), "one member and one learner are not a quorum");
+    assert_eq!(world.cluster(id(3)).commit(), commit, "a learner's disk must not count toward a commit");
     assert!(world.said("new data directory"));
 }
 
 #[test]
-fn another_set_of_servers_is_refused_by_name() {
+fn changed_server_list_is_rejected_with_the_server_name() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 14);
     world.kill(id(1));
     world.config = config(5, Election::Highest, LeaderMode::Sticky).into();
     let error = world.try_start(id(1)).unwrap_err();
-    assert!(error.contains("s4 is in the configuration and not a member"), "{error}");
+    assert!(error.contains("s4 is in the configuration but is not a member"), "{error}");
 }
 
 #[test]
-fn states_that_differ_are_reported_once() {
+fn digest_mismatch_is_reported_once() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 15);
     world.act(id(1), |cluster, _| cluster.digest(LogIndex(1024), 7));
     world.run_ms(300);
@@ -259,7 +266,7 @@ fn states_that_differ_are_reported_once() {
 }
 
 #[test]
-fn the_tokens_of_a_ring_election_go_from_neighbour_to_neighbour() {
+fn ring_election_tokens_pass_between_neighbors() {
     let mut world = World::settled(4, Election::Lcr, LeaderMode::Sticky, 16);
     world.events.clear();
     world.kill(id(4));
@@ -274,19 +281,19 @@ fn the_tokens_of_a_ring_election_go_from_neighbour_to_neighbour() {
         })
     };
     assert!(hop(3, 1, 1) && hop(3, 2, 2) && hop(3, 3, 3), "{:#?}", world.events);
-    assert!(world.said("the token of s3 is back"));
-    assert!(!hop(1, 2, 3), "s2 doesn't pass on a token that is worse than its own");
+    assert!(world.said("token of s3 has returned"));
+    assert!(!hop(1, 2, 3), "s2 must not forward a token that is worse than its own");
 }
 
 #[test]
-fn a_follower_far_behind_is_fed_from_the_disk() {
+fn lagging_follower_is_served_from_disk() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 17);
     world.kill(id(1));
     for _ in 0..200 {
         world.propose(id(3), "while it was away");
         world.run_ms(1);
     }
-    // Its cache is empty after a restart, so everything has to be read.
+    // The leader's cache is empty after a restart, so every entry must be read from disk.
     world.run_ms(100);
     for n in [3, 2] {
         world.kill(id(n));
@@ -299,7 +306,7 @@ fn a_follower_far_behind_is_fed_from_the_disk() {
 }
 
 #[test]
-fn one_server_alone_forms_elects_and_commits() {
+fn single_server_forms_elects_and_commits() {
     let mut world = World::new(config(1, Election::Lcr, LeaderMode::Preferred), 18);
     world.start(id(1));
     let took = world.run_until(1000, |world| world.leader().is_some());
@@ -313,7 +320,7 @@ fn one_server_alone_forms_elects_and_commits() {
 }
 
 #[test]
-fn a_leader_without_room_hands_over_and_leads_again_with_it() {
+fn leader_low_on_disk_space_transfers_leadership_and_regains_it_later() {
     let mut world = World::formed(3, Election::Highest, LeaderMode::Preferred, 3);
     let (high, next) = (id(3), id(2));
     world.run_until(3_000, |world| world.leader() == Some(high));
@@ -322,17 +329,17 @@ fn a_leader_without_room_hands_over_and_leads_again_with_it() {
     world.act(high, |cluster, now| cluster.set_room(now, false));
     world.run_until(5_000, |world| world.leader() == Some(next));
     assert_eq!(world.leader(), Some(next));
-    // In one step: nobody had to be suspected.
+    // A single election was enough, with no failure detection involved.
     assert_eq!(world.cluster(next).term(), term.next());
     world.run_ms(10_000);
-    assert_eq!(world.leader(), Some(next), "without room it isn't preferred");
+    assert_eq!(world.leader(), Some(next), "a server that is low on disk space must not be preferred");
     world.act(high, |cluster, now| cluster.set_room(now, true));
     world.run_until(10_000, |world| world.leader() == Some(high));
     assert_eq!(world.leader(), Some(high));
 }
 
 #[test]
-fn a_leader_goes_on_when_nobody_has_room() {
+fn leader_stays_if_all_servers_are_low_on_disk_space() {
     let mut world = World::formed(3, Election::Highest, LeaderMode::Preferred, 4);
     world.run_until(3_000, |world| world.leader().is_some());
     let leader = world.leader().expect("a leader");
@@ -342,14 +349,14 @@ fn a_leader_goes_on_when_nobody_has_room() {
     let term = world.cluster(leader).term();
     world.run_ms(10_000);
     assert_eq!((world.leader(), world.cluster(leader).term()), (Some(leader), term));
-    // And one that fails is replaced all the same.
+    // A failed leader is still replaced.
     world.kill(leader);
     world.run_until(10_000, |world| world.leader().is_some_and(|other| other != leader));
     assert!(world.leader().is_some_and(|other| other != leader));
 }
 
 #[test]
-fn a_server_that_applies_nothing_leads_no_longer_than_another_lacks_its_entries() {
+fn server_that_cannot_apply_leads_only_until_another_has_caught_up() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 19);
     world.act(id(2), |cluster, now| cluster.set_fit(now, false));
     world.kill(id(1));
@@ -366,9 +373,9 @@ fn a_server_that_applies_nothing_leads_no_longer_than_another_lacks_its_entries(
 }
 
 #[test]
-fn a_server_that_does_not_take_the_lead_is_asked_more_and_more_rarely() {
+fn failed_leadership_transfers_back_off() {
     let mut world = World::new(config(3, Election::Highest, LeaderMode::Preferred), 20);
-    // Nobody hears that the highest has no room.
+    // The other servers never learn that the highest one is low on disk space.
     world.chances.lose_datagram = 100;
     (1..=3).for_each(|n| world.start(id(n)));
     world.run_until(5_000, |world| world.leader() == Some(id(3)));
@@ -378,7 +385,7 @@ fn a_server_that_does_not_take_the_lead_is_asked_more_and_more_rarely() {
     let mut vain = || {
         world.run_ms(30_000);
         let events = std::mem::take(&mut world.events);
-        let is_vain = |text: &str| text.contains("s3 didn't take the lead in time");
+        let is_vain = |text: &str| text.contains("leadership transfer to s3 timed out");
         events.iter().filter(|(_, _, _, text)| is_vain(text)).count()
     };
     let (first, second) = (vain(), vain());
@@ -386,12 +393,12 @@ fn a_server_that_does_not_take_the_lead_is_asked_more_and_more_rarely() {
 }
 
 #[test]
-fn a_leader_that_somebody_chose_stays_for_a_minute() {
+fn manually_chosen_leader_stays_for_a_minute() {
     for seed in 0..20 {
         let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, seed);
         let begun = |world: &mut World| world.act(id(3), |cluster, now| cluster.hand_over(now, id(1), "ann asked"));
         assert_eq!(begun(&mut world), Some(true));
-        assert_eq!(begun(&mut world), Some(false), "it is under way");
+        assert_eq!(begun(&mut world), Some(false), "a transfer is already in progress");
         let took = world.run_until(1_000, |world| world.leader() == Some(id(1)));
         assert!(took < Span::from_ms(100), "seed {seed}: {took:?}");
         world.run_ms(50_000);

@@ -1,4 +1,4 @@
-//! What the servers of the test world want done: frames, datagrams, records, reads and checkpoints, each with its delay.
+//! Executes the outputs of the simulated servers, each with a delay: frames, datagrams, records, reads and checkpoints.
 
 use super::disk::Checkpoint;
 use super::harness::{Happening, World, pair};
@@ -30,10 +30,13 @@ impl World {
                 }
                 ClusterOutput::ReadDone { token, index } => {
                     let it = self.servers.get_mut(&server).unwrap();
-                    let asked = it.reads.remove(&token).expect("a read is answered once");
+                    let asked = it.reads.remove(&token).expect("a read completes only once");
                     if let Some(index) = index {
                         it.reads_done += 1;
-                        assert!(index >= asked, "{server} answers {index} from the past, {asked} was committed");
+                        assert!(
+                            index >= asked,
+                            "{server} returned stale read index {index}, but {asked} was already committed"
+                        );
                     }
                 }
                 ClusterOutput::LeaderChanged => {}
@@ -45,7 +48,7 @@ impl World {
                     {
                         self.handed_out.push(found.clone());
                     }
-                    // Small pieces, so that a transfer takes several.
+                    // Use small chunks so that a transfer needs several.
                     let piece = |found: &Checkpoint| {
                         let rest = &found.bytes[(offset as usize).min(found.bytes.len())..];
                         (found.id, offset, Blob::new(&rest[..rest.len().min(700)]))
@@ -60,7 +63,7 @@ impl World {
                     self.later(delay, Happening::Store { at: server, boot, id, offset, bytes });
                 }
                 ClusterOutput::Renounce(text) => {
-                    self.events.push((self.now, server, Level::Error, format!("renounces: {text}")));
+                    self.events.push((self.now, server, Level::Error, format!("quarantine requested: {text}")));
                     self.servers.get_mut(&server).unwrap().renounced = Some(text);
                 }
                 ClusterOutput::Misconfigured(text) => self.misconfigured.push((server, text)),
@@ -70,7 +73,7 @@ impl World {
         self.check(server);
     }
 
-    /// A piece of a checkpoint reaches the disk, and the whole takes its place in the cluster.
+    /// Stores a checkpoint chunk, and installs the checkpoint once it is complete.
     pub(super) fn store(&mut self, server: ServerId, id: CheckpointId, offset: u64, bytes: &Blob) {
         let whole = self.handed_out.iter().find(|found| found.id == id).cloned();
         let it = self.servers.get_mut(&server).unwrap();
@@ -79,8 +82,8 @@ impl World {
             self.act(server, |cluster, now| cluster.checkpoint_stored(now, id, next));
             return;
         }
-        let whole = whole.expect("somebody has handed it out");
-        assert_eq!(it.disk.partial.as_ref().unwrap().1, whole.bytes, "a checkpoint comes as it is");
+        let whole = whole.expect("a server has served this checkpoint");
+        assert_eq!(it.disk.partial.as_ref().unwrap().1, whole.bytes, "the checkpoint must arrive unmodified");
         let members = whole.members.clone();
         let now = self.now();
         let it = self.servers.get_mut(&server).unwrap();
@@ -111,15 +114,15 @@ impl World {
         let disk = &self.servers[&from].disk;
         match &message {
             ClusterMessage::VoteAnswer { term, granted: true, .. } => {
-                // Its directory may have been replaced since it asked.
+                // The candidate's directory may have been replaced since it sent the request.
                 let vote = disk.state.vote.map(|(server, _)| server);
-                assert_eq!((disk.state.term, vote), (*term, Some(to)), "{from} answers with a vote that isn't durable");
+                assert_eq!((disk.state.term, vote), (*term, Some(to)), "{from} granted a vote that is not durable");
             }
             ClusterMessage::AppendAnswer { result: AppendResult::Matched { durable, received }, .. } => {
                 assert!(durable <= received);
                 let hole = self.servers[&from].cluster.as_ref().and_then(Cluster::first_hole);
                 let end = hole.map_or(disk.last().index, LogIndex::previous);
-                assert!(*durable <= end, "{from} claims more than is on its disk");
+                assert!(*durable <= end, "{from} acknowledged more than is on its disk");
             }
             _ => {}
         }

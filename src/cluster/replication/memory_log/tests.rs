@@ -1,4 +1,4 @@
-//! What is in memory of a log, at its edges.
+//! Edge cases of the in-memory log.
 
 use super::*;
 use crate::cluster::message::EntryKind;
@@ -22,7 +22,7 @@ fn log(terms: &[u64]) -> MemoryLog {
 }
 
 #[test]
-fn a_cut_log_is_the_shorter_log() {
+fn truncated_log_equals_the_shorter_log() {
     let mut cut = log(&[1, 2, 2, 5, 5]);
     cut.truncate(LogIndex(2));
     assert_eq!(cut, log(&[1, 2]));
@@ -38,7 +38,7 @@ fn the_hint_skips_whole_terms() {
 }
 
 #[test]
-fn the_check_survives_leaving_the_cache_but_not_a_cut_below_it() {
+fn chain_checksum_survives_eviction_but_not_truncation_below_the_cache() {
     let whole = log(&[1, 1, 2]);
     let recovered = Recovered {
         last: whole.last(),
@@ -69,7 +69,7 @@ fn recovered(terms: &[u64], start: u64, holes: &[(u64, Option<u64>)]) -> MemoryL
 }
 
 #[test]
-fn what_is_before_the_start_is_not_known() {
+fn entries_before_the_start_are_unknown() {
     let mut log = recovered(&[1, 1, 4, 4, 7], 3, &[]);
     let terms: Vec<_> = (0..7).map(|at| log.term_at(LogIndex(at)).map(|term| term.0)).collect();
     assert_eq!(terms, [None, None, None, Some(4), Some(4), Some(7), None]);
@@ -83,7 +83,7 @@ fn what_is_before_the_start_is_not_known() {
 }
 
 #[test]
-fn the_term_of_a_hole_is_known_only_where_it_is_certain() {
+fn term_of_a_hole_is_inferred_only_when_unambiguous() {
     let mut log = recovered(&[1, 1, 1, 4, 7, 7], 0, &[(2, None), (3, None), (4, None), (6, None)]);
     let terms = |log: &MemoryLog| (2..=6).map(|at| log.term_at(LogIndex(at)).map(|term| term.0)).collect::<Vec<_>>();
     assert_eq!(terms(&log), [None, None, None, Some(7), Some(7)]);
@@ -101,7 +101,7 @@ fn the_term_of_a_hole_is_known_only_where_it_is_certain() {
 }
 
 #[test]
-fn a_log_that_begins_behind_a_checkpoint_goes_on_with_its_check() {
+fn log_continues_the_chain_checksum_of_a_checkpoint() {
     let mut whole = log(&[1, 1, 4]);
     let at = whole.last();
     let mut other = log(&[1, 1, 2, 2, 2]);
@@ -113,7 +113,7 @@ fn a_log_that_begins_behind_a_checkpoint_goes_on_with_its_check() {
 }
 
 #[test]
-fn the_cache_keeps_what_is_not_applied_or_not_durable() {
+fn cache_retains_unapplied_and_non_durable_entries() {
     let mut log = MemoryLog::new(&Recovered::default());
     let big = Blob::new(&vec![0; 1 << 20]);
     for index in 1..=20 {
@@ -127,7 +127,7 @@ fn the_cache_keeps_what_is_not_applied_or_not_durable() {
     log.shrink(all, all, all, LogIndex(0));
     assert!(log.bytes <= limits::ENTRY_CACHE_BYTES_MAX && log.first() <= LogIndex(7));
     log.shrink(all, all, all, LogIndex(12));
-    assert_eq!(log.first(), LogIndex(13), "another server still lacks the rest");
+    assert_eq!(log.first(), LogIndex(13), "a follower still needs the remaining entries");
     log.shrink(all, all, all, all);
     assert!(log.bytes <= limits::ENTRY_CACHE_SPARE_BYTES_MAX);
     assert_eq!(log.term_at(LogIndex(1)), Some(Term(1)));
