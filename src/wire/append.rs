@@ -1,17 +1,17 @@
-//! Appends by hand: thousands of entries in a frame, each a few small numbers and bytes that are copied. What a deserializer costs on
-//! each is more than all the rest of its way. The bytes are those of `PeerMessage::Cluster(ClusterMessage::Append { .. })`; the tests hold
-//! the two together.
+//! A hand-written codec for appends. A frame can hold thousands of entries, each consisting of a few small integers and
+//! a payload, and a generic deserializer would cost more per entry than all other processing combined. The encoding is
+//! identical to that of `PeerMessage::Cluster(ClusterMessage::Append { .. })`, which the tests verify.
 
 use super::varint;
 use crate::cluster::message::{ClusterMessage, Entry, EntryKind, LogPosition};
 use crate::types::{Blob, GroupId, LogIndex, Term};
 
-/// The numbers of `PeerMessage::Cluster` and of `ClusterMessage::Append`.
+/// The variant tags of `PeerMessage::Cluster` and `ClusterMessage::Append`.
 const APPEND: [u8; 2] = [0, 5];
-/// Bytes of the smallest entry.
+/// The encoded size of the smallest entry.
 const ENTRY_BYTES_MIN: usize = 4;
 
-/// Appends the body of a message, if it is an append. Whether it was.
+/// Encodes the message body into `out` if the message is an append. Returns false otherwise.
 pub fn encode(message: &ClusterMessage, out: &mut Vec<u8>) -> bool {
     let ClusterMessage::Append { group, term, prev, prev_chain, commit, round, entries } = message else {
         return false;
@@ -40,8 +40,8 @@ pub fn encode(message: &ClusterMessage, out: &mut Vec<u8>) -> bool {
     true
 }
 
-/// The append in a body, if it is one: its entries' payloads share one piece of memory. What is anything else, or damaged, is for the
-/// deserializer to tell.
+/// Decodes an append, whose entry payloads then share one allocation. Returns `None` for any other or malformed
+/// message, which is left to the generic deserializer.
 pub fn decode(body: &[u8]) -> Option<ClusterMessage> {
     let mut rest = body.strip_prefix(&APPEND)?;
     let rest = &mut rest;
@@ -66,7 +66,7 @@ pub fn decode(body: &[u8]) -> Option<ClusterMessage> {
             index,
             term,
             kind,
-            // Members are kept for long, and would keep all that came with them.
+            // Membership entries are long-lived and would keep the whole shared buffer alive.
             payload: if kind == EntryKind::Members {
                 Blob::new(payload)
             } else {
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn an_append_is_the_message_that_it_is() {
+    fn encoding_matches_bincode_and_round_trips() {
         let mut rng = Rng::new(5);
         for _ in 0..2_000 {
             let message = append(&mut rng);
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_by_hand_is_what_the_deserializer_says() {
+    fn decoding_of_mutated_input_matches_bincode() {
         let mut rng = Rng::new(6);
         let (mut read, mut left) = (0, 0);
         for _ in 0..20_000 {

@@ -1,4 +1,4 @@
-//! Proofs of the cluster's secret: HMAC-SHA-256 (RFC 2104) over what must not be forged.
+//! Authentication with the cluster secret, using HMAC-SHA-256 (RFC 2104), and hashing of client credentials.
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
@@ -6,20 +6,20 @@ use sha2::{Digest, Sha256};
 use crate::chat::command::{KeyId, SecretHash};
 use crate::config::Secret;
 
-/// Bytes of a whole proof.
+/// The size of an untruncated MAC.
 pub const PROOF_BYTES: usize = 32;
 
-/// Which side of a peer link proves: each has its own label, so that a proof can't be sent back as the answer.
+/// A side of a peer link. Each side uses its own MAC label, which prevents reflection attacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Side {
-    /// The server that dialled.
+    /// The server that initiated the connection.
     Caller,
-    /// The server that was dialled.
+    /// The server that accepted the connection.
     Called,
 }
 
 fn mac(secret: &Secret, parts: &[&[u8]]) -> Option<Hmac<Sha256>> {
-    // HMAC takes keys of any length; the Result is the trait's.
+    // HMAC accepts keys of any length, so this cannot fail. The `Result` is required by the trait.
     let mut mac = Hmac::<Sha256>::new_from_slice(&secret.0).ok()?;
     for part in parts {
         mac.update(&(part.len() as u64).to_le_bytes());
@@ -28,31 +28,31 @@ fn mac(secret: &Secret, parts: &[&[u8]]) -> Option<Hmac<Sha256>> {
     Some(mac)
 }
 
-/// The proof of parts under a secret; each part's length is in it, so that parts can't be shifted.
+/// Computes the MAC of `parts`. Each part is prefixed with its length, so bytes cannot be moved between parts.
 #[must_use]
 pub fn prove(secret: &Secret, parts: &[&[u8]]) -> [u8; PROOF_BYTES] {
     mac(secret, parts).map_or([0; PROOF_BYTES], |mac| mac.finalize().into_bytes().into())
 }
 
-/// Whether `proof` (at least 16 bytes of it) is that of the parts; takes the same time whatever differs.
+/// Verifies, in constant time, that `proof` is the MAC of `parts`. It may be truncated to no fewer than 16 bytes.
 #[must_use]
 pub fn verify(secret: &Secret, parts: &[&[u8]], proof: &[u8]) -> bool {
     proof.len() >= 16 && mac(secret, parts).is_some_and(|mac| mac.verify_truncated_left(proof).is_ok())
 }
 
-/// The proof of a side of a peer link over both hellos' bodies.
+/// Computes one side's MAC over the bodies of both hello messages.
 #[must_use]
 pub fn link_proof(secret: &Secret, side: Side, caller_hello: &[u8], called_hello: &[u8]) -> [u8; PROOF_BYTES] {
     prove(secret, &[label(side), caller_hello, called_hello])
 }
 
-/// Whether `proof` is that of the side.
+/// Verifies one side's MAC over the bodies of both hello messages.
 #[must_use]
 pub fn verify_link(secret: &Secret, side: Side, caller_hello: &[u8], called_hello: &[u8], proof: &[u8]) -> bool {
     proof.len() == PROOF_BYTES && verify(secret, &[label(side), caller_hello, called_hello], proof)
 }
 
-/// The key that a secret gives to the Noise handshake of a link.
+/// Derives the pre-shared key for a link's Noise handshake from the secret.
 #[must_use]
 pub fn link_key(secret: &Secret) -> [u8; PROOF_BYTES] {
     prove(secret, &[b"syncnet link key"])
@@ -75,36 +75,37 @@ fn hash16(label: &[u8], bytes: &[u8]) -> [u8; 16] {
     half
 }
 
-/// The key of whoever can read the cluster's secret. Without a secret everybody on the machine can have it.
+/// Derives the operator key from the cluster secret. If there is no secret, any local user can derive it.
 #[must_use]
 pub fn operator_key(cluster: &str, secret: Option<&Secret>) -> [u8; PROOF_BYTES] {
     let none = Secret(Vec::new());
     prove(secret.unwrap_or(&none), &[b"syncnet operator", cluster.as_bytes()])
 }
 
-/// Whether a key is that of somebody who can read one of these secrets.
+/// Returns whether `key` is the operator key for one of the secrets.
 #[must_use]
 pub fn is_operator(cluster: &str, secrets: &[Secret], key: &[u8; PROOF_BYTES]) -> bool {
     let shown = key_id(key);
-    // Hashes, so that the time that it takes tells nothing.
+    // Compare hashes so that the timing reveals nothing about the key.
     let is_of = |secret: Option<&Secret>| key_id(&operator_key(cluster, secret)) == shown;
     if secrets.is_empty() { is_of(None) } else { secrets.iter().any(|secret| is_of(Some(secret))) }
 }
 
-/// The name under which the code of an invitation is known. People type it, so that case, blanks and dashes don't count.
+/// Returns the id under which an invitation code is stored. Users type the code, so case, spaces and dashes are
+/// ignored.
 #[must_use]
 pub fn invitation_id(code: &str) -> KeyId {
     let plain: String = code.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect();
     KeyId(hash16(b"syncnet invitation", plain.as_bytes()))
 }
 
-/// The name under which a client's key is known; the key itself stays at the door.
+/// Returns the id under which a client's key is stored. The key itself never leaves the protocol layer.
 #[must_use]
 pub fn key_id(key: &[u8; 32]) -> KeyId {
     KeyId(hash16(b"syncnet key", key))
 }
 
-/// What the log keeps of a session's secret.
+/// Returns the hash of a session secret, which is what the log stores.
 #[must_use]
 pub fn secret_hash(secret: &[u8; 16]) -> SecretHash {
     SecretHash(hash16(b"syncnet session", secret))
@@ -115,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proof_holds_only_for_its_side_hellos_and_secret() {
+    fn link_proof_is_bound_to_side_hellos_and_secret() {
         let secret = Secret(vec![7; 32]);
         let proof = link_proof(&secret, Side::Caller, b"a", b"b");
         assert!(verify_link(&secret, Side::Caller, b"a", b"b", &proof));
@@ -127,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn hashes_stay_the_same() {
+    fn key_id_is_deterministic_and_depends_on_the_key() {
         assert_eq!(key_id(&[0; 32]).0[..4], key_id(&[0; 32]).0[..4]);
         assert_ne!(key_id(&[0; 32]).0, key_id(&[1; 32]).0);
     }

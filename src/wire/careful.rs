@@ -1,6 +1,7 @@
-//! Decoding that allocates nothing for what isn't there yet. A sequence or text says first how long it is, and what decodes it likes to
-//! make room for as much; a stranger says so in five bytes. Here a sequence grows with the elements that come, and a text is copied
-//! only when all of it is there. A shell around bincode's deserializer that changes these two things and passes on all others.
+//! Decoding that never allocates based on an untrusted length. Sequences and strings are length-prefixed, and
+//! deserializers normally preallocate that much, so a few bytes from an untrusted client could force a huge allocation.
+//! This wrapper around bincode's deserializer grows a sequence as its elements are decoded and copies a string only if
+//! all of it is present. Everything else is delegated unchanged.
 
 use serde::de::{
     Deserialize, DeserializeSeed, Deserializer, EnumAccess, Error as _, SeqAccess, VariantAccess, Visitor,
@@ -8,7 +9,7 @@ use serde::de::{
 use std::fmt;
 use std::marker::PhantomData;
 
-/// A value that is decoded carefully.
+/// A value that is decoded without trusting length prefixes.
 pub(crate) struct Careful<T>(pub(crate) T);
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Careful<T> {
@@ -17,10 +18,10 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Careful<T> {
     }
 }
 
-/// The shell, around a deserializer, a visitor, a seed or an access: whatever passes on is wrapped on its way.
+/// Wraps a deserializer, visitor, seed or accessor, and recursively wraps everything that it passes on.
 struct Shell<T>(T);
 
-/// The seed of values of one type.
+/// A stateless seed for values of type `T`.
 struct Seed<T>(PhantomData<T>);
 
 impl<'de, T: Deserialize<'de>> DeserializeSeed<'de> for Seed<T> {
@@ -37,7 +38,7 @@ impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Shell<S> {
     }
 }
 
-/// Passes on methods of a deserializer that have nothing but a visitor.
+/// Delegates deserializer methods whose only argument is a visitor.
 macro_rules! pass_on {
     ($($method:ident => $inner:ident),* $(,)?) => {
         $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
@@ -64,7 +65,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Shell<D> {
         deserialize_f64 => deserialize_f64,
         deserialize_char => deserialize_char,
         deserialize_str => deserialize_str,
-        // Borrowed from the input, where it must be; the visitor makes its copy.
+        // Borrow from the input, which proves that the bytes exist. The visitor then copies them.
         deserialize_string => deserialize_str,
         deserialize_bytes => deserialize_bytes,
         deserialize_byte_buf => deserialize_bytes,
@@ -120,7 +121,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Shell<D> {
     }
 }
 
-/// Passes on what a visitor is shown, as it is.
+/// Delegates visitor methods unchanged.
 macro_rules! show {
     ($($method:ident($type:ty)),* $(,)?) => {
         $(fn $method<E: serde::de::Error>(self, value: $type) -> Result<V::Value, E> {
@@ -176,7 +177,7 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Shell<V> {
     }
 
     fn visit_map<A: serde::de::MapAccess<'de>>(self, _: A) -> Result<V::Value, A::Error> {
-        Err(A::Error::custom("no format of ours has a map"))
+        Err(A::Error::custom("maps are not supported"))
     }
 
     fn visit_enum<A: EnumAccess<'de>>(self, access: A) -> Result<V::Value, A::Error> {
@@ -191,7 +192,7 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Shell<A> {
         self.0.next_element_seed(Shell(seed))
     }
 
-    /// How many there are is only what somebody says.
+    /// The claimed length is untrusted, so give no hint.
     fn size_hint(&self) -> Option<usize> {
         None
     }

@@ -1,11 +1,13 @@
-//! The portable form of a checkpoint: what travels between servers and stands in the file of a checkpoint, the same bytes on every
-//! server that has the same state. A version, a head, the rows of the state, and an end with their number:
+//! The portable encoding of a checkpoint, used both between servers and in checkpoint files. Servers with the same
+//! state produce identical bytes. It consists of a version, a header, the rows of the state, and a trailer with the row
+//! count:
 //!
 //! ```text
 //! version u16 | length u32, head | (length u32, row)* | 0 u32, number of rows u64
 //! ```
 //!
-//! Integers are little-endian, head and rows are bincode. A row of a length of 0 can't be: that is the end.
+//! Integers are little-endian, and the header and rows are bincode. A row is never empty, so a length of 0 marks the
+//! trailer.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,55 +18,55 @@ use crate::cluster::message::{Entry, LogPosition};
 use crate::limits;
 use crate::types::GroupId;
 
-/// The version of the form today.
+/// The current format version.
 pub const VERSION: u16 = 1;
 
 const VERSION_BYTES: usize = 2;
 const ROWS_BYTES: usize = 8;
 
-/// What a checkpoint is of.
+/// The checkpoint header.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Head {
-    /// The group.
+    /// The replication group.
     pub group: GroupId,
-    /// The last entry that is in it.
+    /// The last entry covered by the checkpoint.
     pub at: LogPosition,
-    /// The running check over the log up to and including that entry.
+    /// The chain checksum up to and including that entry.
     pub chain: u32,
-    /// The digest of the state.
+    /// The state digest.
     pub digest: u64,
-    /// The members entry in force.
+    /// The active membership entry.
     pub members: Entry,
 }
 
-/// A piece of a checkpoint.
+/// A decoded part of a checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Part {
-    /// First.
+    /// The header, which comes first.
     Head(Head),
-    /// Any number of them.
+    /// One of any number of rows.
     Row(Row),
-    /// Last: all rows were there.
+    /// The trailer, which confirms that all rows were present.
     End,
 }
 
-/// What the bytes of a checkpoint, from the last part on, begin with.
+/// The result of parsing the next part of a checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Parsed {
-    /// A whole part.
+    /// A complete part.
     Complete {
-        /// The part.
+        /// The decoded part.
         part: Part,
-        /// Its bytes; the next part begins behind them.
+        /// The number of bytes consumed. The next part starts after them.
         consumed: usize,
     },
     /// More bytes are needed.
     Incomplete,
-    /// They aren't those of a checkpoint, or of a later program's.
+    /// The input is not a valid checkpoint, or was written by a newer version.
     Invalid(Error),
 }
 
-/// Appends the beginning of a checkpoint.
+/// Appends the version and the header.
 pub fn encode_head(head: &Head, out: &mut Vec<u8>) {
     out.extend_from_slice(&VERSION.to_le_bytes());
     frame::frame(out, |out| encode(head, out));
@@ -75,16 +77,16 @@ pub fn encode_row(row: &Row, out: &mut Vec<u8>) {
     frame::frame(out, |out| encode(row, out));
 }
 
-/// Appends the end, after so many rows.
+/// Appends the trailer with the row count.
 pub fn encode_end(rows: u64, out: &mut Vec<u8>) {
     out.extend_from_slice(&0u32.to_le_bytes());
     out.extend_from_slice(&rows.to_le_bytes());
 }
 
-/// Hands out a whole checkpoint, one part a time, so that nobody needs to hold all of its bytes.
+/// Streams a complete checkpoint to `sink` one part at a time, so that it never has to be held in memory.
 ///
 /// # Errors
-/// What `sink` says.
+/// Returns the first error from `sink`.
 pub fn write<E>(head: &Head, state: &State, mut sink: impl FnMut(&[u8]) -> Result<(), E>) -> Result<(), E> {
     let mut part = Vec::new();
     encode_head(head, &mut part);
@@ -101,7 +103,7 @@ pub fn write<E>(head: &Head, state: &State, mut sink: impl FnMut(&[u8]) -> Resul
     sink(&part)
 }
 
-/// What comes next.
+/// The part that the decoder expects next.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 enum Stage {
     #[default]
@@ -110,32 +112,32 @@ enum Stage {
     Done,
 }
 
-/// Reads a checkpoint part by part.
+/// An incremental checkpoint decoder.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Decoder {
     stage: Stage,
 }
 
 impl Decoder {
-    /// Before the first byte.
+    /// Creates a decoder positioned at the start of a checkpoint.
     #[must_use]
     pub fn new() -> Decoder {
         Decoder::default()
     }
 
-    /// Whether the end has come.
+    /// Returns whether the trailer has been decoded.
     #[must_use]
     pub fn is_done(&self) -> bool {
         self.stage == Stage::Done
     }
 
-    /// The next part. `bytes` begin where the last one ended.
+    /// Decodes the next part. `bytes` must start where the previous part ended.
     pub fn next(&mut self, bytes: &[u8]) -> Parsed {
         match self.stage {
             Stage::Head => self.head(bytes),
             Stage::Rows(rows) => self.row(rows, bytes),
             Stage::Done if bytes.is_empty() => Parsed::Incomplete,
-            Stage::Done => invalid(format!("{} bytes behind the end", bytes.len())),
+            Stage::Done => invalid(format!("{} trailing bytes", bytes.len())),
         }
     }
 
@@ -150,7 +152,7 @@ impl Decoder {
             return Parsed::Invalid(Error::Upgrade { what, version });
         }
         match frame::split(rest, MAX) {
-            Split::Complete { body, consumed } => match decode::<Head, { 4 * MAX }>(body, "head of a checkpoint") {
+            Split::Complete { body, consumed } => match decode::<Head, { 4 * MAX }>(body, "checkpoint header") {
                 Ok(head) => {
                     self.stage = Stage::Rows(0);
                     Parsed::Complete { part: Part::Head(head), consumed: VERSION_BYTES + consumed }
@@ -158,7 +160,7 @@ impl Decoder {
                 Err(error) => Parsed::Invalid(error),
             },
             Split::Incomplete => Parsed::Incomplete,
-            Split::TooLong(length) => invalid(format!("a head of {length} bytes")),
+            Split::TooLong(length) => invalid(format!("header of {length} bytes is too large")),
         }
     }
 
@@ -166,8 +168,8 @@ impl Decoder {
         const MAX: usize = limits::IMAGE_ROW_BYTES_MAX;
         match frame::split(bytes, MAX) {
             Split::Complete { body: [], .. } => self.end(rows, bytes),
-            // A number of one byte counts as eight against the limit.
-            Split::Complete { body, consumed } => match decode::<Row, { 16 * MAX }>(body, "row of a checkpoint") {
+            // A one-byte integer counts as eight bytes against bincode's limit.
+            Split::Complete { body, consumed } => match decode::<Row, { 16 * MAX }>(body, "checkpoint row") {
                 Ok(row) => {
                     self.stage = Stage::Rows(rows.saturating_add(1));
                     Parsed::Complete { part: Part::Row(row), consumed }
@@ -175,7 +177,7 @@ impl Decoder {
                 Err(error) => Parsed::Invalid(error),
             },
             Split::Incomplete => Parsed::Incomplete,
-            Split::TooLong(length) => invalid(format!("a row of {length} bytes")),
+            Split::TooLong(length) => invalid(format!("row of {length} bytes is too large")),
         }
     }
 
@@ -185,14 +187,14 @@ impl Decoder {
         };
         let said = u64::from_le_bytes(*said);
         if said != rows {
-            return invalid(format!("{said} rows announced, {rows} there"));
+            return invalid(format!("expected {said} rows, found {rows}"));
         }
         self.stage = Stage::Done;
         Parsed::Complete { part: Part::End, consumed: LENGTH_BYTES + ROWS_BYTES }
     }
 }
 
-/// Makes a state of a checkpoint that comes in pieces of any size.
+/// Rebuilds a state from a checkpoint that arrives in chunks of any size.
 #[derive(Clone, Debug, Default)]
 pub struct Assembly {
     decoder: Decoder,
@@ -201,16 +203,17 @@ pub struct Assembly {
 }
 
 impl Assembly {
-    /// Before the first byte.
+    /// Creates an empty assembler.
     #[must_use]
     pub fn new() -> Assembly {
         Assembly::default()
     }
 
-    /// Takes all whole parts that `bytes` begin with, and says how many bytes that were: what follows must be handed in again, with more.
+    /// Consumes all complete parts at the start of `bytes` and returns the number of bytes consumed. The remainder must
+    /// be passed again together with more data.
     ///
     /// # Errors
-    /// What is wrong; nothing comes of it then.
+    /// Fails if the checkpoint is invalid. It must then be discarded.
     pub fn take(&mut self, bytes: &[u8]) -> Result<usize, Error> {
         let mut taken = 0;
         loop {
@@ -229,23 +232,23 @@ impl Assembly {
         }
     }
 
-    /// The head, as soon as it has come.
+    /// Returns the header once it has been decoded.
     #[must_use]
     pub fn head(&self) -> Option<&Head> {
         self.head.as_ref()
     }
 
-    /// What the checkpoint is of, and the state.
+    /// Returns the header and the rebuilt state.
     ///
     /// # Errors
-    /// If something is missing, or the rows aren't those of the state that the head speaks of.
+    /// Fails if the checkpoint is incomplete or its rows do not match the header.
     pub fn finish(self) -> Result<(Head, State), Error> {
         let Some(head) = self.head.filter(|_| self.decoder.is_done()) else {
-            return Err(malformed("it isn't all there".to_string()));
+            return Err(malformed("unexpected end of data".to_string()));
         };
         let state = self.rows.finish().map_err(|error| contradiction(&error))?;
         if state.applied() != head.at.index || state.digest() != head.digest {
-            return Err(malformed("the state is another one than the head says".to_string()));
+            return Err(malformed("the state does not match the header".to_string()));
         }
         Ok((head, state))
     }

@@ -1,6 +1,6 @@
-//! Commands as they travel and as they stand in the log: kind, version, length, body. The bytes that a client sends are the bytes
-//! in the log (see [`super::entry`]). Kind numbers are assigned here once and for ever; 48, 49 and 50 (prepare, decide, forget: commands
-//! between groups) are reserved.
+//! The command encoding, used both on the wire and in the log: kind, version, length, body. The bytes that a client
+//! sends are stored in the log unchanged (see [`super::entry`]). Kind numbers are assigned here and must never change.
+//! 48, 49 and 50 are reserved for cross-group commands (prepare, decide, forget).
 
 use std::borrow::Cow;
 
@@ -12,9 +12,9 @@ use crate::limits;
 use crate::talk::{Act, DedupKey, Head, Notice, Numbered};
 use crate::types::{Blob, ClientSeq, Lamport, Origin, RoomId, SessionId};
 
-/// Bytes of kind, version and length in front of the body.
+/// The size of the kind, version and length that precede the body.
 pub(super) const ENVELOPE_BYTES: usize = 8;
-/// The version of every kind's body today.
+/// The current body version of every command kind.
 const VERSION: u16 = 1;
 
 const POST: u16 = 1;
@@ -44,7 +44,7 @@ const SEEN: u16 = 43;
 const REMIND: u16 = 44;
 const ACCOUNT: u16 = 64;
 
-/// The bytes of a command.
+/// Encodes a command.
 #[must_use]
 pub fn encode(command: &Command<'_>) -> Blob {
     let mut out = Vec::with_capacity(128);
@@ -52,13 +52,13 @@ pub fn encode(command: &Command<'_>) -> Blob {
     Blob::new(&out)
 }
 
-/// Appends the bytes of a command.
+/// Encodes a command, appending it to `out`.
 pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
     match command {
         Command::Act(act) => encode_act(act, out),
         Command::Open(open) => {
             let Open { name, key, secret, lamport, is_guess, origin } = open;
-            // As the first release has it, if there is no more to say.
+            // Use the first release's encoding when the newer fields have their defaults.
             match (is_guess, origin) {
                 (false, Origin(0)) => put(OPEN, (name, key, secret, lamport), out),
                 _ => put(OPEN_FROM, (name, key, secret, lamport, is_guess, origin), out),
@@ -84,7 +84,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
     }
 }
 
-/// Appends the bytes of an act, as clients send it.
+/// Encodes an operation as clients send it, appending it to `out`.
 pub fn encode_act(act: &Numbered<'_>, out: &mut Vec<u8>) {
     let Numbered { head, user, act } = act;
     match act {
@@ -117,10 +117,11 @@ fn put(kind: u16, body: impl Serialize, out: &mut Vec<u8>) {
     envelope[4..8].copy_from_slice(&length.to_le_bytes());
 }
 
-/// The command that all of `bytes` is the form of.
+/// Decodes a command that occupies all of `bytes`.
 ///
 /// # Errors
-/// [`Error::Upgrade`] for a kind or version of a later program, [`Error::Malformed`] for anything else.
+/// Returns [`Error::Upgrade`] for a kind or version from a newer release, and [`Error::Malformed`] for any other
+/// invalid input.
 pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
     let (kind, body) = open(bytes)?;
     if let Some(act) = act(kind, body)? {
@@ -165,21 +166,21 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
             Command::Leader(LeaderCommand::Remind { room, seq, user: user.into(), text: text.into() })
         }
         ADMIT => Command::Leader(LeaderCommand::Admit { auth: take(body, "auth")? }),
-        version => return Err(Error::Upgrade { what: "kind of command", version }),
+        version => return Err(Error::Upgrade { what: "command kind", version }),
     })
 }
 
-/// As [`decode`], of what only a session may give.
+/// Like [`decode`], but accepts only operations that a session may submit.
 ///
 /// # Errors
-/// As [`decode`].
+/// See [`decode`].
 pub fn decode_act(bytes: &[u8]) -> Result<Numbered<'_>, Error> {
     let (kind, body) = open(bytes)?;
-    let why = || format!("the command of kind {kind} isn't one that clients may give");
-    act(kind, body)?.ok_or_else(|| Error::Malformed { what: "act", why: why() })
+    let why = || format!("clients may not send command kind {kind}");
+    act(kind, body)?.ok_or_else(|| Error::Malformed { what: "operation", why: why() })
 }
 
-/// The kind of a command, and its body.
+/// Splits a command into its kind and body.
 fn open(bytes: &[u8]) -> Result<(u16, &[u8]), Error> {
     let malformed = |why| Error::Malformed { what: "command", why };
     let Some((envelope, body)) = bytes.split_first_chunk::<ENVELOPE_BYTES>() else {
@@ -189,7 +190,7 @@ fn open(bytes: &[u8]) -> Result<(u16, &[u8]), Error> {
     let version = u16::from_le_bytes([envelope[2], envelope[3]]);
     let length = u32::from_le_bytes([envelope[4], envelope[5], envelope[6], envelope[7]]);
     if length as usize != body.len() {
-        return Err(malformed(format!("{length} bytes announced, {} there", body.len())));
+        return Err(malformed(format!("expected {length} bytes, found {}", body.len())));
     }
     if version != VERSION {
         return Err(Error::Upgrade { what: "command", version });
@@ -201,7 +202,7 @@ fn take<'a, T: Deserialize<'a>>(body: &'a [u8], what: &'static str) -> Result<T,
     decode_body::<_, { 2 * limits::PAYLOAD_BYTES_MAX }>(body, what)
 }
 
-/// The act in the body of a command. `None` if its kind is none of a session's.
+/// Decodes the operation in a command body. Returns `None` if `kind` is not a session operation.
 fn act(kind: u16, body: &[u8]) -> Result<Option<Numbered<'_>>, Error> {
     let (head, user, act): (_, &str, _) = match kind {
         POST => {
@@ -263,8 +264,8 @@ fn act(kind: u16, body: &[u8]) -> Result<Option<Numbered<'_>>, Error> {
     Ok(Some(Numbered { head, user: user.into(), act }))
 }
 
-/// The post in a body, if nothing about it is out of the ordinary: what the deserializer gives, in a tenth of its time. Nearly all
-/// commands are posts, and each is decoded several times.
+/// A fast path for decoding ordinary posts, with the same result as the generic deserializer in a tenth of the time.
+/// Almost all commands are posts, and each is decoded several times.
 fn plain_post(body: &[u8]) -> Option<Numbered<'_>> {
     let mut rest = body;
     let head = Head {
@@ -429,7 +430,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_comes_back() {
+    fn every_command_round_trips() {
         for command in all() {
             assert_eq!(decode(&encode(&command)), Ok(command));
         }
@@ -437,7 +438,7 @@ mod tests {
 
     #[test]
     fn golden_bytes() {
-        // A change here breaks every log that was ever written.
+        // Changing these bytes breaks all existing logs.
         let golden = [
             "0100010023000000fb2c010705fc701101000103416e6e0268690109090909090909090909090909090909",
             "0200010017000000fb2c010705fc7011010003416e6e034f7073036f707301",
@@ -483,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plain_post_is_what_the_deserializer_says() {
+    fn post_fast_path_matches_bincode() {
         const LIMIT: usize = 2 * limits::PAYLOAD_BYTES_MAX;
         let slowly = |body: &[u8]| {
             let decoded = decode_body::<(Head, RoomId, &str, &str, Option<DedupKey>), LIMIT>(body, "post");
@@ -510,7 +511,7 @@ mod tests {
                 },
             });
             let mut bytes = encode(&post)[ENVELOPE_BYTES..].to_vec();
-            // A third as they are, a third with a byte changed, a third cut.
+            // Leave a third intact, change one byte in a third, and truncate a third.
             match rng.below(3) {
                 0 => {}
                 1 => {
@@ -535,11 +536,11 @@ mod tests {
     }
 
     #[test]
-    fn truncated_or_longer_bytes_are_refused() {
+    fn rejects_truncated_or_trailing_bytes() {
         for command in all() {
             let bytes = encode(&command);
             for end in 0..bytes.len() {
-                assert!(decode(&bytes[..end]).is_err(), "{command:?} cut to {end}");
+                assert!(decode(&bytes[..end]).is_err(), "{command:?} truncated to {end} bytes");
             }
             let mut longer = bytes.to_vec();
             longer.push(0);

@@ -1,5 +1,6 @@
-//! Datagrams of the heartbeat socket: magic, versions, body, and with a secret 16 bytes of HMAC-SHA-256 over all before them.
-//! The first six bytes keep their form in every version, so that an unknown one is told from a stranger's.
+//! The datagram format of the heartbeat socket: magic, version range, body and, if there is a secret, a 16-byte
+//! HMAC-SHA-256 over everything before it. The first six bytes have the same layout in every version, so an unknown
+//! version can be distinguished from unrelated traffic.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,27 +9,27 @@ use crate::cluster::message::{Datagram, SenderIdentity};
 use crate::config::Secret;
 use crate::limits;
 
-/// The first word of every datagram.
+/// The first four bytes of every datagram.
 const MAGIC: [u8; 4] = *b"SYND";
-/// The datagram versions that this program speaks: (lowest, highest).
+/// The lowest and highest supported datagram version.
 const VERSIONS: (u8, u8) = (1, 1);
-/// Bytes of magic and versions.
+/// The size of the magic and the version range.
 const HEAD_BYTES: usize = 6;
-/// Bytes of the proof.
+/// The size of the truncated MAC.
 const MAC_BYTES: usize = 16;
 
-/// A datagram with its sender and number.
+/// A datagram with its sender and sequence number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed {
-    /// Who sent it.
+    /// The sender.
     pub sender: SenderIdentity,
-    /// Counts the sender's datagrams of this boot: a number that was seen is a repetition.
+    /// Counts the datagrams sent since the sender started. A number that was already seen indicates a replay.
     pub sequence: u64,
-    /// What it says.
+    /// The payload.
     pub datagram: Datagram,
 }
 
-/// The bytes to be sent.
+/// Encodes a datagram, with a MAC if there is a secret.
 #[must_use]
 pub fn seal(sealed: &Sealed, secret: Option<&Secret>) -> Vec<u8> {
     let mut out = Vec::with_capacity(256);
@@ -42,11 +43,12 @@ pub fn seal(sealed: &Sealed, secret: Option<&Secret>) -> Vec<u8> {
     out
 }
 
-/// Takes a datagram apart, which must be sealed with one of the secrets if there are any. Who sent it, and whether it is a repetition, is the
-/// caller's question.
+/// Decodes a datagram. If there are secrets, its MAC must match one of them. The caller is responsible for checking the
+/// sender and detecting replays.
 ///
 /// # Errors
-/// [`Error::NotOurs`], [`Error::Version`], [`Error::NotAuthentic`] or [`Error::Malformed`]: each is counted and the datagram dropped.
+/// Returns [`Error::NotOurs`], [`Error::Version`], [`Error::NotAuthentic`] or [`Error::Malformed`]. The caller counts
+/// the error and drops the datagram.
 pub fn open(bytes: &[u8], secrets: &[Secret]) -> Result<Sealed, Error> {
     let Some((head, rest)) = bytes.split_first_chunk::<HEAD_BYTES>() else {
         return Err(Error::NotOurs);
@@ -55,7 +57,7 @@ pub fn open(bytes: &[u8], secrets: &[Secret]) -> Result<Sealed, Error> {
         return Err(Error::NotOurs);
     }
     if bytes.len() > limits::DATAGRAM_BYTES_MAX {
-        return Err(Error::Malformed { what: "datagram", why: format!("{} bytes", bytes.len()) });
+        return Err(Error::Malformed { what: "datagram", why: format!("too large ({} bytes)", bytes.len()) });
     }
     super::common_version((u16::from(VERSIONS.0), u16::from(VERSIONS.1)), (u16::from(head[4]), u16::from(head[5])))?;
     let body = if secrets.is_empty() {
@@ -109,13 +111,13 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_heartbeat_fits() {
+    fn largest_heartbeat_fits() {
         let bytes = seal(&beat(limits::SERVERS_MAX), Some(&Secret(vec![1; 32])));
         assert!(bytes.len() <= limits::DATAGRAM_BYTES_MAX, "{}", bytes.len());
     }
 
     #[test]
-    fn a_datagram_comes_back_and_any_change_is_noticed_with_a_secret() {
+    fn round_trips_and_detects_tampering_with_a_secret() {
         let [secret, other] = [7, 8].map(|n| Secret(vec![n; 32]));
         let secrets = std::slice::from_ref(&secret);
         let sealed = beat(2);
@@ -132,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn strangers_and_other_versions_are_told_apart() {
+    fn distinguishes_foreign_traffic_from_unknown_versions() {
         let mut bytes = seal(&beat(0), None);
         assert_eq!(open(b"GET / HTTP/1.1", &[]), Err(Error::NotOurs));
         assert_eq!(open(b"", &[]), Err(Error::NotOurs));

@@ -1,5 +1,5 @@
-//! What is in an entry that isn't empty: the leader's stamp and commands, one behind the other. Each has the stamp of the one before it with
-//! a Lamport time one higher.
+//! The payload of a command entry: the leader's stamp, followed by one or more commands. Each command has the stamp of
+//! the previous one, with the Lamport time incremented by one.
 
 use super::Error;
 use super::command::{ENVELOPE_BYTES, decode};
@@ -7,10 +7,10 @@ use crate::chat::command::{Command, Stamp};
 use crate::limits::ENTRY_COMMANDS_MAX;
 use crate::types::{Blob, Lamport, Part};
 
-/// Bytes of the leader's stamp in front of the first command.
+/// The size of the leader's stamp, which precedes the first command.
 pub const STAMP_BYTES: usize = 24;
 
-/// An entry's payload: the leader's stamp and the command's bytes.
+/// Builds an entry payload from the leader's stamp and an encoded command.
 #[must_use]
 pub fn payload(stamp: &Stamp, command: &[u8]) -> Blob {
     let mut out = Vec::with_capacity(STAMP_BYTES + command.len());
@@ -18,7 +18,7 @@ pub fn payload(stamp: &Stamp, command: &[u8]) -> Blob {
     Blob::new(&out)
 }
 
-/// Appends an entry's payload.
+/// Like [`payload`], but appends to `out`.
 pub fn payload_into(stamp: &Stamp, command: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(&stamp.lamport.0.to_le_bytes());
     out.extend_from_slice(&stamp.time_ms.to_le_bytes());
@@ -26,7 +26,7 @@ pub fn payload_into(stamp: &Stamp, command: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(command);
 }
 
-/// When the command at a place in an entry was made: its Lamport time, and milliseconds since 1970. Looks at the stamp only.
+/// Returns the Lamport time and Unix time in milliseconds of the command at `part`. Reads only the stamp.
 #[must_use]
 pub fn moment(payload: &[u8], part: Part) -> Option<(Lamport, u64)> {
     let (lamport, rest) = payload.split_first_chunk::<8>()?;
@@ -34,10 +34,11 @@ pub fn moment(payload: &[u8], part: Part) -> Option<(Lamport, u64)> {
     Some((Lamport(u64::from_le_bytes(*lamport).saturating_add(u64::from(part.0))), u64::from_le_bytes(*time_ms)))
 }
 
-/// Takes an entry's payload apart.
+/// Parses an entry payload into an iterator over its commands.
 ///
 /// # Errors
-/// [`Error::Malformed`] if no command can be in it. What is wrong with a command says the iterator.
+/// Returns [`Error::Malformed`] if the payload is too short to hold a command. Errors in individual commands are
+/// reported by the iterator.
 pub fn open(payload: &[u8]) -> Result<Commands<'_>, Error> {
     let Some((stamp, rest)) = payload.split_first_chunk::<STAMP_BYTES>().filter(|(_, rest)| !rest.is_empty()) else {
         return Err(Error::Malformed { what: "payload", why: format!("only {} bytes", payload.len()) });
@@ -52,24 +53,24 @@ pub fn open(payload: &[u8]) -> Result<Commands<'_>, Error> {
     Ok(Commands { stamp, rest, left })
 }
 
-/// The commands of an entry, each with its stamp. Ends behind the first that can't be read.
+/// An iterator over an entry's commands and their stamps. Stops after the first command that fails to decode.
 #[derive(Clone, Copy, Debug)]
 pub struct Commands<'a> {
-    /// Of the next one.
+    /// The stamp of the next command.
     stamp: Stamp,
     rest: &'a [u8],
-    /// So many more an entry may have.
+    /// How many more commands the entry may contain.
     left: usize,
 }
 
 impl<'a> Commands<'a> {
-    /// The bytes of the next command, and its stamp.
+    /// Splits off the next command's stamp and bytes.
     fn split(&mut self) -> Option<(Stamp, &'a [u8])> {
         let length = self
             .rest
             .get(4..ENVELOPE_BYTES)
             .map_or(0, |length| length.iter().rev().fold(0, |value, &byte| value << 8 | usize::from(byte)));
-        // What is too short for its length is whole for the decoder to say so.
+        // Pass a truncated command on as is, so that the decoder reports the error.
         let end = self.rest.len().min(ENVELOPE_BYTES + length);
         let bytes = self.rest.split_off(..end).filter(|bytes| !bytes.is_empty())?;
         let stamp = self.stamp;
@@ -96,7 +97,7 @@ impl<'a> Iterator for Commands<'a> {
         Some(decoded)
     }
 
-    /// Those before it aren't decoded.
+    /// Skips the preceding commands without decoding them.
     fn nth(&mut self, n: usize) -> Option<Self::Item> {
         for _ in 0..n {
             self.split()?;
@@ -134,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_payload_is_stamp_and_command() {
+    fn payload_is_a_stamp_followed_by_a_command() {
         let stamp = Stamp { lamport: Lamport(1), time_ms: 2, age_ms: 3 };
         let bytes = payload(&stamp, &encode(&Command::Leader(LeaderCommand::ForgetKeys)));
         assert_eq!(
@@ -148,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn several_commands_are_one_behind_the_other_and_each_is_a_moment_later() {
+    fn consecutive_commands_get_increasing_lamport_times() {
         let stamp = Stamp { lamport: Lamport(70), time_ms: 2, age_ms: 3 };
         let (mut bytes, all) = (Vec::new(), all());
         payload_into(&stamp, &encode(&all[0]), &mut bytes);
@@ -167,8 +168,9 @@ mod tests {
         let mut more = payload(&stamp, &[]).to_vec();
         (0..=ENTRY_COMMANDS_MAX).for_each(|_| encode_into(&all[0], &mut more));
         let whole = open(&more).unwrap().take_while(Result::is_ok).count();
-        assert_eq!(whole, ENTRY_COMMANDS_MAX, "no entry has more");
-        // Cut anywhere, the commands before the cut are the same, and what is cut is an error or nothing.
+        assert_eq!(whole, ENTRY_COMMANDS_MAX, "the number of commands per entry is limited");
+        // After truncation at any point, the earlier commands still decode, and the truncated one yields an error or
+        // nothing.
         for end in STAMP_BYTES + 1..bytes.len() {
             let mut cut = open(&bytes[..end]).unwrap();
             let whole = (&mut cut).take_while(Result::is_ok).count();

@@ -1,25 +1,25 @@
-//! Frames on a stream: a length of four bytes, little-endian, and so many bytes of body.
+//! Stream framing: a 4-byte little-endian length followed by the body.
 
-/// Bytes of the length in front of a body.
+/// The size of the length prefix.
 pub const LENGTH_BYTES: usize = 4;
 
-/// What the beginning of a stream holds.
+/// The result of looking for a frame at the start of a buffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Split<'a> {
-    /// A whole frame.
+    /// A complete frame.
     Complete {
-        /// The body.
+        /// The frame body.
         body: &'a [u8],
-        /// Bytes of the frame, its length included.
+        /// The size of the frame, including the length prefix.
         consumed: usize,
     },
     /// More bytes are needed.
     Incomplete,
-    /// The frame announces more bytes than allowed: the stream can't be read on.
+    /// The length prefix exceeds the limit. The rest of the stream cannot be parsed.
     TooLong(u32),
 }
 
-/// Looks for a frame at the beginning of `bytes`; a body has at most `max` bytes.
+/// Parses the frame at the start of `bytes`. The body may be at most `max` bytes long.
 #[must_use]
 pub fn split(bytes: &[u8], max: usize) -> Split<'_> {
     let Some((length, rest)) = bytes.split_first_chunk::<LENGTH_BYTES>() else {
@@ -35,7 +35,7 @@ pub fn split(bytes: &[u8], max: usize) -> Split<'_> {
     }
 }
 
-/// Appends a frame whose body `write` appends.
+/// Appends a frame to `out`, calling `write` to produce the body.
 pub fn frame(out: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
     let start = out.len();
     out.extend_from_slice(&[0; LENGTH_BYTES]);
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_frame_comes_whole_or_not_at_all() {
+    fn partial_frame_is_incomplete() {
         let mut bytes = Vec::new();
         frame(&mut bytes, |out| out.extend_from_slice(b"hello"));
         assert_eq!(bytes, b"\x05\0\0\0hello");
@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn an_announced_length_is_checked_before_its_bytes_come() {
+    fn length_prefix_is_checked_before_the_body_arrives() {
         assert_eq!(split(&[6, 0, 0, 0], 5), Split::TooLong(6));
         assert_eq!(split(&[255; 4], 5), Split::TooLong(u32::MAX));
         assert_eq!(split(&[0, 0, 0, 0], 5), Split::Complete { body: b"", consumed: 4 });

@@ -1,10 +1,10 @@
-//! Bytes ↔ values: frames, the client and the peer protocol, datagrams, commands, checkpoints. The only room that knows bincode (the log's own
-//! small payloads apart), so that the encoding could be replaced in one place. Pure; may call `cluster` and `chat` for the shapes
-//! of what they say, and the ground floor.
+//! Encoding and decoding of frames, protocol messages, datagrams, commands and checkpoints. Apart from the log's own
+//! small payloads, this is the only module that uses bincode, so the encoding can be replaced in one place. It performs
+//! no I/O and depends only on the utility modules and on the message types in `cluster` and `chat`.
 //!
-//! Integers are little-endian or bincode varints, a sequence has its length in front, an `Option` a byte, an enum the number of its
-//! variant. Every decoder takes bytes of strangers: it gives an [`Error`], never panics, and allocates nothing by a length that it
-//! hasn't checked against the bytes that are there.
+//! Integers are little-endian or bincode varints. A sequence is prefixed with its length, an `Option` with one byte,
+//! and an enum with its variant number. Every decoder treats its input as untrusted: it returns an [`Error`], never
+//! panics, and never allocates based on a length that it has not checked against the available bytes.
 
 mod append;
 pub mod auth;
@@ -23,44 +23,46 @@ use std::fmt;
 
 use careful::Careful;
 
-/// Why bytes are not what they should be. Always the sender's fault.
+/// A decoding error, which is always caused by the sender.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {
-    /// The bytes aren't the form of such a value.
+    /// The bytes are not a valid encoding of the expected value.
     Malformed {
-        /// What was expected.
+        /// The kind of value that was expected.
         what: &'static str,
-        /// What the decoder says.
+        /// The decoder's description of the problem.
         why: String,
     },
-    /// The first word isn't the protocol's.
+    /// The magic number does not match the protocol.
     NotOurs,
-    /// No version that both speak.
+    /// The two sides have no protocol version in common.
     Version {
-        /// The sender's lowest.
+        /// The sender's lowest version.
         min: u16,
-        /// The sender's highest.
+        /// The sender's highest version.
         max: u16,
     },
-    /// It was written by a later program.
+    /// The data was written by a newer release.
     Upgrade {
-        /// What.
+        /// The kind of data.
         what: &'static str,
-        /// Its version.
+        /// The unsupported version.
         version: u16,
     },
-    /// The proof of the secret is wrong, missing, or there where none should be.
+    /// The MAC is wrong, missing or unexpected.
     NotAuthentic,
 }
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Error::Malformed { what, why } => write!(f, "not a well-formed {what}: {why}"),
+            Error::Malformed { what, why } => write!(f, "malformed {what}: {why}"),
             Error::NotOurs => f.write_str("not the SyncNet protocol"),
-            Error::Version { min, max } => write!(f, "no common version: the other side speaks {min} to {max}"),
+            Error::Version { min, max } => {
+                write!(f, "no common version: the other side supports versions {min} to {max}")
+            }
             Error::Upgrade { what, version } => {
-                write!(f, "a {what} of version {version}, which isn't known here; upgrade this program")
+                write!(f, "unsupported {what} version {version}; upgrade this program")
             }
             Error::NotAuthentic => f.write_str("the proof of the cluster secret is wrong or missing"),
         }
@@ -69,25 +71,25 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-/// Appends the bincode form of a value. Values of ours always have one: the buffer grows, and nothing in them can fail.
+/// Appends the bincode encoding of a value. This cannot fail for our own types, because the buffer grows as needed.
 pub(crate) fn encode<T: Serialize>(value: &T, out: &mut Vec<u8>) {
     let result = bincode::serde::encode_into_std_write(value, out, bincode::config::standard());
-    assert!(result.is_ok(), "a value of our own can always be encoded: {result:?}");
+    assert!(result.is_ok(), "encoding an internal type must not fail: {result:?}");
 }
 
-/// The value that all of `bytes` is the form of. It takes at most about `LIMIT` bytes, and what a sequence or text only claims to hold
-/// allocates nothing.
+/// Decodes a value that occupies all of `bytes`. The value is limited to about `LIMIT` bytes, and length prefixes alone
+/// cause no allocation.
 pub(crate) fn decode<'a, T: Deserialize<'a>, const LIMIT: usize>(
     bytes: &'a [u8],
     what: &'static str,
 ) -> Result<T, Error> {
     match decode_first::<_, LIMIT>(bytes, what)? {
         (value, used) if used == bytes.len() => Ok(value),
-        (_, used) => Err(Error::Malformed { what, why: format!("{} bytes too many", bytes.len() - used) }),
+        (_, used) => Err(Error::Malformed { what, why: format!("{} trailing bytes", bytes.len() - used) }),
     }
 }
 
-/// The value that `bytes` begin with, and how many of them it takes; else as [`decode`].
+/// Like [`decode`], but decodes a prefix of `bytes` and also returns the number of bytes consumed.
 pub(crate) fn decode_first<'a, T: Deserialize<'a>, const LIMIT: usize>(
     bytes: &'a [u8],
     what: &'static str,
@@ -99,10 +101,10 @@ pub(crate) fn decode_first<'a, T: Deserialize<'a>, const LIMIT: usize>(
     }
 }
 
-/// The highest version that both sides speak.
+/// Returns the highest version that both sides support.
 ///
 /// # Errors
-/// [`Error::Version`] if there is none.
+/// Returns [`Error::Version`] if there is none.
 pub fn common_version(ours: (u16, u16), theirs: (u16, u16)) -> Result<u16, Error> {
     let version = ours.1.min(theirs.1);
     if version < ours.0 || version < theirs.0 {
@@ -116,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_meet_at_the_lower_of_the_highest() {
+    fn negotiates_the_highest_common_version() {
         assert_eq!(common_version((1, 3), (2, 5)), Ok(3));
         assert_eq!(common_version((1, 3), (1, 1)), Ok(1));
         assert!(common_version((1, 1), (2, 5)).is_err());
@@ -124,8 +126,8 @@ mod tests {
     }
 
     #[test]
-    fn a_claimed_length_allocates_nothing() {
-        // A vector that claims 2⁶² elements, in five bytes.
+    fn huge_length_prefix_does_not_allocate() {
+        // A vector that claims 2⁶² elements but contains none.
         let bytes = [253, 0, 0, 0, 0, 0, 0, 0, 64];
         assert!(decode::<Vec<u64>, 1024>(&bytes, "vector").is_err());
     }

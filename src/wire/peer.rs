@@ -1,5 +1,6 @@
-//! The peer protocol: what servers say to each other over TCP. A frame is a length of 4 bytes (little-endian, at most
-//! `limits::PEER_FRAME_BYTES_MAX`) and the bincode form of a [`Handshake`] (the first two frames each way) or of a [`PeerMessage`].
+//! The peer protocol, which servers use over TCP. A frame is a 4-byte little-endian length (at most
+//! `limits::PEER_FRAME_BYTES_MAX`) followed by the bincode encoding of a [`Handshake`] (the first two frames in each
+//! direction) or a [`PeerMessage`].
 
 use std::sync::Arc;
 
@@ -11,79 +12,83 @@ use crate::limits;
 use crate::talk::Auth;
 use crate::types::{Blob, GroupId, Pieces, Term};
 
-/// The peer protocol's versions that this program speaks: (lowest, highest). The lowest is the first release's; the highest is also the feature
-/// level that this program supports, so a new kind of command raises it.
+/// The lowest and highest supported peer protocol version. The lowest is that of the first release. The highest is also
+/// the supported feature level, so adding a command kind raises it.
 pub const VERSIONS: (u16, u16) = (3, 6);
-/// From this version on, links between servers with a secret are sealed.
+/// The first version in which links between servers with a secret are encrypted.
 pub const SEALED: u16 = 5;
-/// From this version on, servers send [`PeerMessage::ConfiguredAuth`].
+/// The first version in which servers send [`PeerMessage::ConfiguredAuth`].
 pub(crate) const ANNOUNCES_AUTH: u16 = 6;
-/// The first word of a handshake.
+/// The magic number that starts a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 
-/// The frames with which a link begins. Both sides send `Hello`. Then, if the link is to be sealed, the caller sends `Noise` and the called
-/// answers with `Noise`. Otherwise each, having the other's hello, sends `Proof`, which is empty without a secret.
+/// The frames that open a link. Both sides send `Hello`. For an encrypted link, the initiator then sends `Noise` and
+/// the responder replies with `Noise`. Otherwise each side sends `Proof` after receiving the other's hello. The proof
+/// is empty if there is no secret.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Handshake {
-    /// Who I am.
+    /// Identifies the sender.
     Hello {
-        /// [`MAGIC`].
+        /// Always [`MAGIC`].
         magic: u32,
-        /// The versions that the sender speaks: (lowest, highest).
+        /// The lowest and highest version that the sender supports.
         versions: (u16, u16),
-        /// The cluster's name in the sender's configuration.
+        /// The cluster name in the sender's configuration.
         cluster_name: String,
-        /// The sender.
+        /// The sender's identity.
         sender: SenderIdentity,
-        /// Whom the sender believes to talk to; `None` from the side that was called.
+        /// The server that the initiator expects to reach. `None` when sent by the responder.
         to: Option<crate::types::ServerId>,
-        /// Random, so that a proof can't be replayed.
+        /// A random value that prevents a proof from being replayed.
         nonce: [u8; 16],
     },
-    /// `wire::auth::link_proof`: HMAC-SHA-256 by the cluster's secret over a label of the side and the bodies of both hellos, the caller's first.
+    /// An HMAC-SHA-256, keyed with the cluster secret, over the side's label and both hello bodies, the initiator's
+    /// first. See `wire::auth::link_proof`.
     Proof {
-        /// 32 bytes, or none without a secret.
+        /// 32 bytes, or empty if there is no secret.
         mac: Vec<u8>,
     },
-    /// Why the link can't be; the connection ends.
+    /// Rejects the link. The connection is then closed.
     Refused {
-        /// In words.
+        /// A human-readable reason.
         text: String,
     },
-    /// Messages of the Noise handshake `NNpsk0_25519_ChaChaPoly_BLAKE2s`. The bodies of both hellos, the caller's first, are its prologue.
+    /// Messages of the Noise handshake `NNpsk0_25519_ChaChaPoly_BLAKE2s`. Its prologue consists of both hello bodies,
+    /// the initiator's first.
     Noise {
-        /// From the caller the first message by each of its secrets; from the called the answer to one of them.
+        /// The initiator sends one first message per secret. The responder sends the reply to one of them.
         messages: Vec<Vec<u8>>,
     },
 }
 
-/// A frame of a link that works.
+/// A frame on an established link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum PeerMessage {
-    /// About the replicated log.
+    /// A consensus message.
     Cluster(ClusterMessage),
-    /// From a follower to its leader: commands of its clients, in order.
+    /// Client commands that a follower forwards to its leader, in order.
     Forward {
-        /// The group.
+        /// The replication group.
         group: GroupId,
-        /// The term in which the sender takes the receiver for the leader.
+        /// The term in which the sender believes the receiver to be leader.
         term: Term,
-        /// The commands, as `wire::command` encodes them.
+        /// The commands, encoded by `wire::command`.
         #[serde(deserialize_with = "blobs_in_one")]
         commands: Vec<Blob>,
     },
-    /// The answer to a `Forward` that wasn't taken: not the leader, or no room. The sender has its clients send again.
+    /// Rejects a `Forward` because the receiver is not the leader or has no capacity. The follower then asks its
+    /// clients to resend.
     ForwardRefused {
-        /// The group.
+        /// The replication group.
         group: GroupId,
-        /// The receiver's term.
+        /// The current term of the rejecting server.
         term: Term,
     },
-    /// From anybody to anybody, whenever it is multicast: what it says must be known where no datagram arrives too.
+    /// A copy of each multicast heartbeat, for networks that drop datagrams.
     Heartbeat(Heartbeat),
-    /// From anybody to anybody who speaks version 5: the names of people who are connected to the sender now, and of those who aren't any more.
+    /// The names of users who have connected to or disconnected from the sender. Requires version 5.
     Presence {
-        /// Nobody else is connected there. The first on every link.
+        /// Whether this is the complete list of connected users. Set in the first such message on every link.
         is_all: bool,
         here: Vec<Arc<str>>,
         gone: Vec<Arc<str>>,
@@ -92,7 +97,7 @@ pub enum PeerMessage {
     ConfiguredAuth(Auth),
 }
 
-/// Blobs that share one piece of memory.
+/// Deserializes blobs into a single shared allocation.
 fn blobs_in_one<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Blob>, D::Error> {
     let mut pieces = Pieces::default();
     for piece in Vec::<&'de [u8]>::deserialize(deserializer)? {
@@ -101,20 +106,20 @@ fn blobs_in_one<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Blob>,
     Ok(pieces.take().collect())
 }
 
-/// Appends the frame of a handshake.
+/// Appends a handshake frame to `out`.
 pub fn encode_handshake(handshake: &Handshake, out: &mut Vec<u8>) {
     frame::frame(out, |out| encode(handshake, out));
 }
 
-/// The handshake in a frame's body.
+/// Decodes a handshake from a frame body.
 ///
 /// # Errors
-/// [`Error::Malformed`].
+/// Returns [`Error::Malformed`] if the body is invalid.
 pub fn decode_handshake(body: &[u8]) -> Result<Handshake, Error> {
     decode::<_, 4096>(body, "handshake")
 }
 
-/// Appends the frame of a message.
+/// Appends a message frame to `out`.
 pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
     frame::frame(out, |out| {
         let by_hand = match message {
@@ -131,14 +136,14 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
     });
 }
 
-/// The message in a frame's body.
+/// Decodes a message from a frame body.
 ///
 /// # Errors
-/// [`Error::Malformed`].
+/// Returns [`Error::Malformed`] if the body is invalid.
 pub fn decode_message(body: &[u8]) -> Result<PeerMessage, Error> {
     match append::decode(body) {
         Some(append) => Ok(PeerMessage::Cluster(append)),
-        None => decode::<_, { 8 * limits::PEER_FRAME_BYTES_MAX }>(body, "message of a peer"),
+        None => decode::<_, { 8 * limits::PEER_FRAME_BYTES_MAX }>(body, "peer message"),
     }
 }
 
@@ -206,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn golden_bytes_of_who_is_there() {
+    fn golden_bytes_of_presence() {
         let presence = PeerMessage::Presence { is_all: true, here: vec!["ann".into()], gone: vec!["bob".into()] };
         let mut out = Vec::new();
         encode_message(&presence, &mut out);
@@ -247,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn truncated_bytes_are_refused() {
+    fn rejects_truncated_messages() {
         let forward =
             PeerMessage::Forward { group: GroupId::ROOT, term: Term(2), commands: vec![Blob::new(b"abc"); 3] };
         let mut out = Vec::new();

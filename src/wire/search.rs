@@ -1,7 +1,9 @@
-//! By what the messages in an entry are found: their words, authors and rooms. So the log can look for messages that it doesn't understand.
+//! Extracts search terms (words, authors and rooms) from log entries and matches entries against queries. This lets the
+//! log search messages without understanding their format.
 //!
-//! Texts are compared in lower case and in one form of Unicode. A word is a run of letters and digits. Scripts that put no blanks between words, or
-//! endings on them, have a word in each character; the characters that somebody looks for must still stand together.
+//! Text is lowercased and Unicode-normalized before comparison. A word is a run of letters and digits. In scripts that
+//! do not separate words with spaces, or that attach suffixes to them, each character counts as a word, but the
+//! characters of a query must still be adjacent.
 
 use std::borrow::Cow;
 
@@ -12,24 +14,25 @@ use crate::chat::command::Command;
 use crate::talk::{Act, Amendment, Numbered, Search};
 use crate::types::{Lamport, Part, RoomId};
 
-/// A number that stands for a word, an author or a room. Few others have the same.
+/// The hash of a word, author or room. Collisions are possible but rare.
 pub type Term = u32;
 
-/// What is looked for, ready to be compared.
+/// A search query, normalized for matching.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Sought {
     words: Vec<String>,
     user: Option<String>,
-    /// The rooms to search, ascending. `None`: all.
+    /// The rooms to search, in ascending order. `None` means all rooms.
     rooms: Option<Vec<RoomId>>,
     since_ms: u64,
-    /// What was said then, or later, isn't wanted.
+    /// The exclusive upper bounds for a message's Lamport time and Unix time.
     before: (Lamport, u64),
     terms: Vec<Term>,
 }
 
 impl Sought {
-    /// `room` is the one that the question names; `before` is where an earlier answer ended.
+    /// Prepares a query. `room` is the room that the query names, and `before` is where the previous page of results
+    /// ended.
     #[must_use]
     pub fn new(search: &Search, room: Option<RoomId>, before: Option<Lamport>) -> Sought {
         let words = search.words.iter().map(|word| fold(word).into_owned());
@@ -42,8 +45,8 @@ impl Sought {
         Sought { words, user, rooms: room.map(|room| vec![room]), since_ms: search.since_ms, before, terms }
     }
 
-    /// Limits the search to these rooms, which are in ascending order. The words in other rooms are then not compared,
-    /// so they do not affect how long the search takes.
+    /// Limits the search to these rooms, which must be in ascending order. Messages in other rooms are then not
+    /// compared, so their contents do not affect how long the search takes.
     pub(crate) fn restrict_to(&mut self, rooms: Vec<RoomId>) {
         self.rooms = Some(rooms);
     }
@@ -52,25 +55,25 @@ impl Sought {
         self.rooms.as_ref().is_none_or(|rooms| rooms.binary_search(&room).is_ok())
     }
 
-    /// All of them stand for what is in an entry, if a message in it is wanted.
+    /// Returns the terms that an entry must all have in order to contain a match.
     #[must_use]
     pub fn terms(&self) -> &[Term] {
         &self.terms
     }
 
-    /// Whether an entry, and so all after it, is too new.
+    /// Returns whether an entry, and therefore every later one, is too new.
     #[must_use]
     pub fn is_later(&self, payload: &[u8]) -> bool {
         moment(payload, Part(0)).is_some_and(|(lamport, time_ms)| lamport >= self.before.0 || time_ms >= self.before.1)
     }
 
-    /// Whether an entry, and so all before it, is too old.
+    /// Returns whether an entry, and therefore every earlier one, is too old.
     #[must_use]
     pub fn is_earlier(&self, payload: &[u8]) -> bool {
         moment(payload, Part(0)).is_some_and(|(_, time_ms)| time_ms < self.since_ms)
     }
 
-    /// Which commands of an entry say what is wanted, and in which rooms.
+    /// Returns the position and room of each matching command in an entry.
     #[must_use]
     pub fn find(&self, payload: &[u8]) -> Vec<(Part, RoomId)> {
         let mut found = Vec::new();
@@ -93,12 +96,12 @@ impl Sought {
     }
 }
 
-/// Gives the terms of an entry, some of them several times.
+/// Calls `add` for each search term in an entry. Terms may repeat.
 pub fn terms(payload: &[u8], mut add: impl FnMut(Term)) {
     terms_by_room(payload, |_, term| add(term));
 }
 
-/// As [`terms`], with the room of each term's message.
+/// Like [`terms`], but also passes the room of each term's message.
 pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, Term)) {
     let Ok(commands) = open(payload) else { return };
     for (_, command) in commands.map_while(Result::ok) {
@@ -118,7 +121,7 @@ struct Said<'a> {
     texts: [&'a str; 3],
 }
 
-/// What a command says in a room, if people may want to find it.
+/// Returns the searchable content of a command, if it has any.
 fn said<'a>(command: &'a Command<'_>) -> Option<Said<'a>> {
     let Command::Act(Numbered { user, act, .. }) = command else { return None };
     let (room, texts) = match act {
@@ -141,7 +144,7 @@ fn term(kind: Kind, bytes: &[u8]) -> Term {
     crc32c::crc32c_append(kind as u32, bytes)
 }
 
-/// A text as it is compared.
+/// Case-folds and normalizes text for comparison.
 fn fold(text: &str) -> Cow<'_, str> {
     match text.is_ascii() {
         true if text.bytes().any(|byte| byte.is_ascii_uppercase()) => text.to_ascii_lowercase().into(),
@@ -150,13 +153,13 @@ fn fold(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Thai to Khmer, Japanese, Chinese and Korean.
+/// Returns whether the character counts as a word by itself (Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean).
 fn is_alone(c: char) -> bool {
     matches!(c, '\u{E00}'..='\u{EFF}' | '\u{1000}'..='\u{109F}' | '\u{1780}'..='\u{17FF}' | '\u{3040}'..='\u{30FF}'
         | '\u{3400}'..='\u{9FFF}' | '\u{AC00}'..='\u{D7AF}' | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}')
 }
 
-/// Whether a word may go on with this character.
+/// Returns whether the character can be part of a multi-character word.
 fn is_joined(c: char) -> bool {
     c.is_alphanumeric() && !is_alone(c)
 }
@@ -170,7 +173,8 @@ fn each_word(folded: &str, mut add: impl FnMut(&str)) {
     }
 }
 
-/// Whether a text has that in it, and neither begins nor ends it within a word. Most texts are short: preparing a search would take longer than this.
+/// Returns whether `text` contains `word` at word boundaries. Most texts are so short that setting up a substring
+/// searcher would be slower than this scan.
 fn has(text: &str, word: &str) -> bool {
     let is_within =
         |left: Option<char>, right: Option<char>| left.zip(right).is_some_and(|(l, r)| is_joined(l) && is_joined(r));
@@ -207,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_found_as_people_mean_them() {
+    fn matches_whole_words_ignoring_case_and_normalization() {
         for (text, word, is_found) in [
             ("The disk of DB1 is full", "Disk", true),
             ("The disk of DB1 is full", "db1 is", true),
@@ -238,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_found_has_its_terms() {
+    fn every_match_contains_all_query_terms() {
         let parts = ["disk", "Ä", "a\u{308}", " ", "-", "库", "ที่", "İ", "ß", "ﬁ", "1", "\n", "’", "が"];
         let mut rng = Rng::new(7);
         let mut hits = 0;
@@ -258,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn all_that_is_asked_must_hold() {
+    fn all_query_conditions_must_match() {
         let entry = entry(&["disk full", "disk empty", "full"]);
         let find = |search: Search, room, before: Option<u64>| {
             let found = Sought::new(&search, room, before.map(Lamport)).find(&entry);
@@ -267,7 +271,7 @@ mod tests {
         let disk = || search(&["disk"]);
         assert_eq!(find(disk(), None, None), [0, 1]);
         assert_eq!(find(search(&["full", "disk"]), None, None), [0]);
-        assert_eq!(find(disk(), None, Some(71)), [0], "the second was said at 71");
+        assert_eq!(find(disk(), None, Some(71)), [0], "the second message has Lamport time 71");
         assert_eq!(find(disk(), Some(RoomId(8)), None), [0; 0]);
         assert_eq!(find(Search { user: Some("ANN".into()), ..Search::default() }, Some(RoomId(7)), None), [0, 1, 2]);
         assert_eq!(find(Search { user: Some("an".into()), ..disk() }, None, None), [0; 0]);

@@ -1,7 +1,8 @@
-//! Numbers in bincode's variable form, by hand: for the few frames that are so many that a deserializer costs more than what they say.
-//! One byte up to 250; else a byte that says how many follow, little-endian.
+//! A hand-written codec for bincode's variable-length integers, for the few frame types that are frequent enough for a
+//! generic deserializer to be too slow. Values up to 250 take one byte. Larger values have a marker byte that gives the
+//! width, followed by the little-endian value.
 
-/// How many bytes a number takes.
+/// Returns the encoded size of `n`.
 pub fn bytes(n: u64) -> usize {
     match n {
         0..=250 => 1,
@@ -11,7 +12,7 @@ pub fn bytes(n: u64) -> usize {
     }
 }
 
-/// Appends a number.
+/// Appends the encoding of `n`.
 pub fn push(n: u64, out: &mut Vec<u8>) {
     let bytes = n.to_le_bytes();
     match n {
@@ -25,7 +26,7 @@ pub fn push(n: u64, out: &mut Vec<u8>) {
     }
 }
 
-/// Takes a number from the front; nothing if none stands there.
+/// Reads an integer from the front of `rest`. Returns `None` if there is no valid one.
 pub fn take(rest: &mut &[u8]) -> Option<u64> {
     let (&first, after) = rest.split_first()?;
     let (number, after) = match first {
@@ -48,15 +49,15 @@ pub fn take(rest: &mut &[u8]) -> Option<u64> {
     Some(number)
 }
 
-/// Takes bytes behind their number from the front.
+/// Reads a length-prefixed byte string from the front of `rest`.
 pub fn take_bytes<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
     let length = usize::try_from(take(rest)?).ok()?;
     rest.split_off(..length)
 }
 
-/// As [`take`], for a number of 32 bits.
+/// Like [`take`], but for a 32-bit integer.
 pub fn take_u32(rest: &mut &[u8]) -> Option<u32> {
-    // The form of eight bytes is none of such a number, whatever stands in it.
+    // The eight-byte encoding is invalid for a `u32`, regardless of its value.
     if rest.first() == Some(&253) {
         return None;
     }
@@ -69,7 +70,7 @@ mod tests {
     use crate::wire::{decode, encode};
 
     #[test]
-    fn numbers_are_those_of_the_deserializer() {
+    fn matches_bincode() {
         let edges = [0, 250, 251, 0xFFFF, 0x1_0000, 0xFFFF_FFFF, 0x1_0000_0000, u64::MAX];
         for n in edges {
             let (mut ours, mut theirs) = (Vec::new(), Vec::new());
@@ -78,7 +79,7 @@ mod tests {
             assert_eq!(ours, theirs);
             assert_eq!(bytes(n), ours.len());
         }
-        // Whatever stands there: forms that are longer than they need be, numbers of 128 bits, cut ones.
+        // Arbitrary input, including overlong encodings, 128-bit integers and truncated values.
         let mut rng = crate::rng::Rng::new(7);
         for _ in 0..20_000 {
             let mut some = [0; 10];

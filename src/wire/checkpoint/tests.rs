@@ -1,4 +1,4 @@
-//! The bytes of checkpoints: the same for ever, and nothing but whole ones are taken.
+//! The checkpoint encoding is stable, and only complete checkpoints are accepted.
 
 use super::*;
 use crate::chat::command::{Command, KeyId, LeaderCommand, Open, SecretHash, Settings, Stamp};
@@ -23,7 +23,7 @@ fn head(state: &State) -> Head {
     }
 }
 
-/// A state with rows of every kind.
+/// Builds a state with rows of every kind.
 fn state() -> State {
     let mut state = State::new();
     state.skip(LogIndex(1));
@@ -71,7 +71,7 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn a_checkpoint_comes_back_however_it_is_cut() {
+fn round_trips_with_any_chunk_size() {
     let state = state();
     let bytes = bytes(&state);
     for size in [1, 7, 100, bytes.len()] {
@@ -87,17 +87,17 @@ fn a_checkpoint_comes_back_however_it_is_cut() {
 }
 
 #[test]
-fn what_is_cut_or_longer_is_no_checkpoint() {
+fn rejects_truncated_or_trailing_bytes() {
     let bytes = bytes(&state());
     for end in 0..bytes.len() {
-        assert!(assemble(&bytes[..end]).is_err(), "cut to {end}");
+        assert!(assemble(&bytes[..end]).is_err(), "truncated to {end} bytes");
     }
     let longer = [&bytes[..], &[0]].concat();
     assert!(assemble(&longer).is_err());
 }
 
 #[test]
-fn flipped_bits_make_an_error_or_a_state_never_a_panic() {
+fn bit_flips_never_panic() {
     let bytes = bytes(&state());
     for at in 0..bytes.len() * 8 {
         let mut flipped = bytes.clone();
@@ -107,7 +107,7 @@ fn flipped_bits_make_an_error_or_a_state_never_a_panic() {
 }
 
 #[test]
-fn the_head_speaks_of_these_rows_or_it_is_refused() {
+fn rejects_a_header_that_does_not_match_the_rows() {
     let state = state();
     for spoil in [|head: &mut Head| head.at.index = LogIndex(9), |head: &mut Head| head.digest ^= 1] {
         let mut wrong = head(&state);
@@ -122,7 +122,7 @@ fn the_head_speaks_of_these_rows_or_it_is_refused() {
 }
 
 #[test]
-fn a_later_version_is_an_error_that_says_to_upgrade() {
+fn newer_version_yields_an_upgrade_error() {
     let mut bytes = bytes(&state());
     bytes[0] = 2;
     let error = assemble(&bytes).unwrap_err();
@@ -131,7 +131,7 @@ fn a_later_version_is_an_error_that_says_to_upgrade() {
 }
 
 #[test]
-fn announced_lengths_are_checked_before_their_bytes_come() {
+fn length_prefixes_are_checked_before_the_body_arrives() {
     let mut decoder = Decoder::new();
     let mut start = VERSION.to_le_bytes().to_vec();
     assert_eq!(decoder.next(&start), Parsed::Incomplete);
@@ -148,7 +148,7 @@ fn announced_lengths_are_checked_before_their_bytes_come() {
 }
 
 #[test]
-fn the_largest_rows_fit() {
+fn largest_rows_fit_the_limit() {
     let long = |bytes| Name::new(&"x".repeat(bytes), &"x".repeat(bytes));
     let posted = Posted {
         room: RoomId(u64::MAX),
@@ -193,7 +193,7 @@ fn the_largest_rows_fit() {
 
 #[test]
 fn golden_bytes() {
-    // A change here makes every checkpoint that was ever written unreadable: it needs another version.
+    // Changing these bytes makes all existing checkpoints unreadable and requires a new format version.
     let rows = [
         Row::Head {
             applied: LogIndex(300),
