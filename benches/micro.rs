@@ -1,5 +1,5 @@
-//! What the steps of a message cost, one by one, on one core: `cargo bench --profile dist`. For a look at what a change did; what a
-//! whole cluster does is measured by `syncnetctl bench`.
+//! Single-core microbenchmarks for each stage of processing a message: `cargo bench --profile dist`. Use them to see
+//! the effect of a change, and `syncnetctl bench` to measure a whole cluster.
 
 use std::hint::black_box;
 use std::io::{Read, Write};
@@ -24,16 +24,16 @@ use syncnet::types::{
 use syncnet::wire::frame::{Split, split};
 use syncnet::wire::{command, entry};
 
-/// Rounds of a measurement, and how long each takes at least; the median counts.
+/// The number of rounds per measurement and the minimum duration of each. The median round is reported.
 const ROUNDS: usize = 7;
 const ROUND: Duration = Duration::from_millis(100);
 const TEXT_BYTES: usize = 128;
 const READERS: u64 = 1000;
 const SESSIONS: u64 = 10_000;
-/// Messages that each reader is handed at once.
+/// The number of messages delivered to each reader at once.
 const SLICE: u64 = 64;
 
-/// Prints how many nanoseconds one of `batch` things takes that `run` does.
+/// Prints the time per item in nanoseconds, where each call of `run` processes `batch` items.
 fn measure(what: &str, batch: u64, mut run: impl FnMut()) {
     run();
     let mut rounds: Vec<f64> = (0..ROUNDS)
@@ -64,7 +64,7 @@ fn stamp(index: u64) -> Stamp {
     Stamp { lamport: Lamport(index), time_ms: 1_700_000_000_000 + index, age_ms: index / 100 }
 }
 
-/// A state with a session that posts.
+/// Builds a state with one open session.
 fn talking() -> State {
     let name = || Name::new("ann", "ann");
     let mut state = State::new();
@@ -75,7 +75,7 @@ fn talking() -> State {
     state
 }
 
-/// A state with many sessions, each of another name.
+/// Builds a state with many sessions, each with a different name.
 fn crowded() -> State {
     let mut state = State::new();
     for session in 1..=SESSIONS {
@@ -92,7 +92,7 @@ fn crowded() -> State {
     state
 }
 
-/// Connections over loopback, and a thread that reads what comes on the other ends.
+/// Opens loopback connections and spawns a thread that drains their other ends.
 fn connections(count: usize) -> std::io::Result<Vec<TcpStream>> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let mut poll = Poll::new()?;
@@ -120,7 +120,7 @@ fn connections(count: usize) -> std::io::Result<Vec<TcpStream>> {
 
 fn main() {
     let text = "x".repeat(TEXT_BYTES);
-    println!("one message of {TEXT_BYTES} bytes, the median of {ROUNDS} rounds:");
+    println!("time per {TEXT_BYTES}-byte message, median of {ROUNDS} rounds:");
     bench_decode();
     bench_apply(&text);
     bench_log(&text);
@@ -130,21 +130,21 @@ fn main() {
 
 fn bench_decode() {
     let mut frame = Vec::new();
-    let Command::Act(act) = post(1, "hello") else { unreachable!("a post is an act") };
+    let Command::Act(act) = post(1, "hello") else { unreachable!("a post is an operation") };
     encode_ask(&Ask::Act(act), &mut frame);
-    measure("a client's frame: split it, and decode the command", 1000, || {
+    measure("protocol: split a frame and decode the command", 1000, || {
         for _ in 0..1000 {
             let Split::Complete { body, .. } = split(black_box(&frame), limits::CLIENT_FRAME_BYTES_MAX) else {
-                unreachable!("it is whole");
+                unreachable!("the frame is complete");
             };
-            black_box(decode_ask(2, body).expect("it is a post"));
+            black_box(decode_ask(2, body).expect("the frame is a valid post"));
         }
     });
 }
 
 fn bench_apply(text: &str) {
     let (mut state, mut index) = (talking(), 1);
-    measure("the state: apply a post", 1000, || {
+    measure("state: apply a post", 1000, || {
         for _ in 0..1000 {
             index += 1;
             black_box(state.apply(LogIndex(index), &stamp(index), &post(index - 1, text)));
@@ -152,7 +152,7 @@ fn bench_apply(text: &str) {
     });
 
     let (mut state, mut index) = (crowded(), SESSIONS);
-    measure("the state: apply a post of each of 10,000 sessions", SESSIONS, || {
+    measure("state: apply a post from each of 10,000 sessions", SESSIONS, || {
         let seq = index / SESSIONS;
         for session in 1..=SESSIONS {
             index += 1;
@@ -181,13 +181,13 @@ fn bench_log(text: &str) {
         chain: 1,
     };
     let mut records = Vec::new();
-    measure("the log: encode a record", 1000, || {
+    measure("log: encode a record", 1000, || {
         records.clear();
         for _ in 0..1000 {
             record::encode(&mut records, black_box(&header), &payload, directory);
         }
     });
-    measure("the log: check and parse a record", 1000, || {
+    measure("log: verify and parse a record", 1000, || {
         for _ in 0..1000 {
             black_box(record::parse(black_box(&records), Lsn(0), directory));
         }
@@ -227,21 +227,21 @@ fn bench_fanout(text: &str) {
             fanout.taken(reader, bytes, &mut rest);
         }
     };
-    measure("the fan-out: encode one, and a slice of one to a reader", READERS, || hand_out(1));
-    measure("the fan-out: encode 64, and a slice of 64 to a reader", READERS, || hand_out(SLICE));
+    measure("fan-out: publish 1 message, per reader", READERS, || hand_out(1));
+    measure("fan-out: publish 64 messages, per reader", READERS, || hand_out(SLICE));
 }
 
 fn bench_sockets() {
-    let mut streams = connections(READERS as usize).expect("loopback connections: raise ulimit -n");
+    let mut streams = connections(READERS as usize).expect("cannot open loopback connections; raise ulimit -n");
     let item = 150;
     for (what, bytes) in [
-        ("the system: send as much as one, to each of 1,000", item),
-        ("the system: send as much as 64, to each of 1,000", 64 * item),
+        ("socket: write 1 message, per connection of 1,000", item),
+        ("socket: write 64 messages, per connection of 1,000", 64 * item),
     ] {
         let bytes = vec![7; bytes];
         measure(what, READERS, || {
             for stream in &mut streams {
-                stream.write_all(&bytes).expect("somebody reads");
+                stream.write_all(&bytes).expect("the reader thread is running");
             }
         });
     }

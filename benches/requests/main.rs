@@ -1,5 +1,5 @@
-//! Measures the event loop's CPU time for each type of request: at its usual size, at ten times that, and at its limit.
-//! `benches/README.md` describes the method.
+//! Measures the event loop's CPU time for each type of request, at its typical size, at ten times that size, and at its
+//! limit. `benches/README.md` describes the method.
 
 mod native;
 mod server;
@@ -12,15 +12,15 @@ use syncnet::limits;
 
 const RUNS: usize = 5;
 
-/// The size of requests, and of the state that they meet.
+/// The size of the requests and of the state that they run against.
 struct Scale {
-    /// Accounts, all of which are connected, and members and subscribers of one private room.
+    /// The number of accounts. All are connected, and are members and subscribers of one private room.
     members: usize,
     /// Private rooms of the requesting user.
     own_rooms: usize,
     /// Private rooms of other users.
     hidden_rooms: usize,
-    /// Operations that a client sends at once.
+    /// The number of operations that a client sends at once.
     burst: usize,
     text_bytes: usize,
     body_bytes: usize,
@@ -39,12 +39,12 @@ const SCALES: [Scale; 3] = [
     },
 ];
 
-/// Returns the CPU time of this thread, which excludes the time that it waits on a busy machine.
+/// Returns this thread's CPU time, which excludes time spent waiting on a busy machine.
 fn cpu_time() -> Duration {
     clock_gettime(ClockId::ThreadCPUTime).try_into().expect("a positive time")
 }
 
-/// The samples of each request type at one scale, in the order of their first measurement.
+/// The samples for each request type at one scale, in the order in which they were first measured.
 #[derive(Default)]
 struct Samples(Vec<(String, Vec<Duration>)>);
 
@@ -76,7 +76,8 @@ fn main() {
         let [usual, tenfold, limit] = columns.each_ref().map(|samples| samples.median_us(row));
         println!("| {name} | {usual} | {tenfold} | {limit} |");
     }
-    // These grow tenfold with a user's private rooms. A scan of all of them for each one would make that a hundredfold.
+    // These grow linearly with the number of the user's private rooms. A nested scan would make them grow a hundredfold
+    // instead of tenfold.
     for name in ["create all own private rooms, in total", "list rooms, one page", "list own rooms"] {
         let row = columns[0].0.iter().position(|(other, _)| other == name).expect("a measured request");
         assert!(columns[2].median_us(row) < 30 * columns[1].median_us(row), "superlinear: {name}");

@@ -1,4 +1,4 @@
-//! Requests of the native protocol. HTTP and WebSocket requests become these after parsing.
+//! Benchmarks native protocol requests. HTTP and WebSocket requests are converted to these after parsing.
 
 use syncnet::limits;
 use syncnet::talk::{
@@ -24,7 +24,7 @@ pub fn measure(scale: &Scale, samples: &mut Samples) {
     let mut bench = Bench { server: Server::start(), scale, samples, members: Vec::new(), room: RoomId(0) };
     bench.populate();
     for run in 0..RUNS {
-        // Lets the rate limits recover.
+        // Let the rate limits recover.
         bench.server.wait(10_000);
         bench.messages();
         bench.queries();
@@ -194,7 +194,7 @@ impl Bench<'_> {
         let last = self.server.message.1.0;
         self.burst("delete a message", 0, |n| Act::Amend { room, seq: Seq(last - n), amendment: Amendment::Deleted });
         self.burst("open a direct message", 0, |_| Act::Gather { name: None, people: vec![name(user(2))] });
-        // These are slow enough for one sample.
+        // These are slow, so one sample is enough.
         if run == 0 {
             self.burst("remove and invite", 0, |n| place(room, 1, (n % 2 == 1).then_some(Standing::Member)));
             let rename = |n| RoomChange::Name(if n % 2 == 0 { "everyone" } else { "all" }.into());

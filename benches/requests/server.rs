@@ -1,4 +1,4 @@
-//! A single server without sockets, disk or worker threads, which adds up the CPU time of its event loop's work.
+//! A single server without sockets, disk or worker threads that accumulates the CPU time of its event loop.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -32,7 +32,7 @@ pub struct Server {
     pub room: RoomId,
     /// The last message that was posted.
     pub message: (RoomId, Seq),
-    /// The longest time for which the last requests kept the node from returning to the loop.
+    /// The longest single step during the most recent requests, in which the node did not return to the loop.
     pub longest: Duration,
 }
 
@@ -69,7 +69,7 @@ impl Server {
         }
     }
 
-    /// Connects a client from a network of its own.
+    /// Connects a client from a distinct network.
     pub fn connect(&mut self) -> ConnId {
         self.connect_from(Origin(self.connections + 1))
     }
@@ -170,11 +170,11 @@ impl Server {
         None
     }
 
-    /// Takes one slice of a connection's subscriptions, from the log if necessary.
+    /// Delivers one batch of a connection's subscribed events, reading from the log if necessary.
     pub fn deliver(&mut self, conn: ConnId) -> Duration {
         self.node.pump(conn);
         let spent = self.run(Vec::new());
-        let bytes = self.node.pump(conn).expect("items to deliver").len();
+        let bytes = self.node.pump(conn).expect("events to deliver").len();
         self.node.taken(conn, bytes);
         spent
     }

@@ -1,4 +1,4 @@
-//! Parsing of HTTP and WebSocket requests, up to the request that they become.
+//! Benchmarks parsing HTTP and WebSocket requests into native requests.
 
 use std::hint::black_box;
 use std::net::Ipv4Addr;
@@ -17,7 +17,7 @@ const ALERT: &str = r#"{"status":"firing","labels":{"alertname":"DiskFull","inst
 const COMMIT: &str =
     r#"{"id":"0123456789abcdef","message":"Fix the login","author":{"name":"Ann"},"modified":["a.rs"]}"#;
 
-/// Replaces `@` by as many elements as fit into this size.
+/// Replaces `@` with as many copies of `element` as fit into `bytes`.
 fn fill(template: &str, element: &str, bytes: usize) -> String {
     template.replace('@', &vec![element; (bytes - template.len()) / (element.len() + 1)].join(","))
 }

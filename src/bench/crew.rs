@@ -1,4 +1,4 @@
-//! Connections that are ready to work: to which servers, with which sessions and rooms, and how they end.
+//! Benchmark setup and teardown: server discovery, connections, sessions, rooms and subscriptions.
 
 use super::frames::{Post, push_post};
 use super::net::Net;
@@ -11,29 +11,30 @@ use crate::status::health::Row;
 use crate::talk::{Act, Answer, Ask, Begin, Head, Numbered, Outcome, Role, Until};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, SessionId};
 
-/// Descriptors for other things than connections.
+/// File descriptors reserved for purposes other than connections.
 const DESCRIPTORS_SPARE: u64 = 64;
 
-/// The servers: all of them, and those that the load goes to.
+/// The cluster under test and the servers that receive the load.
 #[derive(Clone, Debug)]
 pub struct Cluster {
-    /// Its name.
+    /// The cluster name.
     pub name: String,
-    /// Id and `host:port` of every server that answers.
+    /// The id and `host:port` of every server that responded.
     pub servers: Vec<(String, String)>,
-    /// `host:port` of those that get connections, in this order, round and round.
+    /// The `host:port` of the servers to connect to, used round-robin.
     pub targets: Vec<String>,
 }
 
 impl Cluster {
-    /// Asks around. The load goes to the servers that were named on the command line; else to all, the leader first.
+    /// Discovers the cluster. The load goes to the servers given on the command line, or otherwise to all servers,
+    /// starting with the leader.
     ///
     /// # Errors
-    /// If nobody answers.
+    /// Fails if no server responds.
     pub fn find(setup: &Setup<'_>) -> Result<Cluster, Trouble> {
         let survey = survey(&setup.settings.servers, setup.timeout, &Asker::guest(setup.trust.clone()));
         let Some(name) = survey.cluster else {
-            return Err(Trouble::silent("no server answers; name others with -s HOST:PORT"));
+            return Err(Trouble::silent("no server responded; specify other servers with -s HOST:PORT"));
         };
         let mut online: Vec<&Row> = survey.rows.iter().filter(|row| row.answer.is_some()).collect();
         let leads = |row: &Row| row.answer.as_ref().is_some_and(|answer| answer.role == Role::Leader);
@@ -48,22 +49,24 @@ impl Cluster {
         Ok(Cluster { name, servers: servers.collect(), targets })
     }
 
-    /// Makes so many connections to the targets in turn, and says hello on each. Gives their numbers.
+    /// Opens `count` connections, round-robin across the targets, and sends a hello on each. Returns their ids.
     ///
     /// # Errors
-    /// If one can't be made.
+    /// Fails if a connection cannot be established.
     pub fn connect(&self, net: &mut Net, count: usize) -> Result<Vec<usize>, Trouble> {
         let wanted = count as u64 + DESCRIPTORS_SPARE;
         let granted = machine::raise_descriptors(wanted);
         if granted < wanted {
             return Err(Trouble::failed(format!(
-                "{count} connections need {wanted} descriptors, and this process may have {granted} (see ulimit -Hn)"
+                "{count} connections need {wanted} file descriptors, but the limit is {granted} (see ulimit \
+                     -Hn)"
             )));
         }
         let hello = |_| Ask::Hello { agent: format!("syncnetctl bench {}", env!("CARGO_PKG_VERSION")) };
         let mut links = Vec::with_capacity(count);
         while links.len() < count {
-            // As many as a server takes in a turn or two: more would wait at its door, and be tried again after a second.
+            // Connect in batches that a server accepts within two iterations. Any more would overflow its accept queue
+            // and be retried only after a second.
             let mut wave = Vec::new();
             for n in links.len()..count.min(links.len() + 2 * limits::ACCEPTS_PER_TURN) {
                 let target = self.targets.get(n % self.targets.len().max(1));
@@ -76,27 +79,27 @@ impl Cluster {
     }
 }
 
-/// A session of a connection.
+/// The session on a connection.
 #[derive(Clone, Debug)]
 pub struct Session {
-    /// Its name at the cluster.
+    /// The session id.
     pub id: SessionId,
-    /// The user's name.
+    /// The user name.
     pub name: String,
-    /// The number of its last command.
+    /// The sequence number of the last command sent.
     pub last: ClientSeq,
-    /// The last that was acknowledged.
+    /// The sequence number of the last acknowledged command.
     pub acknowledged: ClientSeq,
-    /// The highest timestamp that was seen.
+    /// The highest Lamport time seen.
     pub lamport: Lamport,
 }
 
 impl Session {
-    /// Opens a session on each of these connections: `bench-1`, `bench-2` …, all by the user's key, so that the names are this
-    /// user's own also when a run didn't end well.
+    /// Opens a session on each connection, named `bench-1`, `bench-2` and so on. All of them use the user's key, so the
+    /// names can be reused even if an earlier run did not exit cleanly.
     ///
     /// # Errors
-    /// A refusal.
+    /// Fails if the server rejects a request.
     pub fn open(net: &mut Net, setup: &Setup<'_>, links: &[usize]) -> Result<Vec<Session>, Trouble> {
         let (key, note) = key::load(setup.settings.key_file.as_deref());
         if let Some(note) = note {
@@ -117,7 +120,7 @@ impl Session {
         })
     }
 
-    /// Appends the frame of a post of that number.
+    /// Appends the frame for a post with sequence number `seq`.
     pub fn post(&self, seq: ClientSeq, room: RoomId, text: &[u8], out: &mut Vec<u8>) {
         let post = Post {
             session: self.id,
@@ -131,7 +134,7 @@ impl Session {
         push_post(&post, out);
     }
 
-    /// How many commands aren't acknowledged.
+    /// Returns the number of unacknowledged commands.
     #[must_use]
     pub fn outstanding(&self) -> u64 {
         self.last.0 - self.acknowledged.0
@@ -147,7 +150,7 @@ impl Session {
     }
 }
 
-/// Does this in the session of each of these connections, and waits for what it comes to.
+/// Submits an operation in each connection's session and waits for the outcomes.
 fn act(net: &mut Net, links: &[usize], sessions: &mut [Session], act: &Act<'static>) -> Result<Vec<Outcome>, Trouble> {
     let given = |n: usize| match sessions.get(n) {
         Some(session) => {
@@ -170,10 +173,10 @@ fn act(net: &mut Net, links: &[usize], sessions: &mut [Session], act: &Act<'stat
     }
 }
 
-/// Finds rooms of these names, or makes them, by the first session. Each with its last position.
+/// Finds or creates the named rooms using one session. Returns each room's id and last position.
 ///
 /// # Errors
-/// A refusal.
+/// Fails if the server rejects a request.
 pub fn rooms(
     net: &mut Net,
     link: usize,
@@ -192,29 +195,29 @@ pub fn rooms(
     if rooms.len() == names.len() {
         return Ok(rooms);
     }
-    Err(Trouble::wrong("a server answered something else than a room".to_string()))
+    Err(Trouble::wrong("unexpected response to a request to create a room".to_string()))
 }
 
-/// Makes every session a member of a room.
+/// Joins a room with every session.
 ///
 /// # Errors
-/// A refusal.
+/// Fails if the server rejects a request.
 pub fn join(net: &mut Net, links: &[usize], sessions: &mut [Session], room: &str) -> Result<(), Trouble> {
     act(net, links, sessions, &Act::Join { room: room.into() }).map(drop)
 }
 
-/// Ends the sessions.
+/// Closes the sessions.
 ///
 /// # Errors
-/// A refusal.
+/// Fails if the server rejects a request.
 pub fn close(net: &mut Net, links: &[usize], sessions: &mut [Session]) -> Result<(), Trouble> {
     act(net, links, sessions, &Act::Close).map(drop)
 }
 
-/// Follows a room on each of these connections, from that position on.
+/// Subscribes each connection to a room, starting at position `from`.
 ///
 /// # Errors
-/// A refusal.
+/// Fails if the server rejects a request.
 pub fn subscribe(net: &mut Net, links: &[usize], room: RoomId, from: Position) -> Result<(), Trouble> {
     let question = |_| Ask::Subscribe { id: 1, room, from: Begin::Position(from), until: Until::Forever };
     let exist = net.ask(links, question, |_, response| match response {
@@ -222,22 +225,22 @@ pub fn subscribe(net: &mut Net, links: &[usize], room: RoomId, from: Position) -
         _ => None,
     })?;
     if exist.contains(&false) {
-        return Err(Trouble::refused("a server doesn't know the room"));
+        return Err(Trouble::refused("room not found on one of the servers"));
     }
     Ok(())
 }
 
-/// Follows a room no more on each of these connections.
+/// Unsubscribes each connection from a room.
 ///
 /// # Errors
-/// A connection that is gone.
+/// Fails if a connection is lost.
 pub fn unsubscribe(net: &mut Net, links: &[usize], room: RoomId) -> Result<(), Trouble> {
     for &link in links {
         net.send(link, |out| {
             crate::doors::native::encode_ask(&Ask::Unsubscribe { room }, out);
         })?;
     }
-    // Answered in order: behind it, nothing of the room comes any more.
+    // Responses are ordered, so no room events arrive after the pong.
     net.ask(links, |_| Ask::Ping { id: 1 }, |_, response| matches!(response, Answer::Pong { .. }).then_some(()))?;
     Ok(())
 }

@@ -1,6 +1,6 @@
-//! How long acknowledgements are missing when the leader is lost: of servers that this benchmark starts and harms itself, or of a
-//! running cluster that somebody else disturbs. The writer is the client that programs use, since its way to another server is a part of
-//! what is measured.
+//! The failover benchmark measures how long acknowledgments stall when the leader is lost. It either starts its own
+//! cluster and injects the failure, or observes a running cluster that is disrupted externally. The writer uses the
+//! regular client library, because its reconnect time is part of the measurement.
 
 use std::io::Write;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -25,30 +25,32 @@ use crate::tls::trust::Trust;
 use crate::types::RoomId;
 
 const ROOM: &str = "bench-failover";
-/// How long acknowledgements must have come again before the next run, and how near the last must be.
+/// Recovery is complete once an acknowledgment arrives at least `AGAIN` after the failure and the latest one is at most
+/// `NEAR` old.
 const AGAIN: u64 = SECOND;
 const NEAR: u64 = SECOND / 5;
-/// The rest between two looks at what the writer has.
+/// The interval for polling the writer's statistics.
 const LOOK: Duration = Duration::from_millis(20);
-/// How long anything may take that should take a second.
+/// The timeout for steps that normally take about a second.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// A pause is told from the usual ups and downs when it is so long, in nanoseconds, and so many times that between two messages.
+/// A gap counts as a pause if it lasts at least `PAUSE_MIN` nanoseconds and at least `PAUSE_TIMES` times the message
+/// interval.
 const PAUSE_MIN: u64 = 50_000_000;
 const PAUSE_TIMES: f64 = 10.0;
 
-/// What the writer has seen.
+/// The statistics collected by the writer.
 #[derive(Clone, Debug, Default)]
 struct Record {
     gaps: Gaps,
     submitted: u64,
-    /// Those that it had no room for, while nothing was acknowledged.
+    /// Messages that were not sent because the in-flight limit was reached.
     held_back: u64,
-    /// Pauses that have ended: when, and how long.
+    /// The end time and duration of each completed pause.
     pauses: Vec<(u64, u64)>,
     wrong: Vec<String>,
 }
 
-/// A client that writes at a steady rate, on a thread of its own.
+/// A client that posts at a constant rate on its own thread.
 struct Writer {
     record: Arc<Mutex<Record>>,
     stop: Sender<()>,
@@ -79,7 +81,7 @@ impl Writer {
         nanoseconds(self.start)
     }
 
-    /// Waits until acknowledgements have come again for a while after `since`.
+    /// Waits until acknowledgments have been flowing again for a while after `since`.
     fn flows(&self, since: u64, interrupts: &Receiver<()>) -> Result<(), Trouble> {
         let deadline = Instant::now() + PATIENCE;
         loop {
@@ -96,12 +98,12 @@ impl Writer {
             }
             drop(record);
             if Instant::now() > deadline {
-                return Err(Trouble::silent("no acknowledgements for a minute"));
+                return Err(Trouble::silent("no acknowledgments received for one minute"));
             }
         }
     }
 
-    /// Ends it, once all it has submitted is acknowledged: what it saw.
+    /// Stops the writer once all submitted messages are acknowledged, and returns its statistics.
     fn finish(mut self) -> Record {
         self.end();
         self.record().clone()
@@ -116,7 +118,7 @@ impl Writer {
 }
 
 fn lock(record: &Mutex<Record>) -> MutexGuard<'_, Record> {
-    // Numbers only: nothing in it can be half done.
+    // The statistics cannot be left inconsistent, so poisoning can be ignored.
     record.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
@@ -124,14 +126,14 @@ fn nanoseconds(since: Instant) -> u64 {
     u64::try_from(since.elapsed().as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// The writer's thread.
+/// The state of the writer's thread.
 struct Writing {
     client: Client,
     events: Receiver<Event>,
     record: Arc<Mutex<Record>>,
     start: Instant,
     rate: f64,
-    /// The last message that was acknowledged.
+    /// The last acknowledged message.
     last: Option<Ticket>,
 }
 
@@ -232,7 +234,7 @@ fn options(setup: &Setup<'_>, servers: Vec<String>, only: bool) -> Options {
     }
 }
 
-/// Runs it.
+/// Runs the failover benchmark.
 pub fn run(setup: Setup<'_>, asked: &Failover, json: bool) -> Result<Report, Trouble> {
     let interrupts = programs::interrupts(|| ()).map_err(Trouble::failed)?;
     let (mut report, records) = if setup.settings.explicit {
@@ -261,7 +263,7 @@ pub fn run(setup: Setup<'_>, asked: &Failover, json: bool) -> Result<Report, Tro
     Ok(report)
 }
 
-/// Loses the leader of a cluster of its own, again and again. Ctrl-C ends it with the runs that were done.
+/// Starts a local cluster and repeatedly fails its leader. Ctrl-C stops it and reports the completed runs.
 fn harm(setup: &Setup<'_>, asked: &Failover, interrupts: &Receiver<()>) -> Result<(Report, Vec<Record>), Trouble> {
     let mut own = Own::start(&setup.processors)?;
     setup.progress.say("starting three servers");
@@ -287,7 +289,7 @@ fn harm(setup: &Setup<'_>, asked: &Failover, interrupts: &Receiver<()>) -> Resul
     Ok((report, records))
 }
 
-/// One run. Its writer is a new one: that of the run before has moved to another server, and stays there.
+/// Performs one run. It uses a new writer, because the previous one has moved to another server and would stay there.
 fn lose(setup: &Setup<'_>, asked: &Failover, own: &mut Own, interrupts: &Receiver<()>) -> Result<Record, Trouble> {
     own.settle(interrupts)?;
     let mut servers = own.addresses.clone();
@@ -304,7 +306,7 @@ fn lose(setup: &Setup<'_>, asked: &Failover, own: &mut Own, interrupts: &Receive
         own.kill(LEADER);
     }
     writer.flows(lost, interrupts)?;
-    // Before that server comes back: the hand-over to it has a gap of its own.
+    // Stop before the old leader returns, because transferring leadership back causes another gap.
     let record = writer.finish();
     if asked.hang {
         own.hang(LEADER, false);
@@ -314,7 +316,7 @@ fn lose(setup: &Setup<'_>, asked: &Failover, own: &mut Own, interrupts: &Receive
     Ok(record)
 }
 
-/// Watches a cluster that others disturb.
+/// Observes a cluster that is disrupted externally.
 fn watch(
     setup: &Setup<'_>,
     asked: &Failover,
@@ -339,7 +341,7 @@ fn watch(
         told += pauses.len();
         let silent = writer.now().saturating_sub(last.unwrap_or(0)) > SECOND;
         if silent && !waits {
-            complain("no acknowledgement for a second; waiting");
+            complain("no acknowledgment for one second; waiting");
         }
         waits = silent;
     }
@@ -349,20 +351,20 @@ fn watch(
     let pauses: Vec<u64> = record.pauses.iter().map(|(_, gap)| *gap).collect();
     report.gaps(&pauses);
     if record.gaps.count() == 0 {
-        return Err(Trouble::silent("no server answers; see syncnetctl status"));
+        return Err(Trouble::silent("no server responded; run syncnetctl status"));
     }
     Ok((report, record))
 }
 
-/// A pause has ended just now.
+/// Prints a pause that has just ended.
 fn tell(json: bool, gap: u64) {
     let time = rfc3339(now_ms());
     let gap = gap as f64 / 1e6;
     let line = if json {
         format!("{{\"time\":\"{time}\",\"gap_ms\":{gap:.3}}}")
     } else {
-        format!("{time} no acknowledgement for {gap:.1} ms")
+        format!("{time} no acknowledgment for {gap:.1} ms")
     };
-    // That nobody reads it is no error.
+    // A closed stdout is not an error.
     let _ = writeln!(std::io::stdout(), "{line}");
 }

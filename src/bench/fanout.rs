@@ -1,4 +1,5 @@
-//! One writer, many readers of one room: at a rate, or as fast as what was posted has reached every reader.
+//! The fan-out benchmark: one writer and many readers in one room. Messages are posted at a fixed rate, or as fast as
+//! they reach all readers.
 
 use super::crew::{Cluster, subscribe, unsubscribe};
 use super::frames::Delivered;
@@ -13,14 +14,15 @@ use crate::cli::bench::Fanout;
 use crate::talk::{Answer, What};
 use crate::types::{Position, RoomId};
 
-/// How long the last deliveries may take.
+/// The timeout for the final deliveries.
 const PATIENCE: u64 = 60 * SECOND;
-/// One delivery in so many is timed when there are millions a second, and all are when they are paced.
+/// Without a rate limit there are millions of deliveries per second, so only one in this many is timed. At a fixed
+/// rate, all are.
 const TIMED: u64 = 61;
-/// One in so many is decoded in full and compared with what was sent.
+/// One in this many deliveries is fully decoded and compared with what was sent.
 const DECODED: u64 = 1021;
 
-/// What the readers have heard.
+/// The state of a fan-out run.
 struct Heard {
     writers: Writers,
     window: Window,
@@ -35,7 +37,7 @@ struct Heard {
 }
 
 impl Heard {
-    /// Messages that every reader has.
+    /// Returns the number of messages that have reached every reader.
     fn everywhere(&self) -> u64 {
         self.window.lowest().0 - self.first.0
     }
@@ -44,7 +46,7 @@ impl Heard {
         let Some(item) = Delivered::of(body).filter(|item| item.room == self.room) else {
             return match decode(body)? {
                 Answer::Gap { positions, .. } => Err(Trouble::wrong(format!(
-                    "a reader was told that positions up to {} are kept no more",
+                    "a reader fell behind: positions up to {} are no longer retained",
                     positions.1
                 ))),
                 _ => Ok(()),
@@ -53,9 +55,13 @@ impl Heard {
         self.window.reach(reader, item.position).map_err(|wrong| {
             Trouble::wrong(match wrong {
                 Wrong::Lost(from) => {
-                    format!("reader {} got position {} without those from {from} on", reader + 1, item.position)
+                    format!(
+                        "reader {} received position {} but missed positions starting at {from}",
+                        reader + 1,
+                        item.position
+                    )
                 }
-                Wrong::Repeated(position) => format!("reader {} got position {position} again", reader + 1),
+                Wrong::Repeated(position) => format!("reader {} received position {position} twice", reader + 1),
             })
         })?;
         self.deliveries += 1;
@@ -83,7 +89,7 @@ impl Heard {
 }
 
 fn foreign(position: impl std::fmt::Display) -> Trouble {
-    Trouble::wrong(format!("position {position} of bench-fanout isn't what was posted: is another bench running?"))
+    Trouble::wrong(format!("unexpected message at position {position} of bench-fanout; is another benchmark running?"))
 }
 
 impl Load for Heard {
@@ -108,14 +114,14 @@ impl Load for Heard {
     }
 }
 
-/// Runs it.
+/// Runs the fan-out benchmark.
 pub fn run(mut setup: Setup<'_>, asked: &Fanout) -> Result<Report, Trouble> {
     let cluster = Cluster::find(&setup)?;
     let mut net = Net::start(setup.trust.clone())?;
     let texts = Texts { rooms: vec!["bench-fanout".to_string()], size: asked.size, stamped: true };
     let writers = Writers::open(&mut net, &setup, &cluster, 1, &texts)?;
     let (Some(room), Some(before)) = (writers.room(), writers.before.first().copied()) else {
-        return Err(Trouble::failed("no room was made"));
+        return Err(Trouble::failed("cannot create the benchmark room"));
     };
     setup.progress.say(&format!("connecting {} readers", asked.readers));
     let readers = cluster.connect(&mut net, asked.readers)?;
@@ -180,8 +186,8 @@ pub fn run(mut setup: Setup<'_>, asked: &Fanout) -> Result<Report, Trouble> {
     report.messages(load.writers.acknowledged, load.last.saturating_sub(start));
     report.deliveries(load.deliveries);
     let of = match load.timed {
-        1 => "from sending to delivery".to_string(),
-        timed => format!("from sending to delivery, of one in {timed}"),
+        1 => "from send to delivery".to_string(),
+        timed => format!("from send to delivery, sampled 1 in {timed}"),
     };
     report.latency(&of, &load.latencies);
     if asked.rate.is_some() {

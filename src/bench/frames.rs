@@ -1,44 +1,45 @@
-//! Posts, acknowledgements and items in bulk, for measuring: whoever loads a server must spend less on a message than the server
-//! does. So a post is written without a value of it, and of an answer only the numbers are read that show whether it is the next
-//! one. The formats are those of [`native`](crate::doors::native), the same in all versions; the tests here hold them together.
+//! Fast encoding of posts and decoding of acknowledgments and room events. A load generator must spend less time per
+//! message than the server, so posts are written without building a request value, and only the fields needed to check
+//! ordering are read from responses. The formats are those of [`native`](crate::doors::native) and are the same in all
+//! protocol versions. The tests verify that they match.
 
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 use crate::wire::{frame, varint};
 
-/// The numbers of `Ask::Act`, `Answer::Acks` and `Answer::Item`.
+/// The variant tags of `Ask::Act`, `Answer::Acks` and `Answer::Item`.
 const COMMAND: u8 = 3;
 const ACKS: u8 = 3;
 const ITEM: u8 = 12;
-/// Kind and version of a post, as they stand in front of its length.
+/// The kind and version of a post, which precede its length.
 const POST: [u8; 4] = [1, 0, 1, 0];
-/// Bytes of kind, version and length.
+/// The size of the kind, version and length.
 const ENVELOPE_BYTES: usize = 8;
 
-/// A message to be posted.
+/// A message to post.
 #[derive(Clone, Copy, Debug)]
 pub struct Post<'a> {
-    /// Its session.
+    /// The posting session.
     pub session: SessionId,
-    /// Its number there.
+    /// The sequence number within the session.
     pub seq: ClientSeq,
-    /// The lowest number whose outcome isn't known.
+    /// The lowest sequence number whose outcome is unknown.
     pub unacknowledged: ClientSeq,
-    /// The highest timestamp seen.
+    /// The highest Lamport time seen.
     pub lamport: Lamport,
-    /// The room.
+    /// The destination room.
     pub room: RoomId,
-    /// The session's name.
+    /// The session's user name.
     pub user: &'a str,
-    /// What it says, in UTF-8.
+    /// The message text, in UTF-8.
     pub text: &'a [u8],
 }
 
-/// Appends the frame of a post.
+/// Appends the frame for a post.
 pub fn push_post(post: &Post<'_>, out: &mut Vec<u8>) {
     let numbers = [post.session.0, post.seq.0, post.unacknowledged.0, post.lamport.0, post.room.0];
     let texts = [post.user.as_bytes(), post.text];
     let bytes_of = |text: &&[u8]| varint::bytes(text.len() as u64) + text.len();
-    // Behind the text: no idempotency key.
+    // The extra byte after the text encodes "no idempotency key".
     let body = numbers.iter().map(|n| varint::bytes(*n)).sum::<usize>() + texts.iter().map(bytes_of).sum::<usize>() + 1;
     let command = (ENVELOPE_BYTES + body) as u64;
     let length = 1 + varint::bytes(command) + ENVELOPE_BYTES + body;
@@ -58,23 +59,23 @@ pub fn push_post(post: &Post<'_>, out: &mut Vec<u8>) {
     out.push(0);
 }
 
-/// The acknowledgement of a post.
+/// The acknowledgment of a post.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Posted {
-    /// The post's number in the session.
+    /// The post's sequence number within the session.
     pub seq: ClientSeq,
-    /// The room.
+    /// The room that was posted to.
     pub room: RoomId,
-    /// The message's number there.
+    /// The message number within the room.
     pub message: Seq,
-    /// Its place there.
+    /// The event position within the room.
     pub position: Position,
-    /// Its timestamp.
+    /// The message's Lamport time.
     pub lamport: Lamport,
 }
 
-/// Reads the body of a frame that is nothing but acknowledgements of posts. False if it isn't, or not all of it; those before
-/// were told then.
+/// Calls `tell` for each post acknowledgment in a frame body. Returns false if the frame contains anything else, in
+/// which case the preceding acknowledgments have already been reported.
 pub fn each_posted(body: &[u8], mut tell: impl FnMut(Posted)) -> bool {
     let Some((&ACKS, mut rest)) = body.split_first() else {
         return false;
@@ -103,18 +104,18 @@ fn posted(rest: &mut &[u8]) -> Option<Posted> {
     Some(posted)
 }
 
-/// An item of a room, of which only the place was looked at.
+/// A room event of which only the room and position have been decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Delivered<'a> {
-    /// The room.
+    /// The event's room.
     pub room: RoomId,
-    /// Its place there.
+    /// The event's position within the room.
     pub position: Position,
     rest: &'a [u8],
 }
 
 impl<'a> Delivered<'a> {
-    /// The item in the body of a frame, if it is one.
+    /// Parses a frame body. Returns `None` if it is not a room event.
     #[must_use]
     pub fn of(body: &'a [u8]) -> Option<Delivered<'a>> {
         let (&ITEM, mut rest) = body.split_first()? else {
@@ -125,7 +126,7 @@ impl<'a> Delivered<'a> {
         Some(Delivered { room, position, rest })
     }
 
-    /// Its session and text, if it is a message.
+    /// Returns the session and text if the event is a message.
     #[must_use]
     pub fn message(&self) -> Option<(SessionId, &'a [u8])> {
         let mut rest = self.rest;
@@ -154,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_post_is_the_request_that_it_is() {
+    fn post_encoding_matches_the_native_protocol() {
         for (at, n) in NUMBERS.into_iter().enumerate() {
             let next = NUMBERS[(at + 1) % NUMBERS.len()];
             for length in [0, 1, 200, 230, 250, 251, 1000, 65_535, 70_000] {
@@ -201,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn acknowledgements_are_read_as_they_are_written() {
+    fn acknowledgment_decoding_matches_the_native_protocol() {
         let bytes = body(&Answer::Acks(NUMBERS.map(ack).to_vec()));
         let mut told = Vec::new();
         assert!(each_posted(&bytes, |posted| told.push(posted)));
@@ -225,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn items_are_read_as_they_are_written() {
+    fn event_decoding_matches_the_native_protocol() {
         for n in NUMBERS {
             let mut item = Item {
                 room: RoomId(n),

@@ -1,6 +1,6 @@
-//! How long acknowledgements were missing: the longest time between two of them. Pure.
+//! Tracks the longest gap between consecutive acknowledgments.
 
-/// The times of acknowledgements, in nanoseconds.
+/// Acknowledgment timing, in nanoseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Gaps {
     count: u64,
@@ -9,7 +9,7 @@ pub struct Gaps {
 }
 
 impl Gaps {
-    /// An acknowledgement came: how long after the one before.
+    /// Records an acknowledgment. Returns the time since the previous one.
     pub fn acknowledged(&mut self, at: u64) -> Option<u64> {
         let gap = self.last.map(|last| at.saturating_sub(last));
         self.longest = self.longest.max(gap.unwrap_or(0));
@@ -18,31 +18,31 @@ impl Gaps {
         gap
     }
 
-    /// Only gaps that end from now on count.
+    /// Resets the longest gap, so that only gaps ending from now on count.
     pub fn forget(&mut self) {
         self.longest = 0;
     }
 
-    /// When the last came.
+    /// Returns the time of the last acknowledgment.
     #[must_use]
     pub fn last(&self) -> Option<u64> {
         self.last
     }
 
-    /// How many came.
+    /// Returns the number of acknowledgments.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.count
     }
 
-    /// The longest gap; one that hasn't ended doesn't count.
+    /// Returns the longest completed gap.
     #[must_use]
     pub fn longest(&self) -> u64 {
         self.longest
     }
 }
 
-/// The middle of these numbers.
+/// Returns the median, or 0 for an empty slice.
 #[must_use]
 pub fn median(numbers: &[u64]) -> u64 {
     let mut sorted = numbers.to_vec();
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_longest_gap_is_found() {
+    fn tracks_the_longest_gap() {
         let mut gaps = Gaps::default();
         assert_eq!((gaps.longest(), gaps.last()), (0, None));
         let told: Vec<Option<u64>> = [10, 12, 40, 41].map(|at| gaps.acknowledged(at)).to_vec();
@@ -68,11 +68,11 @@ mod tests {
         assert_eq!((gaps.longest(), gaps.last(), gaps.count()), (28, Some(41), 4));
         gaps.forget();
         gaps.acknowledged(50);
-        assert_eq!(gaps.longest(), 9, "a gap that ends after it counts whole");
+        assert_eq!(gaps.longest(), 9, "a gap that ends after the reset counts in full");
     }
 
     #[test]
-    fn the_median_is_the_middle() {
+    fn computes_the_median() {
         assert_eq!(median(&[]), 0);
         assert_eq!(median(&[3]), 3);
         assert_eq!(median(&[9, 1, 2]), 2);

@@ -1,4 +1,4 @@
-//! Connections that are in a room and do nothing: what they cost a server.
+//! The idle benchmark measures what idle connections subscribed to a room cost a server.
 
 use std::time::{Duration, Instant};
 
@@ -10,10 +10,10 @@ use super::{Setup, Trouble, seconds};
 use crate::cli::bench::Idle;
 
 const ROOM: &str = "bench-idle";
-/// After the last subscription, so that buffers that only setting up needed are given back.
+/// The delay after the last subscription, which lets servers release buffers needed only during setup.
 const SETTLE: Duration = Duration::from_millis(500);
 
-/// What comes is read, and that is all.
+/// A load that discards everything it receives.
 struct Nothing;
 
 impl Load for Nothing {
@@ -22,7 +22,7 @@ impl Load for Nothing {
     }
 }
 
-/// Whether it was as long as it should be, and not interrupted.
+/// Idles for `time`. Returns false if interrupted.
 fn rest(net: &mut Net, time: Duration) -> Result<bool, Trouble> {
     let end = Instant::now() + time;
     while Instant::now() < end {
@@ -34,7 +34,7 @@ fn rest(net: &mut Net, time: Duration) -> Result<bool, Trouble> {
     Ok(true)
 }
 
-/// Runs it.
+/// Runs the idle benchmark.
 pub fn run(mut setup: Setup<'_>, asked: &Idle) -> Result<Report, Trouble> {
     let cluster = Cluster::find(&setup)?;
     let mut net = Net::start(setup.trust.clone())?;
@@ -44,24 +44,24 @@ pub fn run(mut setup: Setup<'_>, asked: &Idle) -> Result<Report, Trouble> {
     let links = cluster.connect(&mut net, asked.connections)?;
     let mut sessions = Session::open(&mut net, &setup, &links)?;
     let Some((link, session)) = links.first().copied().zip(sessions.first_mut()) else {
-        return Err(Trouble::failed("no connection was made"));
+        return Err(Trouble::failed("no connection was established"));
     };
     rooms(&mut net, link, session, &[ROOM.to_string()])?;
-    setup.progress.say(&format!("{} clients join", asked.connections));
+    setup.progress.say(&format!("joining with {} clients", asked.connections));
     join(&mut net, &links, &mut sessions, ROOM)?;
-    // Only when all are in: else each would be told of all that come after it.
+    // Subscribe only after everyone has joined. Otherwise each client would be notified of every later join.
     let found = match sessions.first_mut() {
         Some(session) => rooms(&mut net, link, session, &[ROOM.to_string()])?,
         None => Vec::new(),
     };
     let Some(&(room, position)) = found.first() else {
-        return Err(Trouble::failed("no room was made"));
+        return Err(Trouble::failed("cannot create the benchmark room"));
     };
     subscribe(&mut net, &links, room, position.next())?;
     if !rest(&mut net, SETTLE)? {
         return Err(Trouble::interrupted());
     }
-    // What setting up cost is another matter than what idling costs.
+    // Exclude the CPU cost of the setup.
     meter.rest();
     setup.progress.say(&format!("{} clients idle", asked.connections));
     let begun = Instant::now();
@@ -72,7 +72,7 @@ pub fn run(mut setup: Setup<'_>, asked: &Idle) -> Result<Report, Trouble> {
     let mut report = Report::new("idle", &cluster, spent);
     report.setup(&format!("{} connections with a session in {ROOM}, following it", asked.connections));
     report.idle(asked.connections, &cluster.targets, elapsed);
-    // The other way round, for the same reason.
+    // Unsubscribe before closing the sessions, for the same reason.
     unsubscribe(&mut net, &links, room)?;
     close(&mut net, &links, &mut sessions)?;
     Ok(report)

@@ -1,4 +1,5 @@
-//! What a load cost: asked of the servers before and after, and of the system for the load generator itself.
+//! Measures the resource usage of a run, by querying the servers before and after it and the OS for the load generator
+//! itself.
 
 use std::time::Instant;
 
@@ -8,22 +9,22 @@ use crate::status::ask::{Asker, ask_usage};
 use crate::tls::trust::Trust;
 use crate::types::{Span, Usage};
 
-/// What a process spent on a load.
+/// The resources that a process used during a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Spent {
-    /// Microseconds of processor time in its own code.
+    /// User CPU time in microseconds.
     pub user_us: u64,
-    /// Microseconds of processor time in the system's.
+    /// System CPU time in microseconds.
     pub system_us: u64,
-    /// Bytes of its memory before.
+    /// Resident memory before the run, in bytes.
     pub before_bytes: u64,
-    /// Bytes of its memory after.
+    /// Resident memory after the run, in bytes.
     pub after_bytes: u64,
-    /// The processors on which it may run.
+    /// The CPUs that the process may run on.
     pub processors: Vec<u16>,
-    /// The one on which it ran last.
+    /// The CPU that it last ran on.
     pub processor: u16,
-    /// Microseconds within which 99.9 % of its last turns ended, and the longest.
+    /// The 99.9th percentile and maximum duration of recent event loop iterations, in microseconds.
     pub turns_us: (u64, u64),
 }
 
@@ -40,25 +41,25 @@ impl Spent {
         }
     }
 
-    /// Seconds of processor time.
+    /// Returns the total CPU time in seconds.
     #[must_use]
     pub fn seconds(&self) -> f64 {
         (self.user_us + self.system_us) as f64 / 1e6
     }
 }
 
-/// What everybody spent.
+/// The resource usage of all processes in a run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bill {
-    /// How long it took, in seconds.
+    /// The duration of the run in seconds.
     pub seconds: f64,
-    /// Id, address and what it spent, of each server; nothing of one that doesn't say.
+    /// Each server's id, address and usage. The usage is `None` if the server did not report it.
     pub servers: Vec<(String, String, Option<Spent>)>,
-    /// The load generator.
+    /// The load generator's usage.
     pub generator: Spent,
 }
 
-/// A bill that is open.
+/// A measurement in progress.
 pub struct Meter {
     servers: Vec<(String, String)>,
     timeout: Span,
@@ -70,7 +71,7 @@ pub struct Meter {
 }
 
 impl Meter {
-    /// From now on.
+    /// Starts measuring.
     #[must_use]
     pub fn start(cluster: &Cluster, timeout: Span, trust: &Trust) -> Meter {
         let before = ask_all(&cluster.servers, timeout, trust);
@@ -85,14 +86,14 @@ impl Meter {
         }
     }
 
-    /// Processor time counts from now on only, memory as before.
+    /// Restarts the CPU time measurement but keeps the memory baseline.
     pub fn rest(&mut self) {
         self.from = ask_all(&self.servers, self.timeout, &self.trust);
         self.own = machine::usage();
         self.begun = Instant::now();
     }
 
-    /// Until now.
+    /// Stops measuring and returns the usage.
     #[must_use]
     pub fn stop(self) -> Bill {
         let seconds = self.begun.elapsed().as_secs_f64();
@@ -100,7 +101,7 @@ impl Meter {
         let after = ask_all(&self.servers, self.timeout, &self.trust);
         let spent = self.before.iter().zip(&self.from).zip(&after);
         let spent = spent.map(|((before, from), after)| match (before, from, after) {
-            // One that was started anew has begun to count anew.
+            // A restarted server has reset its counters.
             (Some(before), Some(from), Some(after)) if total(after) >= total(from) => {
                 Some(Spent::between(before, from, after))
             }

@@ -1,14 +1,15 @@
-//! `syncnetctl bench`: puts load on a cluster and says what came of it: rate, latency, and what the servers spent on it, by their own
-//! account. One thread with a poll loop of its own drives all connections and speaks the protocol itself: the client for programs
-//! ([`link`](super::link)) has a thread each, and would be measured instead of the servers. (The fail-over bench writes through that
-//! client, because its way to another server is a part of what is measured.)
+//! `syncnetctl bench` puts load on a cluster and reports throughput, latency and the servers' self-reported resource
+//! usage. One thread with its own poll loop drives all connections and implements the protocol directly, because the
+//! client library ([`link`](super::link)) uses a thread per connection and would become the bottleneck. The failover
+//! benchmark does use that client, because its reconnect time is part of the measurement.
 //!
-//! Nothing is taken on trust because it is fast: every acknowledgement must be the next one, every delivery must follow the last, and
-//! some are decoded in full and compared with what was sent. Whatever is lost, repeated or refused ends the run with exit code 1.
+//! Results are verified even at full speed: acknowledgments and deliveries must arrive in order without gaps, and a
+//! sample is fully decoded and compared with what was sent. Any lost, duplicated or rejected message ends the run with
+//! exit code 1.
 //!
-//! Reading order: `net` (the loop), `crew` (connections that are ready to work), `writers` (posts and their acknowledgements), the
-//! benchmarks `publish`, `fanout`, `idle`, `failover` with `own` (its cluster), the pure parts `pace`, `window`, `gaps`, and `meter`
-//! and `report` for what is printed.
+//! Reading order: `net` (the poll loop), `crew` (connection setup), `writers` (posts and acknowledgments); the
+//! benchmarks `publish`, `fanout`, `idle` and `failover` with `own` (its local cluster); the I/O-free helpers `pace`,
+//! `window` and `gaps`; and `meter` and `report` for the output.
 
 mod crew;
 mod failover;
@@ -37,10 +38,10 @@ use crate::programs::render;
 use crate::tls::trust::Trust;
 use crate::types::Span;
 
-/// Why a run ended before its time.
+/// An error that ends a run early.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trouble {
-    /// In words.
+    /// The error message.
     pub text: String,
     /// The exit code.
     pub code: u8,
@@ -51,53 +52,53 @@ impl Trouble {
         Trouble { text, code }
     }
 
-    /// A server can't be reached.
+    /// A server is unreachable.
     fn unreached(address: &str, error: &std::io::Error) -> Trouble {
-        Trouble::new(programs::UNREACHED, format!("{address}: no connection: {error}"))
+        Trouble::new(programs::UNREACHED, format!("cannot connect to {address}: {error}"))
     }
 
-    /// A server doesn't answer.
+    /// A server did not respond.
     fn silent(text: &str) -> Trouble {
         Trouble::new(programs::UNREACHED, text.to_string())
     }
 
-    /// A server refused.
+    /// A server rejected a request.
     fn refused(text: &str) -> Trouble {
-        Trouble::new(programs::REFUSED, format!("refused: {text}"))
+        Trouble::new(programs::REFUSED, format!("request rejected: {text}"))
     }
 
-    /// A connection is gone.
+    /// A connection was lost.
     fn gone(text: &str) -> Trouble {
-        Trouble::new(programs::REFUSED, format!("a connection is gone: {text}"))
+        Trouble::new(programs::REFUSED, format!("connection lost: {text}"))
     }
 
-    /// Something came that should not have.
+    /// A server sent something unexpected.
     fn wrong(text: String) -> Trouble {
         Trouble::new(programs::REFUSED, text)
     }
 
-    /// Somebody has pressed Ctrl-C before there was anything to report.
+    /// The user pressed Ctrl-C before there was anything to report.
     fn interrupted() -> Trouble {
         Trouble::failed("interrupted")
     }
 
-    /// The machine of the load generator has no more of something.
+    /// A local failure, such as running out of a system resource.
     fn failed(cause: impl fmt::Display) -> Trouble {
         Trouble::new(programs::REFUSED, cause.to_string())
     }
 }
 
-/// What all benchmarks go by.
+/// Settings shared by all benchmarks.
 struct Setup<'a> {
     settings: &'a Settings,
     timeout: Span,
     trust: Trust,
-    /// The processors on which this program might run before it was pinned.
+    /// The CPUs that this process could run on before it was pinned.
     processors: Vec<u16>,
     progress: Progress,
 }
 
-/// Runs one; gives the exit code.
+/// Runs a benchmark and returns the exit code.
 #[must_use]
 pub fn run(bench: &Bench, settings: &Settings, timeout: Span, trust: Trust) -> u8 {
     let all = machine::processors();
@@ -124,17 +125,17 @@ pub fn run(bench: &Bench, settings: &Settings, timeout: Span, trust: Trust) -> u
     let text = if bench.json { report.json() + "\n" } else { report.table() };
     let mut out = std::io::stdout().lock();
     if out.write_all(text.as_bytes()).and_then(|()| out.flush()).is_err() {
-        // Nobody reads it; the exit code still says how it went.
+        // Stdout is closed. The exit code still reports the result.
     }
     report.exit_code()
 }
 
 fn complain(text: &str) {
-    // It may be what a server said.
+    // The text may come from a server, so sanitize it.
     let _ = writeln!(std::io::stderr(), "syncnetctl: {}", render::clean(text));
 }
 
-/// A line on the terminal that says how far a run is.
+/// A progress line on the terminal.
 struct Progress {
     terminal: bool,
     begun: Instant,
@@ -147,19 +148,19 @@ impl Progress {
         Progress { terminal: std::io::stderr().is_terminal(), begun: Instant::now(), told: 0, count: 0 }
     }
 
-    /// The load begins.
+    /// Marks the start of the load.
     fn begin(&mut self) {
         self.begun = Instant::now();
     }
 
-    /// What a set-up that may take long is doing.
+    /// Shows the status of a potentially slow setup step.
     fn say(&self, text: &str) {
         if self.terminal {
             let _ = write!(std::io::stderr(), "\r\x1b[K{text}");
         }
     }
 
-    /// So many have been done until now: said once a second.
+    /// Updates the displayed rate once per second, given the total `count` so far.
     fn tick(&mut self, count: u64, what: &str) {
         let seconds = self.begun.elapsed().as_secs();
         if !self.terminal || seconds == self.told {
@@ -170,7 +171,7 @@ impl Progress {
         (self.told, self.count) = (seconds, count);
     }
 
-    /// Nothing more is to be said.
+    /// Clears the progress line.
     fn end(&self) {
         self.say("");
     }

@@ -1,6 +1,6 @@
-//! Many connections to servers on one thread: a poll loop that spends less on a message than a server does. All connections
-//! share one large buffer for reading, since frames mostly come whole; only what is cut off at its end is kept for each. A
-//! connection is written to once a turn.
+//! A single-threaded poll loop for many server connections that spends less time per message than a server does. Frames
+//! usually arrive whole, so all connections share one large read buffer and each keeps only a trailing partial frame.
+//! Each connection is written to once per iteration.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpStream as Blocking, ToSocketAddrs};
@@ -25,44 +25,45 @@ use crate::tls::trust::Trust;
 use crate::types::Span;
 use crate::wire::frame::{Split, split};
 
-/// Bytes read at once; the longest frame fits many times.
+/// The read buffer size, many times the largest frame.
 const BUFFER_BYTES: usize = 2 * 1024 * 1024;
-/// Events taken from one poll.
+/// The maximum number of events per poll.
 const EVENTS: usize = 4096;
-/// The token of the timer; connections have their numbers.
+/// The timer's poll token. Connections use their index.
 const TIMER: Token = Token(usize::MAX);
-/// How long a turn waits at most, so that Ctrl-C and deadlines are seen.
+/// The longest wait per iteration, so that Ctrl-C and deadlines are noticed.
 const TURN: Duration = Duration::from_millis(50);
-/// How many connections wait for an answer at once while they are set up.
+/// The maximum number of concurrent requests during setup.
 const WAVE: usize = 256;
-/// How long such an answer may take.
+/// The timeout for a setup request.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What a benchmark does with what servers say, and what it wants to send.
+/// A benchmark's workload, which handles incoming frames and produces outgoing ones.
 pub trait Load {
-    /// The body of a frame has come on that connection, at that time in nanoseconds.
+    /// Handles a frame body received on connection `link` at time `now`, in nanoseconds.
     ///
     /// # Errors
-    /// If it isn't what it should be; the run ends.
+    /// Fails if the frame is unexpected, which ends the run.
     fn hear(&mut self, link: usize, body: &[u8], now: u64) -> Result<(), Trouble>;
 
-    /// Everything that the connection had in this turn was heard. What is added to `out` is sent now.
+    /// Called after a connection's input for this iteration has been handled. Anything appended to `out` is sent
+    /// immediately.
     fn fill(&mut self, _link: usize, _now: u64, _out: &mut Vec<u8>) {}
 }
 
-/// A connection.
+/// A connection to a server.
 struct Link {
     stream: Stream<TcpStream>,
-    /// The beginning of a frame whose end hasn't come.
+    /// A partially received frame.
     rest: Vec<u8>,
     out: Vec<u8>,
     sent: usize,
     writable: bool,
-    /// On the list of those that are read in the next turn.
+    /// Whether the connection is on the ready list for the next iteration.
     listed: bool,
 }
 
-/// All connections.
+/// The poll loop and all its connections.
 pub struct Net {
     trust: Trust,
     poll: Poll,
@@ -78,16 +79,16 @@ pub struct Net {
 }
 
 impl Net {
-    /// None yet, and only to servers that are trusted like this. Ctrl-C ends the run early.
+    /// Creates a loop without connections, which verifies servers according to `trust`. Ctrl-C ends the run early.
     ///
     /// # Errors
-    /// What the system has no more of.
+    /// Fails if a system resource is exhausted.
     pub fn start(trust: Trust) -> Result<Net, Trouble> {
         let net = programs::interrupts(|| ()).and_then(Net::new).map_err(Trouble::failed)?;
         Ok(Net { trust, ..net })
     }
 
-    /// What comes over `interrupts` ends the run early.
+    /// Creates a loop that ends the run early when a message arrives on `interrupts`.
     fn new(interrupts: Receiver<()>) -> io::Result<Net> {
         let poll = Poll::new()?;
         let flags = TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC;
@@ -108,34 +109,35 @@ impl Net {
         })
     }
 
-    /// Nanoseconds since the start.
+    /// Returns the nanoseconds elapsed since the start.
     #[must_use]
     pub fn now(&self) -> u64 {
         u64::try_from(self.start.elapsed().as_nanos()).unwrap_or(u64::MAX)
     }
 
-    /// Whether somebody has pressed Ctrl-C: told once, so that what ends the load doesn't end what comes after it, too.
+    /// Returns whether Ctrl-C was pressed and clears the flag, so that stopping the load does not also abort the
+    /// cleanup.
     #[must_use]
     pub fn interrupted(&mut self) -> bool {
         std::mem::take(&mut self.interrupted)
     }
 
-    /// Nanoseconds at the end of a span that begins at `start`.
+    /// Returns `start` plus `span`, in nanoseconds.
     #[must_use]
     pub fn end_of(start: u64, span: Span) -> u64 {
         start.saturating_add(u64::try_from(seconds(span).as_nanos()).unwrap_or(u64::MAX / 2))
     }
 
-    /// Connects to a server. The number of the connection.
+    /// Connects to a server and returns the connection's index.
     ///
     /// # Errors
-    /// If it can't be reached.
+    /// Fails if the server is unreachable.
     pub fn connect(&mut self, address: &str) -> Result<usize, Trouble> {
         let timeout = Duration::from_micros(limits::CLIENT_CONNECT_TIMEOUT.0);
         let mut last = io::Error::from(ErrorKind::NotFound);
         let addresses = address.to_socket_addrs().map_err(|error| Trouble::unreached(address, &error))?;
         for socket in addresses {
-            // A burst of connections may have to wait until the server has accepted those before.
+            // During a burst, a connection may have to wait until the server has accepted the earlier ones.
             match Blocking::connect_timeout(&socket, timeout.saturating_mul(5)) {
                 Ok(stream) => {
                     return self.add(stream, address).map_err(|error| Trouble::failed(format!("{address}: {error}")));
@@ -158,10 +160,11 @@ impl Net {
         Ok(link)
     }
 
-    /// One turn: waits until something comes or it is `wake` (nanoseconds since the start), lets the load hear it, and sends.
+    /// Runs one iteration: waits for input or until `wake` (nanoseconds since the start), passes the input to `load`,
+    /// and sends its output.
     ///
     /// # Errors
-    /// What the load says, or a connection that is gone.
+    /// Fails if `load` returns an error or a connection is lost.
     pub fn turn(&mut self, wake: Option<u64>, load: &mut impl Load) -> Result<(), Trouble> {
         let timeout = if self.ready.is_empty() && !self.set_timer(wake)? { TURN } else { Duration::ZERO };
         match self.poll.poll(&mut self.events, Some(timeout)) {
@@ -178,7 +181,7 @@ impl Net {
                 continue;
             };
             link.writable |= event.is_writable();
-            // Also those that can only be written to again: what waits for that is sent below.
+            // Include connections that only became writable, because their pending output is flushed below.
             if !link.listed {
                 link.listed = true;
                 self.ready.push(event.token().0);
@@ -197,10 +200,10 @@ impl Net {
         Ok(())
     }
 
-    /// Sends what `fill` appends, without waiting for anything to come first.
+    /// Immediately sends whatever `fill` appends.
     ///
     /// # Errors
-    /// A connection that is gone.
+    /// Fails if the connection is lost.
     pub fn send(&mut self, link: usize, fill: impl FnOnce(&mut Vec<u8>)) -> Result<(), Trouble> {
         let Some(link) = self.links.get_mut(link) else {
             return Ok(());
@@ -209,7 +212,8 @@ impl Net {
         link.flush()
     }
 
-    /// Whether `wake` is past; else the timer rings then. The time-outs of the poll itself are whole milliseconds, far too coarse for a pace.
+    /// Arms the timer for `wake`, or returns true if that time has passed. Poll timeouts have millisecond resolution,
+    /// which is far too coarse for a fixed message rate.
     fn set_timer(&mut self, wake: Option<u64>) -> Result<bool, Trouble> {
         let Some(wake) = wake else { return Ok(false) };
         let left = wake.saturating_sub(self.now());
@@ -232,10 +236,11 @@ impl Net {
         Ok(false)
     }
 
-    /// Puts a question to each of these connections, some hundred at once, and waits for all answers. `pick` knows an answer.
+    /// Sends a request on each connection, a few hundred at a time, and waits for all responses. `pick` recognizes the
+    /// expected response.
     ///
     /// # Errors
-    /// A refusal, a connection that is gone, or no answer in time.
+    /// Fails if a request is rejected, a connection is lost or a response times out.
     pub fn ask<T>(
         &mut self,
         links: &[usize],
@@ -256,7 +261,7 @@ impl Net {
                     return Err(Trouble::interrupted());
                 }
                 if Instant::now() > deadline {
-                    return Err(Trouble::silent("a server doesn't answer; see syncnetctl status"));
+                    return Err(Trouble::silent("timed out waiting for a server; run syncnetctl status"));
                 }
             }
         }
@@ -265,21 +270,21 @@ impl Net {
 }
 
 impl Link {
-    /// Reads once, and tells the bodies of all frames that are whole. Whether there is nothing more now.
+    /// Reads once and calls `tell` with the body of each complete frame. Returns whether the socket is drained.
     fn read(&mut self, buffer: &mut [u8], mut tell: impl FnMut(&[u8]) -> Result<(), Trouble>) -> Result<bool, Trouble> {
         let held = self.rest.len();
         let (front, room) = buffer.split_at_mut(held.min(buffer.len()));
         front.copy_from_slice(&self.rest);
         let got = match self.stream.read(room) {
-            Ok(0) => return Err(Trouble::gone("it was closed by the server")),
+            Ok(0) => return Err(Trouble::gone("closed by the server")),
             Ok(got) => got,
             Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
                 return Ok(error.kind() == ErrorKind::WouldBlock);
             }
             Err(error) => return Err(Trouble::gone(&error.to_string())),
         };
-        // epoll(7): a read that comes short has drained a stream, and what comes later is told again. Another call would only
-        // cost as much as this one. With TLS a read gives no more than a record.
+        // Per epoll(7), a short read means that the stream is drained, and later data triggers a new event, so a second
+        // read would be wasted. With TLS, however, a read returns at most one record.
         let drained = got < room.len() && !self.stream.is_tls();
         let mut bytes = buffer.get(..held + got).unwrap_or_default();
         loop {
@@ -290,7 +295,7 @@ impl Link {
                 }
                 Split::Incomplete => break,
                 Split::TooLong(length) => {
-                    return Err(Trouble::wrong(format!("a server announces {length} bytes")));
+                    return Err(Trouble::wrong(format!("a server sent an oversized frame of {length} bytes")));
                 }
             }
         }
@@ -316,7 +321,7 @@ impl Link {
     }
 }
 
-/// Waits for an answer on each of some connections.
+/// Waits for one response on each of a set of connections.
 struct Asking<'a, T, P> {
     links: &'a [usize],
     answers: Vec<Option<T>>,
@@ -327,7 +332,7 @@ struct Asking<'a, T, P> {
 impl<T, P: FnMut(usize, Answer) -> Option<T>> Load for Asking<'_, T, P> {
     fn hear(&mut self, link: usize, body: &[u8], _now: u64) -> Result<(), Trouble> {
         let response = decode(body)?;
-        // The connections of a load have ascending numbers.
+        // The connection indexes are in ascending order.
         let Ok(at) = self.links.binary_search(&link) else {
             return Ok(());
         };
@@ -341,20 +346,20 @@ impl<T, P: FnMut(usize, Answer) -> Option<T>> Load for Asking<'_, T, P> {
     }
 }
 
-/// What a server says, if it isn't a refusal.
+/// Decodes a server response.
 ///
 /// # Errors
-/// If it is one, or can't be read.
+/// Fails if the response is malformed or is a rejection.
 pub fn decode(body: &[u8]) -> Result<Answer, Trouble> {
-    // What is asked here is answered alike in all versions.
+    // The responses used here are the same in all protocol versions.
     let decoded = decode_answer(VERSIONS.1, body);
-    let decoded = decoded.map_err(|error| Trouble::wrong(format!("the server's answer is {error}")))?;
-    match decoded.answer().ok_or_else(|| Trouble::wrong("an answer of an unknown kind".to_string()))? {
+    let decoded = decoded.map_err(|error| Trouble::wrong(format!("invalid server response: {error}")))?;
+    match decoded.answer().ok_or_else(|| Trouble::wrong("unknown response type".to_string()))? {
         Answer::Fatal { text } | Answer::Refused { text, .. } | Answer::OpenRefused { text, .. } => {
             Err(Trouble::refused(&text))
         }
         Answer::Redirect { leader } => Err(Trouble::refused(&format!(
-            "this cluster sends commands to the leader: name {} alone with -s {}",
+            "this cluster redirects commands to the leader; connect only to {} with -s {}",
             leader.id, leader.address
         ))),
         response => Ok(response),
@@ -366,7 +371,7 @@ mod tests {
     use super::*;
     use std::net::TcpListener;
 
-    /// Counts the frames of a connection and their bytes.
+    /// Records the size of each received frame.
     #[derive(Default)]
     struct Counted(Vec<usize>);
 
@@ -378,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn frames_are_whole_wherever_the_stream_is_cut() {
+    fn reassembles_frames_split_at_any_point() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let mut net = Net::new(crossbeam_channel::never()).unwrap();
         let link = net.connect(&listener.local_addr().unwrap().to_string()).unwrap();
@@ -394,7 +399,7 @@ mod tests {
             let (one, two) = bytes.split_at(cut);
             for part in [one, two] {
                 server.write_all(part).unwrap();
-                // Until the other side has it all, or the parts would come as one.
+                // Let the receiver read this part first, or both parts would arrive together.
                 for _ in 0..20 {
                     net.turn(Some(0), &mut counted).unwrap();
                 }
@@ -411,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_that_ends_is_told() {
+    fn reports_a_closed_connection() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let mut net = Net::new(crossbeam_channel::never()).unwrap();
         net.connect(&listener.local_addr().unwrap().to_string()).unwrap();
@@ -426,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn what_ends_a_load_does_not_end_what_comes_after_it() {
+    fn interrupt_does_not_abort_later_requests() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let (interrupt, interrupts) = crossbeam_channel::bounded(1);
         let mut net = Net::new(interrupts).unwrap();
@@ -443,7 +448,7 @@ mod tests {
     }
 
     #[test]
-    fn the_timer_rings_when_it_should() {
+    fn timer_fires_on_time() {
         let mut net = Net::new(crossbeam_channel::never()).unwrap();
         let wake = net.now() + 3_000_000;
         let mut load = Counted::default();

@@ -1,5 +1,5 @@
-//! A cluster of its own for a benchmark that must harm it: three servers on free ports of this machine, with default timing, in a
-//! temporary directory. Processes and directory end with it, however the benchmark ends.
+//! A disposable local cluster for benchmarks that inject failures: three servers with default timing, on free ports and
+//! in a temporary directory. The processes and the directory are removed on drop, however the benchmark ends.
 
 use std::fs::{self, File};
 use std::net::{TcpListener, UdpSocket};
@@ -19,28 +19,28 @@ use crate::tls::trust::Trust;
 use crate::types::Span;
 
 const SERVERS: usize = 3;
-/// Below the range from which the system gives ports to connections.
+/// Below the ephemeral port range.
 const PORTS: std::ops::Range<u64> = 12_000..30_000;
-/// How long it may take to be healthy.
+/// How long to wait for the cluster to become healthy.
 const PATIENCE: Duration = Duration::from_secs(60);
 const TIMEOUT: Span = Span::from_ms(1_000);
 
-/// The cluster.
+/// A running local cluster.
 pub struct Own {
     directory: PathBuf,
     program: PathBuf,
-    /// `host:port` for clients, in the order of the ring.
+    /// The client `host:port` of each server, in ring order.
     pub addresses: Vec<String>,
     children: Vec<Option<Child>>,
-    /// Where the servers may run.
+    /// The CPUs that the servers may run on.
     processors: Vec<u16>,
 }
 
 impl Own {
-    /// Starts it on these processors, with the `syncnetd` that is beside this program.
+    /// Starts the cluster on the given CPUs, using the `syncnetd` next to this executable.
     ///
     /// # Errors
-    /// What is missing.
+    /// Fails if the executable, the ports or the directory are unavailable.
     pub fn start(processors: &[u16]) -> Result<Own, Trouble> {
         let program = daemon().map_err(Trouble::failed)?;
         let name = format!("syncnet-bench-{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0));
@@ -67,10 +67,10 @@ impl Own {
         Trouble::failed(format!("{}: {error}", self.directory.display()))
     }
 
-    /// Starts a server; its log goes on in the same file.
+    /// Starts a server, appending to its log file.
     ///
     /// # Errors
-    /// If it can't be.
+    /// Fails if the process cannot be spawned.
     pub fn launch(&mut self, n: usize) -> Result<(), Trouble> {
         let id = format!("server{}", n + 1);
         let log = File::options()
@@ -78,7 +78,7 @@ impl Own {
             .append(true)
             .open(self.directory.join(format!("{id}.log")))
             .map_err(|error| self.trouble(&error))?;
-        // A process begins on the processors of the thread that starts it, and only the load is pinned.
+        // A child inherits the CPU affinity of the spawning thread, but only the load generator should be pinned.
         let own = machine::processors();
         let _ = machine::pin(&self.processors);
         let child = Command::new(&self.program)
@@ -96,16 +96,16 @@ impl Own {
         Ok(())
     }
 
-    /// Ends a server without any notice.
+    /// Kills a server with SIGKILL.
     pub fn kill(&mut self, n: usize) {
         if let Some(mut child) = self.children.get_mut(n).and_then(Option::take) {
-            // It is ours and was not waited for, so its number is still its own.
+            // The child has not been reaped, so its PID cannot have been reused.
             let _ = child.kill();
             let _ = child.wait();
         }
     }
 
-    /// Stops a server in its tracks, or lets it go on.
+    /// Pauses or resumes a server.
     pub fn hang(&self, n: usize, hang: bool) {
         if let Some(child) = self.children.get(n).and_then(Option::as_ref) {
             let signal = if hang { Signal::STOP } else { Signal::CONT };
@@ -113,10 +113,10 @@ impl Own {
         }
     }
 
-    /// Waits until all are well and the last one leads, which is the preferred one.
+    /// Waits until the cluster is healthy and the last server, which is the preferred one, is leader.
     ///
     /// # Errors
-    /// If that takes too long, or is interrupted.
+    /// Fails on a timeout or an interrupt.
     pub fn settle(&self, interrupts: &Receiver<()>) -> Result<(), Trouble> {
         let deadline = Instant::now() + PATIENCE;
         loop {
@@ -132,7 +132,8 @@ impl Own {
                 let log = fs::read_to_string(self.directory.join("server1.log")).unwrap_or_default();
                 let end: Vec<&str> = log.lines().rev().take(3).collect();
                 return Err(Trouble::silent(&format!(
-                    "the servers of this benchmark were not well within a minute: {verdict}; the last of server1's log, backwards: {}",
+                    "the benchmark cluster did not become healthy within one minute: {verdict}; last lines \
+                         of server1's log, newest first: {}",
                     end.join(" / ")
                 )));
             }
@@ -152,7 +153,7 @@ impl Drop for Own {
     }
 }
 
-/// Ports on which nothing listens. They are all held until the last is found, so that no two are the same.
+/// Finds free ports. Each stays bound until the last one is found, so that all are distinct.
 fn ports(count: usize) -> Result<Vec<u16>, Trouble> {
     let mut held = Vec::new();
     for _ in 0..10_000 {
@@ -190,7 +191,7 @@ fn configuration(ports: &[u16]) -> String {
     text
 }
 
-/// The id of the server that is preferred as leader, as its place.
+/// The index of the preferred leader.
 pub const LEADER: usize = SERVERS - 1;
 
 #[cfg(test)]
@@ -198,7 +199,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn servers_are_not_pinned_with_the_load() {
+    fn servers_do_not_inherit_the_load_generator_affinity() {
         let allowed = |task: &str| {
             let status = fs::read_to_string(format!("/proc/{task}/status")).unwrap();
             status.lines().find(|line| line.starts_with("Cpus_allowed:")).map(str::to_string)
@@ -219,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn the_configuration_is_one() {
+    fn generated_configuration_is_valid() {
         let ports = ports(4 * SERVERS).unwrap();
         let parsed = crate::config::parse(&configuration(&ports), std::path::Path::new("cluster.toml")).unwrap();
         assert_eq!(parsed.config.servers.len(), SERVERS);

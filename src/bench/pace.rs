@@ -1,10 +1,11 @@
-//! When messages are due. A load with a rate is an open loop: it doesn't wait for answers, and a message's time counts from when
-//! it was due, so that a server that stalls can't hide it by holding up the load. Pure.
+//! Schedules messages at a fixed rate. Such a load is open-loop: it does not wait for responses, and latency is
+//! measured from the time a message was due. A stalled server therefore cannot hide its latency by delaying the load
+//! (coordinated omission).
 
-/// Nanoseconds of a second.
+/// Nanoseconds per second.
 pub const SECOND: u64 = 1_000_000_000;
 
-/// Messages at a steady rate.
+/// A fixed-rate message schedule.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Pace {
     start: u64,
@@ -13,19 +14,20 @@ pub struct Pace {
 }
 
 impl Pace {
-    /// So many a second, the first at `start` (nanoseconds).
+    /// Creates a schedule of `rate` messages per second, with the first due at `start` (nanoseconds).
     #[must_use]
     pub fn new(start: u64, rate: f64) -> Pace {
         Pace { start, rate, given: 0 }
     }
 
-    /// When the next one is due, in nanoseconds. Counted from the start, so that no error adds up.
+    /// Returns when the next message is due, in nanoseconds. It is computed from the start, so rounding errors do not
+    /// accumulate.
     #[must_use]
     pub fn due(&self) -> u64 {
         self.start + (self.given as f64 / self.rate * SECOND as f64) as u64
     }
 
-    /// Takes the next one if it is due: when it was.
+    /// Takes the next message if it is due, and returns its due time.
     pub fn take(&mut self, now: u64) -> Option<u64> {
         let due = self.due();
         if due > now {
@@ -35,7 +37,8 @@ impl Pace {
         Some(due)
     }
 
-    /// How many that are due before `end` were not taken. A load isn't over before they are: they are those that waited longest.
+    /// Returns how many messages due before `end` have not been taken. A run must not finish without them, because they
+    /// have waited the longest.
     #[must_use]
     pub fn left(&self, end: u64) -> u64 {
         let mut rest = self.clone();
@@ -46,16 +49,17 @@ impl Pace {
     }
 }
 
-/// What Ctrl-C makes of a load.
+/// Tracks Ctrl-C during a run.
 #[derive(Debug, Default)]
 pub struct Cut {
     is_made: bool,
-    /// Messages that were due by then, and not posted.
+    /// Messages that were due at the time of the interrupt but had not been posted.
     pub unposted: u64,
 }
 
 impl Cut {
-    /// The first Ctrl-C ends the load at `now`: only what was posted is still waited for. True at the second: nothing is.
+    /// Handles Ctrl-C. The first one ends the load at `now`, leaving only posted messages to wait for. The second
+    /// returns true, meaning stop waiting.
     pub fn make(&mut self, now: u64, end: &mut u64, pace: &mut Option<Pace>) -> bool {
         if self.is_made {
             return true;
@@ -72,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_load_is_cut_at_once_and_given_up_at_the_second_time() {
+    fn first_interrupt_ends_the_load_and_second_aborts() {
         let (mut cut, mut end, mut pace) = (Cut::default(), 10 * SECOND, Some(Pace::new(0, 100.0)));
         assert!(!cut.make(SECOND, &mut end, &mut pace));
         assert_eq!((cut.unposted, end, &pace), (100, SECOND, &None));
@@ -81,12 +85,12 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_due_evenly_and_none_is_left_out() {
+    fn messages_are_evenly_spaced_and_none_is_skipped() {
         let mut pace = Pace::new(100, 1000.0);
         assert_eq!(pace.take(99), None);
         assert_eq!(pace.take(100), Some(100));
         assert_eq!(pace.take(1_000_099), None);
-        // Held up for three milliseconds: all that were due are, each at its own time.
+        // After a delay of three milliseconds, all overdue messages are returned with their original due times.
         let late: Vec<u64> = std::iter::from_fn(|| pace.take(4_000_100)).collect();
         assert_eq!(late, [1_000_100, 2_000_100, 3_000_100, 4_000_100]);
         assert_eq!(pace.due(), 5_000_100);
@@ -94,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rate_holds_for_long() {
+    fn rate_does_not_drift() {
         let mut pace = Pace::new(0, 300.0);
         let day = 86_400 * SECOND;
         pace.given = 300 * 86_400;

@@ -1,4 +1,4 @@
-//! Messages as fast as they are acknowledged, or at a rate.
+//! The publish benchmark posts messages as fast as they are acknowledged, or at a fixed rate.
 
 use super::crew::Cluster;
 use super::meter::Meter;
@@ -9,13 +9,13 @@ use super::writers::{Texts, Writers};
 use super::{Setup, Trouble};
 use crate::cli::bench::Publish;
 
-/// How long the last acknowledgements may take.
+/// The timeout for the final acknowledgments.
 const PATIENCE: u64 = 30 * SECOND;
 
-/// A closed loop posts a message for each that is acknowledged.
+/// The publish workload. In closed-loop mode it posts one message per acknowledgment.
 struct Loop {
     writers: Writers,
-    /// How many posts each writer may have unacknowledged; none of its own accord in an open loop.
+    /// The in-flight limit of each writer. Zero in open-loop mode, where the schedule triggers the posts.
     shares: Vec<u64>,
     count: u64,
     end: u64,
@@ -35,7 +35,7 @@ impl Load for Loop {
     }
 }
 
-/// Runs it.
+/// Runs the publish benchmark.
 pub fn run(mut setup: Setup<'_>, asked: &Publish) -> Result<Report, Trouble> {
     let cluster = Cluster::find(&setup)?;
     let mut net = Net::start(setup.trust.clone())?;
@@ -50,7 +50,7 @@ pub fn run(mut setup: Setup<'_>, asked: &Publish) -> Result<Report, Trouble> {
         Some(span) => Net::end_of(start, span),
         None => u64::MAX,
     };
-    // The first ones get what doesn't divide.
+    // The remainder goes to the first connections.
     let share = |n| (asked.in_flight / connections + usize::from(n < asked.in_flight % connections)) as u64;
     let mut load = Loop {
         writers,
@@ -98,7 +98,7 @@ pub fn run(mut setup: Setup<'_>, asked: &Publish) -> Result<Report, Trouble> {
     let (size, rooms) = (asked.size, asked.rooms);
     report.setup(&format!("{size} bytes, {how}, {connections} connections, {rooms} rooms"));
     report.messages(writers.acknowledged, writers.last.saturating_sub(start));
-    report.latency("from sending to acknowledgement", &writers.latencies);
+    report.latency("from send to acknowledgment", &writers.latencies);
     if asked.rate.is_some() {
         report.late(&writers.late);
     }

@@ -1,4 +1,4 @@
-//! What is printed at the end of a benchmark, for people and for programs.
+//! The final report of a benchmark, as text or JSON.
 
 use std::time::Duration;
 
@@ -10,23 +10,23 @@ use super::gaps::median;
 use super::meter::{Bill, Spent};
 use crate::programs;
 
-/// A generator that is busy for more than this share of the time is itself what limits the rate.
+/// Above this CPU utilization, the load generator itself is the bottleneck.
 const BUSY_MAX: f64 = 0.9;
-/// A generator that is later than this with one message in a hundred measures itself: milliseconds.
+/// If the generator's 99th percentile send delay exceeds this many milliseconds, it distorts the latency results.
 const LATE_MS_MAX: f64 = 1.0;
 
-/// Times, in nanoseconds, to three digits.
+/// A histogram of durations in nanoseconds, with three significant digits.
 pub struct Latencies(Option<Histogram<u64>>);
 
 impl Latencies {
-    /// None yet.
+    /// Creates an empty histogram.
     #[must_use]
     pub fn new() -> Latencies {
-        // One hour at most; these bounds are always valid.
+        // The upper bound is one hour. These bounds are always valid.
         Latencies(Histogram::new_with_bounds(1, 3_600_000_000_000, 3).ok())
     }
 
-    /// One more.
+    /// Records one sample.
     pub fn record(&mut self, ns: u64) {
         if let Some(histogram) = &mut self.0 {
             histogram.saturating_record(ns);
@@ -40,7 +40,7 @@ impl Latencies {
     }
 }
 
-/// Milliseconds, to the microsecond.
+/// Rounds milliseconds to microsecond precision.
 fn ms(ms: f64) -> f64 {
     (ms * 1000.0).round() / 1000.0
 }
@@ -49,7 +49,7 @@ fn three(n: f64) -> f64 {
     (n * 1000.0).round() / 1000.0
 }
 
-/// Milliseconds.
+/// Latency percentiles in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 struct Latency {
     p50: f64,
@@ -72,7 +72,7 @@ struct Process {
     bytes_per_connection: Option<i64>,
     processors: Option<Vec<u16>>,
     processor: Option<u16>,
-    /// Of the poll loop's last turns the length that 99.9 % kept to, and the longest.
+    /// The 99.9th percentile and maximum duration of recent event loop iterations.
     #[serde(skip_serializing_if = "Option::is_none")]
     turns_ms: Option<Turns>,
 }
@@ -103,7 +103,7 @@ impl Process {
     }
 }
 
-/// The result of a benchmark.
+/// The result of a benchmark. `setup`, `problems` and `warnings` appear verbatim in the JSON output.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     bench: &'static str,
@@ -131,7 +131,7 @@ pub struct Report {
     #[serde(skip_serializing_if = "Option::is_none")]
     gap_worst_ms: Option<f64>,
     servers: Vec<Process>,
-    /// Seconds of processor time of all servers, if all of them said.
+    /// The total CPU time of all servers in seconds, if all of them reported it.
     servers_cpu_s: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     cpu_s_per_million_messages: Option<f64>,
@@ -146,7 +146,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// With what everybody spent.
+    /// Creates a report that includes resource usage.
     #[must_use]
     pub fn new(bench: &'static str, cluster: &Cluster, bill: Bill) -> Report {
         let mut report = Report::bare(bench, &cluster.name);
@@ -191,7 +191,7 @@ impl Report {
         report
     }
 
-    /// Without what the servers spent.
+    /// Creates a report without resource usage.
     #[must_use]
     pub fn bare(bench: &'static str, cluster: &str) -> Report {
         Report {
@@ -220,12 +220,12 @@ impl Report {
         }
     }
 
-    /// What was done.
+    /// Sets the description of the workload.
     pub fn setup(&mut self, text: &str) {
         self.setup = text.to_string();
     }
 
-    /// So many messages were acknowledged, the last so many nanoseconds after the start.
+    /// Records that `count` messages were acknowledged, the last one `ns` nanoseconds after the start.
     pub fn messages(&mut self, count: u64, ns: u64) {
         self.seconds = three(ns as f64 / 1e9);
         self.messages = Some(count);
@@ -233,12 +233,12 @@ impl Report {
         self.cpu_s_per_million_messages = self.per_million(count);
     }
 
-    /// So many times a message reached a reader.
+    /// Records the number of deliveries to readers.
     pub fn deliveries(&mut self, count: u64) {
         self.deliveries = Some(count);
         self.deliveries_per_s = Some(per(count as f64, self.seconds));
         self.cpu_s_per_million_deliveries = self.per_million(count);
-        // The servers' time is that of all they did.
+        // The servers' CPU time includes the fan-out, so a per-message cost would be misleading.
         self.cpu_s_per_million_messages = None;
     }
 
@@ -247,13 +247,13 @@ impl Report {
         Some(three(cpu / count as f64 * 1e6))
     }
 
-    /// How long something took.
+    /// Records the latency distribution. `of` describes what was measured.
     pub fn latency(&mut self, of: &str, latencies: &Latencies) {
         self.latency_of = of.to_string();
         self.latency_ms = latencies.summary();
     }
 
-    /// How late the generator posted what was due.
+    /// Records how late the generator posted due messages.
     pub fn late(&mut self, late: &Latencies) {
         self.late_ms = late.summary();
         if let Some(late) = self.late_ms.filter(|late| late.p99 > LATE_MS_MAX) {
@@ -264,7 +264,7 @@ impl Report {
         }
     }
 
-    /// The longest times without an acknowledgement, in nanoseconds, one for each run.
+    /// Records each run's longest gap between acknowledgments, in nanoseconds.
     pub fn gaps(&mut self, gaps: &[u64]) {
         let in_ms = |ns: u64| ms(ns as f64 / 1e6);
         self.gaps_ms = Some(gaps.iter().map(|gap| in_ms(*gap)).collect());
@@ -272,10 +272,10 @@ impl Report {
         self.gap_worst_ms = Some(in_ms(gaps.iter().copied().max().unwrap_or(0)));
     }
 
-    /// So many connections idled, spread over those servers.
+    /// Records an idle run with `connections` spread across `targets`.
     pub fn idle(&mut self, connections: usize, targets: &[String], elapsed: Duration) {
         self.seconds = three(elapsed.as_secs_f64());
-        // About the same number each.
+        // The connections are spread about evenly.
         let each = (connections / targets.len().max(1)).max(1);
         let all = targets.len() >= self.servers.len();
         let loaded = |server: &&mut Process| all || server.address.as_ref().is_some_and(|own| targets.contains(own));
@@ -288,7 +288,7 @@ impl Report {
         }
     }
 
-    /// So many messages were posted again, because a server had lost them on the way.
+    /// Warns that messages were resent because a server lost them.
     pub fn repeated(&mut self, count: u64) {
         if count > 0 {
             self.warning(format!(
@@ -297,58 +297,58 @@ impl Report {
         }
     }
 
-    /// So many messages were due when Ctrl-C ended the load, and not posted yet.
+    /// Warns that messages were due but not yet posted when Ctrl-C ended the run.
     pub fn unposted(&mut self, count: u64) {
         if count > 0 {
             self.warning(format!("{count} messages were late already, and not posted when it was interrupted"));
         }
     }
 
-    /// Something that must not be: the exit code isn't 0.
+    /// Records a correctness failure, which makes the exit code nonzero.
     pub fn problem(&mut self, text: String) {
         self.problems.push(text);
     }
 
-    /// Something to know when reading the figures.
+    /// Records a caveat for interpreting the results.
     pub fn warning(&mut self, text: String) {
         self.warnings.push(text);
     }
 
-    /// The exit code.
+    /// Returns the process exit code.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
         if self.problems.is_empty() { programs::OK } else { programs::REFUSED }
     }
 
-    /// One object in one line, without its end.
+    /// Formats the report as a single-line JSON object, without a trailing newline.
     #[must_use]
     pub fn json(&self) -> String {
-        // Texts and numbers only: nothing in it can fail.
+        // Serializing strings and numbers cannot fail.
         serde_json::to_string(self).unwrap_or_default()
     }
 
-    /// For people.
+    /// Formats the report for humans.
     #[must_use]
     pub fn table(&self) -> String {
         let mut text = format!("bench {}: {}\n\n", self.bench, self.setup);
         let mut row = |name: &str, value: String| text += &format!("{name:<22}{value}\n");
         if let Some((count, rate)) = self.messages.zip(self.messages_per_s) {
             let in_seconds = format!("{} in {:.2} s", thousands(count), self.seconds);
-            row("messages", format!("{in_seconds}, {} a second", thousands(rate as u64)));
+            row("messages", format!("{in_seconds}, {} per second", thousands(rate as u64)));
         }
         if let Some((count, rate)) = self.deliveries.zip(self.deliveries_per_s) {
-            row("deliveries", format!("{}, {} a second", thousands(count), thousands(rate as u64)));
+            row("deliveries", format!("{}, {} per second", thousands(count), thousands(rate as u64)));
         }
         if let Some(latency) = &self.latency_ms {
             row("latency", self.latency_of.clone());
             row("", latency.text());
         }
         if let Some(late) = &self.late_ms {
-            row("generator late by", late.text());
+            row("generator delay", late.text());
         }
         if let Some(gaps) = &self.gaps_ms {
             let list: Vec<String> = gaps.iter().map(|gap| format!("{gap:.1}")).collect();
-            row("longest gaps, ms", list.join("  "));
+            row("longest gaps (ms)", list.join("  "));
             let (median, worst) = (self.gap_median_ms.unwrap_or(0.0), self.gap_worst_ms.unwrap_or(0.0));
             row("", format!("median {median:.1}, worst {worst:.1}"));
         }
@@ -359,20 +359,20 @@ impl Report {
             row("load generator", generator.text());
         }
         if let Some(cpu) = self.servers_cpu_s {
-            row("servers' processors", format!("{cpu:.3} s"));
+            row("total server CPU", format!("{cpu:.3} s"));
         }
         for (what, cpu) in
             [("messages", self.cpu_s_per_million_messages), ("deliveries", self.cpu_s_per_million_deliveries)]
         {
             if let Some(cpu) = cpu {
-                row("", format!("{cpu:.3} s a million {what}"));
+                row("", format!("{cpu:.3} s per million {what}"));
             }
         }
         for warning in &self.warnings {
             text += &format!("\nnote: {warning}\n");
         }
         for problem in &self.problems {
-            text += &format!("\nWRONG: {problem}\n");
+            text += &format!("\nerror: {problem}\n");
         }
         text
     }
@@ -381,27 +381,27 @@ impl Report {
 impl Latency {
     fn text(self) -> String {
         let Latency { p50, p99, p99_9, max } = self;
-        format!("50 % {p50:.3} ms, 99 % {p99:.3} ms, 99.9 % {p99_9:.3} ms, 100 % {max:.3} ms")
+        format!("p50 {p50:.3} ms, p99 {p99:.3} ms, p99.9 {p99_9:.3} ms, max {max:.3} ms")
     }
 }
 
 impl Process {
     fn text(&self) -> String {
         let (Some(user), Some(system)) = (self.user_s, self.system_s) else {
-            return "doesn't say what it used".to_string();
+            return "resource usage not reported".to_string();
         };
         let mut text = format!("{user:.2} s user, {system:.2} s system");
         if let Some((before, after)) = self.memory_before.zip(self.memory_after) {
             text += &format!(", memory {:.1} → {:.1} MiB", mib(before), mib(after));
         }
         if let Some(bytes) = self.bytes_per_connection {
-            text += &format!(", {bytes} bytes a connection");
+            text += &format!(", {bytes} bytes per connection");
         }
         if let Some(Turns { p99_9, max }) = self.turns_ms {
-            text += &format!(", turns 99.9 % {p99_9} ms, 100 % {max} ms");
+            text += &format!(", loop iteration p99.9 {p99_9} ms, max {max} ms");
         }
         if let Some((all, last)) = self.processors.as_ref().zip(self.processor) {
-            text += &format!(", on processor {last} of {}", list(all));
+            text += &format!(", last on CPU {last} (allowed: {})", list(all));
         }
         text
     }
@@ -420,14 +420,14 @@ fn per(count: f64, seconds: f64) -> f64 {
     three(count / seconds.max(0.001))
 }
 
-/// Whether an address is this machine's own: no other can be bound.
+/// Returns whether an address is local, by checking whether it can be bound.
 fn is_local(address: &str) -> bool {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     let host = host.trim_matches(['[', ']']);
     std::net::UdpSocket::bind((host, 0)).is_ok()
 }
 
-/// `1,234,567`.
+/// Formats a number with thousands separators, as in `1,234,567`.
 #[must_use]
 pub fn thousands(n: u64) -> String {
     let digits = n.to_string();
@@ -475,7 +475,7 @@ mod tests {
     }
 
     #[test]
-    fn a_report_says_it_in_both_forms() {
+    fn formats_as_text_and_json() {
         let mut report = report("127.0.0.1:8000", &[0], 10.0, Some(spent(&[1])));
         let mut latencies = Latencies::new();
         for n in 1..=1000 {
@@ -483,17 +483,17 @@ mod tests {
         }
         report.setup("128 bytes");
         report.messages(1_000_000, 10_000_000_000);
-        report.latency("from sending to acknowledgement", &latencies);
+        report.latency("from send to acknowledgment", &latencies);
         let table = "\
 bench publish: 128 bytes
 
-messages              1,000,000 in 10.00 s, 100,000 a second
-latency               from sending to acknowledgement
-                      50 % 0.500 ms, 99 % 0.990 ms, 99.9 % 0.999 ms, 100 % 1.000 ms
-server1               1.50 s user, 0.50 s system, memory 10.0 → 14.0 MiB, turns 99.9 % 1.25 ms, 100 % 3 ms, on processor 1 of 1
-load generator        1.50 s user, 0.50 s system, memory 10.0 → 14.0 MiB, on processor 1 of 0
-servers' processors   2.000 s
-                      2.000 s a million messages
+messages              1,000,000 in 10.00 s, 100,000 per second
+latency               from send to acknowledgment
+                      p50 0.500 ms, p99 0.990 ms, p99.9 0.999 ms, max 1.000 ms
+server1               1.50 s user, 0.50 s system, memory 10.0 → 14.0 MiB, loop iteration p99.9 1.25 ms, max 3 ms, last on CPU 1 (allowed: 1)
+load generator        1.50 s user, 0.50 s system, memory 10.0 → 14.0 MiB, last on CPU 1 (allowed: 0)
+total server CPU      2.000 s
+                      2.000 s per million messages
 ";
         assert_eq!(report.table(), table);
         assert_eq!(
@@ -510,11 +510,11 @@ servers' processors   2.000 s
         assert_eq!(report.exit_code(), 0);
         report.problem("1 of 2 messages were not acknowledged".to_string());
         assert_eq!(report.exit_code(), 1);
-        assert!(report.table().ends_with("\nWRONG: 1 of 2 messages were not acknowledged\n"));
+        assert!(report.table().ends_with("\nerror: 1 of 2 messages were not acknowledged\n"));
     }
 
     #[test]
-    fn what_spoils_a_figure_is_said() {
+    fn warns_about_conditions_that_distort_results() {
         let warned = |report: &Report, what: &str| report.warnings.iter().any(|text| text.contains(what));
         let busy = report("192.0.2.1:1", &[0], 2.1, Some(spent(&[1])));
         assert!(warned(&busy, "it was the limit"), "{:?}", busy.warnings);
@@ -528,7 +528,7 @@ servers' processors   2.000 s
         let mut old = report("192.0.2.1:1", &[0], 10.0, None);
         old.messages(10, 1_000_000_000);
         assert!(warned(&old, "older version") && old.cpu_s_per_million_messages.is_none());
-        assert!(old.table().contains("server1               doesn't say what it used\n"));
+        assert!(old.table().contains("server1               resource usage not reported\n"));
         let mut late = Latencies::new();
         late.record(3_000_000);
         old.late(&late);
@@ -536,17 +536,17 @@ servers' processors   2.000 s
     }
 
     #[test]
-    fn gaps_and_connections_are_reported() {
+    fn reports_gaps_and_memory_per_connection() {
         let mut report = report("192.0.2.1:1", &[0], 10.0, Some(spent(&[1])));
         report.gaps(&[3_000_000, 1_000_000, 2_000_000]);
         assert!(report.table().contains("median 2.0, worst 3.0"), "{}", report.table());
         let targets = ["192.0.2.1:1".to_string(), "192.0.2.2:1".to_string()];
         report.idle(2048, &targets, Duration::from_secs(5));
-        assert!(report.table().contains(", 4096 bytes a connection, "), "{}", report.table());
+        assert!(report.table().contains(", 4096 bytes per connection, "), "{}", report.table());
     }
 
     #[test]
-    fn numbers_are_easy_to_read() {
+    fn formats_thousands_separators() {
         let shown = [0, 999, 1000, 1_234_567].map(thousands);
         assert_eq!(shown, ["0", "999", "1,000", "1,234,567"]);
     }

@@ -1,32 +1,32 @@
-//! What has reached all readers of a room. Pure.
+//! Tracks which positions have reached all readers of a room.
 
 use std::collections::VecDeque;
 
 use crate::types::Position;
 
-/// Counts the readers that each position has reached.
+/// Counts how many readers have received each position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Window {
     readers: u32,
-    /// The position that the readers wait for next, each.
+    /// The next expected position of each reader.
     next: Vec<Position>,
-    /// The lowest position that hasn't reached all.
+    /// The lowest position that has not reached all readers.
     lowest: Position,
-    /// How many readers `lowest` and those after it have reached.
+    /// The number of readers that have received each position, starting at `lowest`.
     reached: VecDeque<u32>,
 }
 
-/// Why a delivery can't be.
+/// An out-of-order delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wrong {
-    /// Items before it are missing.
+    /// Earlier events are missing, starting at this position.
     Lost(Position),
-    /// It came before.
+    /// This position was already delivered.
     Repeated(Position),
 }
 
 impl Window {
-    /// So many readers, all of which get this position first.
+    /// Creates a window for `readers` readers that all start at `first`.
     #[must_use]
     pub fn new(readers: usize, first: Position) -> Window {
         Window {
@@ -37,10 +37,10 @@ impl Window {
         }
     }
 
-    /// A reader has got a position.
+    /// Records that a reader received a position.
     ///
     /// # Errors
-    /// If it isn't the one after its last.
+    /// Fails if it is not the reader's next expected position.
     pub fn reach(&mut self, reader: usize, position: Position) -> Result<(), Wrong> {
         let Some(next) = self.next.get_mut(reader) else {
             return Ok(());
@@ -54,7 +54,7 @@ impl Window {
         *next = position.next();
         let at = (position.0 - self.lowest.0) as usize;
         if at >= self.reached.len() {
-            // Readers go one by one, so it is the place after the last.
+            // Readers advance one position at a time, so this is the next slot.
             self.reached.push_back(0);
         }
         if let Some(count) = self.reached.get_mut(at) {
@@ -67,7 +67,7 @@ impl Window {
         Ok(())
     }
 
-    /// The lowest position that hasn't reached all.
+    /// Returns the lowest position that has not reached all readers.
     #[must_use]
     pub fn lowest(&self) -> Position {
         self.lowest
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_position_counts_when_all_have_it() {
+    fn position_completes_when_all_readers_have_it() {
         let mut window = Window::new(2, Position(5));
         for position in 5..8 {
             window.reach(0, Position(position)).unwrap();
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_lost_or_repeated_is_told() {
+    fn detects_lost_and_duplicate_deliveries() {
         let mut window = Window::new(2, Position(1));
         assert_eq!(window.reach(0, Position(2)), Err(Wrong::Lost(Position(1))));
         window.reach(0, Position(1)).unwrap();

@@ -1,4 +1,4 @@
-//! Connections that post, and what becomes of their posts.
+//! Connections that post messages and track their acknowledgments.
 
 use std::collections::VecDeque;
 
@@ -12,24 +12,24 @@ use crate::limits;
 use crate::talk::{Answer, Outcome};
 use crate::types::{ClientSeq, Position, RoomId};
 
-/// Bytes of a text in which the time stands at which the message was due.
+/// The size of the prefix that holds a message's due time.
 pub const STAMP_BYTES: usize = 16;
 
-/// One connection.
+/// One posting connection.
 struct Writer {
     link: usize,
     session: Session,
-    /// When those that aren't acknowledged were due.
+    /// The due times of the unacknowledged posts.
     due: VecDeque<u64>,
-    /// The number of its first post.
+    /// The sequence number of the first post.
     first: ClientSeq,
-    /// The room of that, as its place in the list; each later one goes to the next.
+    /// The index of the first post's room. Later posts rotate through the rooms.
     room: usize,
-    /// Due, and not posted yet.
+    /// The due times of messages that have not been posted yet.
     waiting: Vec<u64>,
-    /// A server has lost what was posted from this one on, or may have: it is to be posted again.
+    /// The sequence number to resend from, because a server may have lost those posts.
     again: Option<ClientSeq>,
-    /// The last that was posted again: up to it, acknowledgements may come twice.
+    /// The last resent sequence number. Acknowledgments up to it may arrive twice.
     repeated: ClientSeq,
 }
 
@@ -40,52 +40,52 @@ impl Writer {
     }
 }
 
-/// All of them. Their connections have the lowest numbers, in this order.
+/// All writers. They own the lowest connection indexes, in order.
 pub struct Writers {
     list: Vec<Writer>,
     rooms: Vec<RoomId>,
-    /// The positions of the rooms before the first post.
+    /// Each room's position before the first post.
     pub before: Vec<Position>,
     text: Vec<u8>,
     stamped: bool,
     next: usize,
-    /// Something that is due waits for acknowledgements.
+    /// Whether a due message is blocked by the in-flight limit.
     held: bool,
-    /// Posted.
+    /// The number of messages posted.
     pub sent: u64,
-    /// Acknowledged.
+    /// The number of messages acknowledged.
     pub acknowledged: u64,
-    /// Posted again, because a server had lost them.
+    /// The number of messages resent because a server lost them.
     pub repeated: u64,
-    /// When the last acknowledgement came.
+    /// When the last acknowledgment arrived.
     pub last: u64,
-    /// Since when an acknowledgement is missed: the last one, the first post after a rest, or the last repetition.
+    /// The start of the resend timer: the last acknowledgment, the first post after an idle period, or the last resend.
     since: u64,
-    /// From when a post was due to its acknowledgement.
+    /// The time from when a post was due until its acknowledgment.
     pub latencies: Latencies,
-    /// How late the generator itself posted what was due.
+    /// How late the load generator itself posted due messages.
     pub late: Latencies,
 }
 
-/// After so long without an acknowledgement all is posted again.
+/// All unacknowledged posts are resent after this long without an acknowledgment.
 const NUDGE_AFTER: u64 = limits::CLIENT_RESEND_AFTER.0 * 1000;
 
-/// What the writers write.
+/// Describes the messages to post.
 #[derive(Clone, Debug)]
 pub struct Texts {
-    /// The rooms' names.
+    /// The room names.
     pub rooms: Vec<String>,
-    /// Bytes of a text.
+    /// The message size in bytes.
     pub size: usize,
-    /// Whether the time at which a message was due stands at the front of its text.
+    /// Whether each message starts with its due time.
     pub stamped: bool,
 }
 
 impl Writers {
-    /// So many of them, each with a session, and the rooms found or made.
+    /// Opens `count` writers, each with a session, and finds or creates the rooms.
     ///
     /// # Errors
-    /// If a server can't be reached, or refuses.
+    /// Fails if a server is unreachable or rejects a request.
     pub fn open(
         net: &mut Net,
         setup: &Setup<'_>,
@@ -97,7 +97,7 @@ impl Writers {
         let mut sessions = Session::open(net, setup, &links)?;
         let first = links.first().copied().zip(sessions.first_mut());
         let Some((link, session)) = first else {
-            return Err(Trouble::failed("no connection was made"));
+            return Err(Trouble::failed("no connection was established"));
         };
         let found = rooms(net, link, session, &texts.rooms)?;
         let list = links.into_iter().zip(sessions).enumerate();
@@ -106,7 +106,7 @@ impl Writers {
             first: session.last.next(),
             session,
             due: VecDeque::new(),
-            // Each begins with another room.
+            // Each writer starts with a different room.
             room: n % found.len().max(1),
             waiting: Vec::new(),
             again: None,
@@ -130,31 +130,31 @@ impl Writers {
         })
     }
 
-    /// The first room.
+    /// Returns the first room.
     #[must_use]
     pub fn room(&self) -> Option<RoomId> {
         self.rooms.first().copied()
     }
 
-    /// How many there are.
+    /// Returns the number of writers.
     #[must_use]
     pub fn len(&self) -> usize {
         self.list.len()
     }
 
-    /// How many posts of a writer aren't acknowledged.
+    /// Returns the number of unacknowledged posts of a writer.
     #[must_use]
     pub fn outstanding(&self, writer: usize) -> u64 {
         self.list.get(writer).map_or(0, |writer| writer.session.outstanding())
     }
 
-    /// Whether everything that was posted is acknowledged.
+    /// Returns whether all posts have been acknowledged.
     #[must_use]
     pub fn is_quiet(&self) -> bool {
         self.acknowledged == self.sent
     }
 
-    /// Appends a post of a writer that was due at that time.
+    /// Appends a writer's next post, which was due at `due`.
     pub fn post(&mut self, writer: usize, due: u64, out: &mut Vec<u8>) {
         let Some(writer) = self.list.get_mut(writer) else {
             return;
@@ -172,7 +172,7 @@ impl Writers {
         self.sent += 1;
     }
 
-    /// Appends once more what a server has asked for again. It is applied once all the same.
+    /// Appends the posts that must be resent. The cluster still applies each only once.
     pub fn post_again(&mut self, writer: usize, out: &mut Vec<u8>) {
         let Some(writer) = self.list.get_mut(writer) else {
             return;
@@ -190,10 +190,11 @@ impl Writers {
         writer.repeated = writer.session.last;
     }
 
-    /// If nothing was acknowledged for long, everything is posted again: a server may have lost it with its link to another.
+    /// Resends all unacknowledged posts after a long silence, because a server may have lost them when a peer link
+    /// broke.
     ///
     /// # Errors
-    /// A connection that is gone.
+    /// Fails if a connection is lost.
     pub fn nudge(&mut self, net: &mut Net, now: u64) -> Result<(), Trouble> {
         if self.is_quiet() || now < self.since + NUDGE_AFTER {
             return Ok(());
@@ -207,11 +208,11 @@ impl Writers {
         Ok(())
     }
 
-    /// Posts what is due by now, by the writers in turn. Whether all of it went: what can't waits
-    /// for acknowledgements.
+    /// Posts all messages that are due, round-robin across the writers. Returns false if some must wait for
+    /// acknowledgments.
     ///
     /// # Errors
-    /// A connection that is gone.
+    /// Fails if a connection is lost.
     pub fn keep_pace(&mut self, net: &mut Net, pace: &mut Pace, end: u64) -> Result<bool, Trouble> {
         let now = net.now();
         let mut all = true;
@@ -221,7 +222,7 @@ impl Writers {
                 break;
             };
             let Some(due) = pace.take(now) else { break };
-            // What waited for acknowledgements is late because of the servers.
+            // If the message was blocked by the in-flight limit, the delay is the servers' fault.
             if !self.held {
                 self.late.record(now - due);
             }
@@ -245,7 +246,7 @@ impl Writers {
         Ok(all)
     }
 
-    /// The next writer that may post.
+    /// Returns the next writer that is below its in-flight limit.
     fn free(&mut self) -> Option<usize> {
         for _ in 0..self.list.len() {
             let at = self.next;
@@ -258,10 +259,10 @@ impl Writers {
         None
     }
 
-    /// Hears an answer to a writer.
+    /// Handles a response on a writer's connection.
     ///
     /// # Errors
-    /// A post that was refused, lost or repeated.
+    /// Fails if a post was rejected, lost or duplicated.
     pub fn hear(
         &mut self,
         writer: usize,
@@ -281,7 +282,7 @@ impl Writers {
             if posted.seq != session.acknowledged.next() || wrong.is_err() {
                 let text = || {
                     format!(
-                        "{}: the acknowledgement of message {} came after that of {}",
+                        "{}: message {} was acknowledged out of order, after message {}",
                         session.name, posted.seq, session.acknowledged
                     )
                 };
@@ -313,15 +314,15 @@ impl Writers {
                 });
                 Err(Trouble::refused(&refused.unwrap_or_default()))
             }
-            // What servers say unasked.
+            // Ignore unsolicited messages.
             _ => Ok(()),
         }
     }
 
-    /// Ends the sessions.
+    /// Closes the sessions.
     ///
     /// # Errors
-    /// A refusal.
+    /// Fails if the server rejects a request.
     pub fn close(mut self, net: &mut Net) -> Result<(), Trouble> {
         let links: Vec<usize> = self.list.iter().map(|writer| writer.link).collect();
         let mut sessions: Vec<Session> = self.list.drain(..).map(|writer| writer.session).collect();
@@ -329,10 +330,10 @@ impl Writers {
     }
 }
 
-/// The most that one session may have unacknowledged.
+/// The maximum number of unacknowledged posts per session.
 pub const WINDOW_MAX: u64 = limits::SESSION_RESULTS_MAX as u64;
 
-/// Writes a time to the front of a text.
+/// Writes a timestamp to the start of a message.
 fn stamp(time: u64, text: &mut [u8]) {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     for (n, place) in text.iter_mut().take(STAMP_BYTES).enumerate() {
@@ -340,7 +341,7 @@ fn stamp(time: u64, text: &mut [u8]) {
     }
 }
 
-/// The time at the front of a text.
+/// Reads the timestamp at the start of a message.
 #[must_use]
 pub fn stamp_of(text: &[u8]) -> Option<u64> {
     let digits = text.get(..STAMP_BYTES)?;
@@ -355,7 +356,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_time_comes_back_out_of_a_text() {
+    fn timestamp_round_trips() {
         for time in [0, 1, 0x1234_5678_9abc_def0, u64::MAX] {
             let mut text = vec![b'x'; 20];
             stamp(time, &mut text);
