@@ -1,29 +1,29 @@
-//! What a server measures of itself, as Prometheus reads it. Pure: each part keeps its own figures, and writes them on the [`Page`] when asked.
+//! Prometheus metrics. Each component keeps its own metrics and writes them to a [`Page`] when scraped.
 
 use std::fmt::{Display, Write};
 
 use crate::types::Span;
 
-/// Figures in Prometheus' text format.
+/// Metrics in the Prometheus text format.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Page {
     text: String,
 }
 
 impl Page {
-    /// Something that goes up and down.
+    /// Writes a gauge.
     pub fn gauge(&mut self, name: &str, help: &str, value: impl Display) {
         self.head("gauge", name, help);
         self.line(name, "", value);
     }
 
-    /// Something that only grows while the process runs.
+    /// Writes a counter.
     pub fn counter(&mut self, name: &str, help: &str, value: impl Display) {
         self.head("counter", name, help);
         self.line(name, "", value);
     }
 
-    /// The same figure of several things, told apart by a label. There must be a bound to how many there are.
+    /// Writes a metric with one sample per label value. The number of label values must be bounded.
     pub fn each<T: Display>(
         &mut self,
         kind: &str,
@@ -38,7 +38,7 @@ impl Page {
         }
     }
 
-    /// How long something took.
+    /// Writes a histogram of durations.
     pub fn times(&mut self, name: &str, help: &str, times: &Times) {
         self.head("histogram", name, help);
         let mut count = 0;
@@ -52,7 +52,7 @@ impl Page {
     }
 
     fn head(&mut self, kind: &str, name: &str, help: &str) {
-        // Writing to a string can't fail.
+        // Writing to a `String` cannot fail.
         let _ = write!(self.text, "# HELP {name} {help}\n# TYPE {name} {kind}\n");
     }
 
@@ -66,17 +66,17 @@ impl Page {
     }
 }
 
-/// Microseconds as Prometheus wants them.
+/// Converts microseconds to seconds, the unit that Prometheus expects.
 #[must_use]
 pub fn seconds(us: u64) -> f64 {
     us as f64 / 1e6
 }
 
-/// Up to where each bucket of [`Times`] goes.
+/// The inclusive upper bound of each bucket of [`Times`].
 const BOUNDS_US: [u64; 13] =
     [100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 1_000_000, 5_000_000];
 
-/// How long something took, each time: how many were in each bucket, the last one without a bound.
+/// A histogram of durations. The last bucket is unbounded.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Times {
     counts: [u64; BOUNDS_US.len() + 1],
@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn figures_stand_under_their_kind_and_meaning() {
+    fn writes_help_and_type_before_samples() {
         let mut page = Page::default();
         page.gauge("a_bytes", "What it is.", 3);
         page.each("counter", "b_total", "Another.", "reason", [("busy", 1), ("old", 2)]);
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn buckets_count_all_that_was_no_longer() {
+    fn histogram_buckets_are_cumulative() {
         let mut times = Times::default();
         for us in [0, 100, 101, 60_000_000] {
             times.note(Span(us));

@@ -1,7 +1,8 @@
-//! A bounded channel to one thread, which parks while the channel is empty and is unparked by the sender.
+//! A bounded channel with a single receiving thread, which parks while the channel is empty and is unparked by the
+//! sender.
 //!
-//! Why not crossbeam's own `recv`: it yields the processor some ten times before it sleeps. With a wait for every sync that took a quarter of
-//! the servers' processor time (8.6 `sched_yield` a message with one in flight).
+//! Crossbeam's own `recv` yields the CPU about ten times before it sleeps. With one wait per disk sync, that consumed a
+//! quarter of the servers' CPU time (8.6 `sched_yield` calls per message with one message in flight).
 
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, Thread};
@@ -10,7 +11,7 @@ use std::time::{Duration, Instant};
 use crossbeam_channel as channel;
 pub use crossbeam_channel::{RecvTimeoutError, TryRecvError, TrySendError};
 
-/// The receiving thread, known since its first wait.
+/// The receiving thread, registered on its first wait.
 type Sleeper = Arc<OnceLock<Thread>>;
 
 #[derive(Debug)]
@@ -20,7 +21,7 @@ pub struct Sender<T> {
     sleeper: Sleeper,
 }
 
-/// All calls must come from the same thread.
+/// The receiving half. All calls must come from the same thread.
 #[derive(Debug)]
 pub struct Receiver<T> {
     channel: channel::Receiver<T>,
@@ -37,7 +38,7 @@ pub fn bounded<T>(capacity: usize) -> (Sender<T>, Receiver<T>) {
 }
 
 impl<T> Sender<T> {
-    /// Sends without waiting.
+    /// Sends a message without blocking.
     ///
     /// # Errors
     /// Returns the message if the channel is full or the receiver is gone.
@@ -65,23 +66,23 @@ impl<T> Drop for Sender<T> {
 }
 
 impl<T> Receiver<T> {
-    /// Receives without waiting.
+    /// Receives a message without blocking.
     ///
     /// # Errors
-    /// If the channel is empty, or empty and closed.
+    /// Fails if the channel is empty, and reports whether it is also closed.
     pub fn try_recv(&self) -> Result<T, TryRecvError> {
         self.channel.try_recv()
     }
 
-    /// Waits for the next message. `None` when the sender is gone and everything was received.
+    /// Waits for the next message. Returns `None` once the sender is dropped and all messages have been received.
     pub fn recv(&self) -> Option<T> {
         self.wait(None).ok()
     }
 
-    /// Waits for the next message, but not longer than `limit`.
+    /// Waits up to `limit` for the next message.
     ///
     /// # Errors
-    /// If none came in time, or the channel is empty and closed.
+    /// Fails on a timeout, or if the channel is empty and closed.
     pub fn recv_timeout(&self, limit: Duration) -> Result<T, RecvTimeoutError> {
         self.wait(Some(Instant::now() + limit))
     }
@@ -94,7 +95,7 @@ impl<T> Receiver<T> {
                 Err(TryRecvError::Empty) => {}
             }
             if self.sleeper.get().is_none() {
-                // A message may have been sent before the sender knew whom to wake: look once more.
+                // A message may have been sent before this thread was registered, so check again.
                 let _ = self.sleeper.set(thread::current());
                 continue;
             }
@@ -117,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_that_is_sent_is_received_in_order_and_the_end_too() {
+    fn delivers_all_messages_in_order_and_then_disconnects() {
         let (sender, receiver) = bounded(3);
         let receiving = thread::spawn(move || std::iter::from_fn(|| receiver.recv()).collect::<Vec<u32>>());
         for n in 0..10_000 {
@@ -132,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_ends_in_time_or_when_the_sender_goes() {
+    fn wait_ends_on_timeout_or_when_the_sender_is_dropped() {
         let (sender, receiver) = bounded::<u32>(1);
         let short = Duration::from_millis(1);
         assert_eq!(receiver.recv_timeout(short), Err(RecvTimeoutError::Timeout));

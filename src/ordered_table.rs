@@ -1,28 +1,30 @@
-//! An ordered map that takes less memory than `BTreeMap`, for tables with many thousands of rows: sessions, names, connections. The nodes of
-//! a B-tree stay half empty when keys are inserted in ascending order, as ids are. Here the entries lie in sorted pieces of up to `PIECE`,
-//! which ascending keys fill. A binary search finds first the piece, then the entry.
+//! An ordered map that uses less memory than `BTreeMap`, for tables with many thousands of rows (sessions, names,
+//! connections). B-tree nodes stay half empty when keys are inserted in ascending order, as ids are. This map stores
+//! entries in sorted chunks of up to `PIECE` entries, which ascending keys fill completely. A lookup uses binary search
+//! to find the chunk and then the entry.
 //!
-//! Inserting or removing moves the entries of one piece, so pieces are small. Put large values into a `Box`.
+//! An insertion or removal shifts the entries of one chunk, so chunks are small. Box large values.
 
 use std::borrow::Borrow;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-/// The most entries in a piece.
+/// The maximum number of entries per chunk.
 const PIECE: usize = 64;
-/// How many entries a piece grows by, unless it is the last one. Keys in random order leave no more room unused than that.
+/// The capacity increment for all chunks but the last. With keys in random order, this bounds the unused capacity per
+/// chunk.
 const STEP: usize = 8;
 
 #[derive(Clone)]
 pub struct OrderedTable<K, V> {
-    /// The first key of each piece. A search begins here, in memory that stays in the processor's cache.
+    /// The first key of each chunk. Lookups start here, in memory that stays in the CPU cache.
     firsts: Vec<K>,
-    /// No piece is empty.
+    /// No chunk is empty.
     pieces: Vec<Piece<K, V>>,
     len: usize,
 }
 
-/// Keys and values lie apart, so that a search reads keys only.
+/// Keys and values are stored separately, so that a search reads only keys.
 #[derive(Clone)]
 struct Piece<K, V> {
     keys: Vec<K>,
@@ -62,7 +64,7 @@ impl<K, V> Default for OrderedTable<K, V> {
 }
 
 impl<K: Ord + Clone, V> OrderedTable<K, V> {
-    /// The piece and the position in it: `Ok` where the key is, `Err` where it would be inserted.
+    /// Returns the chunk index and the position within it: `Ok` if the key is there, or `Err` with the insertion point.
     fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Result<(usize, usize), (usize, usize)>
     where
         K: Borrow<Q>,
@@ -111,7 +113,7 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
         self.find(key).is_ok()
     }
 
-    /// Returns the former value of the key.
+    /// Inserts a value and returns the key's previous value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         let (mut piece, mut at) = match self.find(&key) {
             Ok((piece, at)) => {
@@ -126,7 +128,8 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
             None => self.add_piece(0, Piece::with_room(0), &key),
             Some(full) if full.keys.len() >= PIECE => {
                 if at == PIECE {
-                    // Ascending keys, even between others, fill one piece to its end and then the next.
+                    // Ascending keys fill one chunk completely before starting the next, even in the middle of the
+                    // table.
                     let next = self.pieces.get(piece + 1);
                     if next.is_none_or(|next| next.keys.len() >= PIECE) {
                         let room = if piece == last { PIECE } else { 0 };
@@ -191,7 +194,7 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
         Some(value)
     }
 
-    /// Merges a piece with the next one, if the result is at most half full.
+    /// Merges a chunk with the next one if the result is at most half full.
     fn join(&mut self, at: usize) {
         let behind = at.wrapping_add(1);
         let len = |at: usize| self.pieces.get(at).map_or(PIECE, |piece| piece.keys.len());
@@ -206,7 +209,7 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
         }
     }
 
-    /// The keys not below this one, ascending.
+    /// Iterates over the keys greater than or equal to `key`, in ascending order.
     pub fn keys_from<Q: Ord + ?Sized>(&self, key: &Q) -> impl Iterator<Item = &K>
     where
         K: Borrow<Q>,
@@ -223,7 +226,7 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
 }
 
 impl<K, V> OrderedTable<K, V> {
-    /// In ascending order of keys.
+    /// Iterates over the entries in ascending key order.
     pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
         self.pieces.iter().flat_map(|piece| piece.keys.iter().zip(&piece.values))
     }
@@ -247,7 +250,7 @@ impl<K, V> OrderedTable<K, V> {
     }
 }
 
-/// The same entries are the same table, whatever pieces they have come to lie in.
+/// Tables with the same entries are equal, regardless of their chunk layout.
 impl<K: PartialEq, V: PartialEq> PartialEq for OrderedTable<K, V> {
     fn eq(&self, other: &OrderedTable<K, V>) -> bool {
         self.len == other.len && self.iter().eq(other.iter())
@@ -282,7 +285,7 @@ mod tests {
         hasher.finish()
     }
 
-    /// What holds of every table, whatever was done to it.
+    /// Asserts the table's internal invariants.
     fn check(table: &OrderedTable<u64, u64>) {
         assert_eq!(table.firsts.len(), table.pieces.len());
         for (first, piece) in table.firsts.iter().zip(&table.pieces) {
@@ -293,14 +296,14 @@ mod tests {
     }
 
     #[test]
-    fn it_is_what_a_tree_is_whatever_comes_and_goes() {
+    fn behaves_like_btree_map() {
         for seed in 0..40 {
             let mut rng = Rng::new(seed);
             let (mut table, mut tree) = (OrderedTable::default(), BTreeMap::new());
             let keys = 1 + rng.below(2000);
             for n in 0..6000 {
                 let key = rng.below(keys);
-                // Fuller and emptier by turns.
+                // Alternate between growing and shrinking.
                 let grows = if n / 1500 % 2 == 0 { 70 } else { 30 };
                 if rng.chance(grows) {
                     assert_eq!(table.insert(key, n), tree.insert(key, n));
@@ -320,12 +323,16 @@ mod tests {
             for (key, value) in again {
                 other.insert(*key, *value);
             }
-            assert_eq!((&other, hash(&other)), (&table, hash(&table)), "pieces don't count");
+            assert_eq!(
+                (&other, hash(&other)),
+                (&table, hash(&table)),
+                "the chunk layout must not affect equality or hashing"
+            );
         }
     }
 
     #[test]
-    fn ascending_keys_leave_no_room_empty() {
+    fn ascending_keys_fill_chunks_completely() {
         let mut table = OrderedTable::default();
         for key in 0..10 * PIECE as u64 {
             table.insert(key, key);
@@ -335,27 +342,27 @@ mod tests {
     }
 
     #[test]
-    fn keys_in_any_order_leave_little_room_empty() {
+    fn random_keys_waste_little_capacity() {
         let (mut table, mut rng) = (OrderedTable::default(), Rng::new(1));
         for _ in 0..10_000 {
             table.insert(rng.draw(), 0u64);
         }
         let room: usize = table.pieces.iter().map(|piece| piece.keys.capacity()).sum();
-        assert!(room < table.len() * 5 / 4, "{room} for {}", table.len());
+        assert!(room < table.len() * 5 / 4, "capacity {room} for {} entries", table.len());
     }
 
     #[test]
-    fn descending_keys_behind_a_full_piece_share_theirs() {
+    fn descending_keys_after_a_full_chunk_share_chunks() {
         let mut table = OrderedTable::default();
         for key in (0..PIECE as u64).chain((1_000..11_000).rev()) {
             table.insert(key, key);
         }
         check(&table);
-        assert!(table.pieces.len() < 400, "{} pieces", table.pieces.len());
+        assert!(table.pieces.len() < 400, "{} chunks", table.pieces.len());
     }
 
     #[test]
-    fn what_is_left_of_many_is_small() {
+    fn chunks_are_merged_after_removals() {
         let mut table = OrderedTable::default();
         for key in 0..10_000u64 {
             table.insert(key, key);
@@ -364,6 +371,6 @@ mod tests {
             table.remove(&key);
         }
         check(&table);
-        assert!(table.pieces.len() < 12, "{} pieces for 100 entries", table.pieces.len());
+        assert!(table.pieces.len() < 12, "{} chunks for 100 entries", table.pieces.len());
     }
 }

@@ -1,20 +1,20 @@
-//! What is piped, pasted or given as an argument, as the text of a message: bytes and sequences that only an editor or a terminal
-//! understands are taken out, and what is left must be text. Pure.
+//! Converts piped, pasted or command-line input into message text. Editor artifacts and terminal control sequences are
+//! removed, and the rest must be valid text.
 
 use std::fmt;
 
 use crate::limits;
 use crate::talk::Code;
 
-/// The text of a message.
+/// Sanitized message text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plain {
     pub text: String,
-    /// Terminal control sequences, such as colours, were taken out.
+    /// Whether terminal control sequences, such as colors, were removed.
     pub had_sequences: bool,
 }
 
-/// Why something can't be a message. Each cause has a remedy of its own.
+/// The reason why input cannot be sent as a message. Each cause has its own remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unfit {
     TooLong,
@@ -25,7 +25,7 @@ pub enum Unfit {
 }
 
 impl Unfit {
-    /// What a server would say of it.
+    /// Returns the error code that a server would respond with.
     #[must_use]
     pub fn code(self) -> Code {
         match self {
@@ -35,6 +35,7 @@ impl Unfit {
     }
 }
 
+/// These texts are part of the output of `syncnet send --json`.
 impl fmt::Display for Unfit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -54,10 +55,10 @@ impl fmt::Display for Unfit {
 }
 
 impl Plain {
-    /// Reads a line, without its end, or a text of several lines.
+    /// Sanitizes a single line without its terminator, or a multi-line text.
     ///
     /// # Errors
-    /// Why it can't be a message. A blank one is no error here.
+    /// Fails if the input cannot be a message. Blank input is not an error here.
     pub fn read(bytes: Vec<u8>) -> Result<Plain, Unfit> {
         if bytes.contains(&0) {
             return Err(Unfit::Utf16);
@@ -71,7 +72,8 @@ impl Plain {
         if let Some(marked) = text.strip_prefix(BYTE_ORDER_MARK) {
             text = marked.to_string();
         }
-        // It fits in no frame: a server would close the connection, and get it again on the next one.
+        // It would not fit in a frame. The server would close the connection, and the client would resend it on the
+        // next one.
         if text.len() > limits::MESSAGE_BYTES_CEILING {
             return Err(Unfit::TooLong);
         }
@@ -82,28 +84,28 @@ impl Plain {
         }
     }
 
-    /// Whether a reader would see nothing.
+    /// Returns whether the text has no visible characters.
     #[must_use]
     pub fn is_blank(&self) -> bool {
         is_blank(&self.text)
     }
 }
 
-/// Whether a reader would see nothing: blanks, and characters without a width.
+/// Returns whether the text consists only of whitespace and zero-width characters.
 #[must_use]
 pub fn is_blank(text: &str) -> bool {
     text.chars().all(|c| c.is_whitespace() || matches!(c, '\u{200B}'..='\u{200F}' | '\u{2060}' | BYTE_ORDER_MARK))
 }
 
-/// Said once, whatever the number of lines.
-pub const SEQUENCES_REMOVED: &str = "colours and other terminal control sequences are left out of the text";
+/// A warning that is printed once, regardless of how many lines are affected.
+pub const SEQUENCES_REMOVED: &str = "colors and other terminal control sequences were removed from the text";
 
 const BYTE_ORDER_MARK: char = '\u{FEFF}';
 
-/// With what a control sequence begins, or what is one alone: the bell and the two shifts.
+/// Characters that start a control sequence or form one by themselves (bell, shift out and shift in).
 const BEGINS: [char; 5] = ['\x1b', '\u{9b}', '\x07', '\x0e', '\x0f'];
 
-/// The text without colours and whatever else only terminals understand.
+/// Removes colors and other terminal control sequences.
 #[must_use]
 pub fn without_sequences(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
@@ -111,7 +113,8 @@ pub fn without_sequences(text: &str) -> String {
     while let Some((before, sequence)) = rest.find(BEGINS).and_then(|at| rest.split_at_checked(at)) {
         plain.push_str(before);
         rest = after_sequence(sequence).unwrap_or_else(|| {
-            // Broken off: what it would have taken along can't be known, so the text is refused for this character.
+            // The sequence is incomplete, so its extent is unknown. Keep the control character, which causes the text
+            // to be rejected.
             let mut chars = sequence.chars();
             plain.extend(chars.next());
             chars.as_str()
@@ -120,7 +123,7 @@ pub fn without_sequences(text: &str) -> String {
     plain + rest
 }
 
-/// What follows the control sequence with which a text begins (ECMA-48, 5.3 to 5.6).
+/// Returns the text after the leading control sequence (ECMA-48, 5.3 to 5.6).
 fn after_sequence(text: &str) -> Option<&str> {
     if let Some(parameters) = text.strip_prefix('\u{9b}').or_else(|| text.strip_prefix("\x1b[")) {
         let intermediate = parameters.trim_start_matches(|c| ('0'..='?').contains(&c));
@@ -129,7 +132,7 @@ fn after_sequence(text: &str) -> Option<&str> {
     let Some(escaped) = text.strip_prefix('\x1b') else {
         return text.strip_prefix(BEGINS);
     };
-    // A title or a link: a string with an end of its own.
+    // A control string, such as a title or link, which has its own terminator.
     if let Some(string) = escaped.strip_prefix([']', 'P', 'X', '^', '_']) {
         let (_, end) = string.split_at_checked(string.find(['\x07', '\x1b', '\u{9c}'])?)?;
         return ["\x07", "\x1b\\", "\u{9c}"].iter().find_map(|terminator| end.strip_prefix(terminator));
@@ -148,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_a_terminal_understands_is_taken_out() {
+    fn removes_terminal_control_sequences() {
         for (given, plain) in [
             ("\x1b[31mFAILED \x1b[0mdb1", "FAILED db1"),
             ("\x1b[01;31m\x1b[Kmatch\x1b[m\x1b[K", "match"),
@@ -161,14 +164,14 @@ mod tests {
             assert!(Plain::read(given.into()).unwrap().had_sequences);
         }
         assert!(!Plain::read("[31m is text".into()).unwrap().had_sequences);
-        // Half a sequence is refused, as nobody knows where it ends.
+        // An incomplete sequence is rejected, because its end is unknown.
         for broken in ["a\x1b", "a\x1b[31", "\x1b]0;title"] {
             assert_eq!(read(broken), Err(Unfit::Control('\x1b')), "{broken:?}");
         }
     }
 
     #[test]
-    fn a_byte_order_mark_and_line_ends_of_windows_are_no_text() {
+    fn removes_byte_order_mark_and_windows_line_endings() {
         assert_eq!(read("\u{FEFF}disk full\r"), Ok("disk full".to_string()));
         assert_eq!(read("one\r\ntwo\r\n"), Ok("one\ntwo\n".to_string()));
         for blank in ["", "  \t", "\u{FEFF}", "\u{200B}", "\x1b[0m \x1b[K"] {
@@ -177,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn each_cause_has_its_remedy() {
+    fn each_error_suggests_a_remedy() {
         let remedy = |bytes: &[u8]| Plain::read(bytes.to_vec()).unwrap_err().to_string();
         assert!(remedy(b"gr\xfc\xdfe").contains("LATIN1"));
         assert!(remedy(b"\xff\xfed\0i\0").contains("UTF-16"));

@@ -1,6 +1,6 @@
-//! The seeded generator: splitmix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number
-//! generators", OOPSLA 2014). Our own few lines, so that a seed means the same after an upgrade
-//! of any library. Not for secrets: those come from the operating system.
+//! A seeded random number generator: splitmix64 (Steele, Lea, Flood: "Fast Splittable Pseudorandom Number Generators",
+//! OOPSLA 2014). It is implemented here so that seeds stay reproducible across dependency upgrades. It is not suitable
+//! for secrets, which come from the operating system.
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Rng {
@@ -13,39 +13,39 @@ impl Rng {
         Rng { state: seed }
     }
 
-    /// The next 64 bits.
+    /// Returns the next 64 random bits.
     pub fn draw(&mut self) -> u64 {
         self.state = self.state.wrapping_add(0x9E37_79B9_7F4A_7C15);
         mix(self.state)
     }
 
-    /// A number below `bound`; 0 if `bound` is 0. The bias of the multiplication is below 2⁻³² for the bounds in use.
+    /// Returns a number less than `bound`, or 0 if `bound` is 0. The bias is below 2⁻³² for the bounds in use.
     pub fn below(&mut self, bound: u64) -> u64 {
         ((u128::from(self.draw()) * u128::from(bound)) >> 64) as u64
     }
 
-    /// A number from `low` to `high`, both included.
+    /// Returns a number in `low..=high`.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high.saturating_sub(low) + 1)
     }
 
-    /// True `percent` times out of a hundred.
+    /// Returns true with a probability of `percent` percent.
     pub fn chance(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
 
-    /// A generator for a part of the program, independent of the later numbers of this one.
+    /// Creates a generator that is independent of this one's later output.
     pub fn child(&mut self) -> Rng {
         Rng::new(self.draw())
     }
 
-    /// One of `items`, or `None` if there are none.
+    /// Returns a random element, or `None` if `items` is empty.
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> Option<&'a T> {
         let at = self.below(items.len() as u64) as usize;
         items.get(at)
     }
 
-    /// Fisher–Yates.
+    /// Shuffles `items` with the Fisher–Yates algorithm.
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for last in (1..items.len()).rev() {
             let other = self.below(last as u64 + 1) as usize;
@@ -54,7 +54,7 @@ impl Rng {
     }
 }
 
-/// The finaliser of splitmix64: a bijection that spreads every bit. Also used for digests.
+/// The splitmix64 finalizer, a bijection in which every input bit affects all output bits. Also used for digests.
 #[must_use]
 pub fn mix(value: u64) -> u64 {
     let mut z = value;
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_means_the_same_for_ever() {
+    fn output_for_a_seed_is_stable() {
         // The first outputs of the reference implementation for seed 1234567.
         let mut rng = Rng::new(1_234_567);
         assert_eq!(rng.draw(), 6_457_827_717_110_365_317);
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn below_stays_below() {
+    fn below_respects_its_bound() {
         let mut rng = Rng::new(7);
         assert!((0..1000).all(|_| rng.below(10) < 10));
         assert_eq!(rng.below(0), 0);

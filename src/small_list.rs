@@ -1,15 +1,15 @@
-//! A list and a queue that need no allocation for one element. The server has one of each for every session, and nearly all hold one element
-//! or none: most clients are in one room and have one command whose outcome is remembered.
+//! A list and a queue that store a single element without allocating. The server has one of each per session, and
+//! almost all hold at most one element, because most clients are in one room and have one remembered command outcome.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 use std::ops::{Deref, DerefMut};
 
-/// A list that seldom changes. Read it as a slice.
+/// A list that rarely changes. Dereferences to a slice.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum SmallList<T> {
     One(T),
-    /// No element, or two and more.
+    /// Zero elements, or two or more.
     Many(Box<[T]>),
 }
 
@@ -32,7 +32,7 @@ impl<T> From<Vec<T>> for SmallList<T> {
 }
 
 impl<T> SmallList<T> {
-    /// Changes the list through a `Vec`.
+    /// Modifies the list through a `Vec`.
     pub fn change<R>(&mut self, change: impl FnOnce(&mut Vec<T>) -> R) -> R {
         let mut all = match std::mem::take(self) {
             SmallList::One(one) => vec![one],
@@ -71,7 +71,8 @@ impl<T> DerefMut for SmallList<T> {
     }
 }
 
-/// A queue. Once it had two elements it keeps its allocation until [`rest`](SmallQueue::rest), since a busy client fills it again at once.
+/// A queue. Once it has held two elements, it keeps its allocation until [`rest`](SmallQueue::rest) is called, because
+/// a busy client refills it immediately.
 #[derive(Clone, Debug)]
 pub enum SmallQueue<T> {
     Inline(Option<T>),
@@ -140,7 +141,7 @@ impl<T> SmallQueue<T> {
         }
     }
 
-    /// Frees memory that isn't needed now.
+    /// Releases unused capacity.
     pub fn rest(&mut self) {
         if let SmallQueue::Many(all) = self {
             if all.len() <= 1 {
@@ -152,7 +153,7 @@ impl<T> SmallQueue<T> {
     }
 }
 
-/// What waits counts, not the memory.
+/// Equality depends only on the elements, not on how they are stored.
 impl<T: PartialEq> PartialEq for SmallQueue<T> {
     fn eq(&self, other: &SmallQueue<T>) -> bool {
         self.len() == other.len() && self.iter().eq(other.iter())
@@ -174,7 +175,7 @@ mod tests {
     use crate::rng::Rng;
 
     #[test]
-    fn a_list_is_what_a_vector_is() {
+    fn list_behaves_like_vec() {
         let (mut few, mut vector) = (SmallList::default(), Vec::new());
         let mut rng = Rng::new(1);
         for n in 0..1000 {
@@ -186,12 +187,12 @@ mod tests {
                 assert_eq!(few.change(|all| all.remove(at)), vector.remove(at));
             }
             assert_eq!(*few, *vector);
-            assert_eq!(few, SmallList::from(vector.clone()), "what is in it is all that counts");
+            assert_eq!(few, SmallList::from(vector.clone()), "equality must depend only on the elements");
         }
     }
 
     #[test]
-    fn a_queue_is_what_a_deque_is() {
+    fn queue_behaves_like_vec_deque() {
         let (mut queue, mut deque) = (SmallQueue::default(), VecDeque::new());
         let mut rng = Rng::new(1);
         for n in 0..10_000 {
@@ -213,12 +214,12 @@ mod tests {
             assert!((0..=deque.len()).all(|at| queue.get(at) == deque.get(at)));
             let mut anew = SmallQueue::default();
             deque.iter().for_each(|&item| anew.push(item));
-            assert_eq!(queue, anew, "the memory doesn't count");
+            assert_eq!(queue, anew, "equality must not depend on the representation");
         }
     }
 
     #[test]
-    fn one_thing_costs_hardly_more_than_itself() {
+    fn list_of_one_u64_takes_16_bytes() {
         assert_eq!(size_of::<SmallList<u64>>(), 16);
     }
 }

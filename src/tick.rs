@@ -1,6 +1,6 @@
-//! Time as the pure code sees it: moments and spans that are handed in, never read from a clock.
+//! Time types for the sans-IO code, which receives the time as an input and never reads a clock.
 
-/// A moment of the monotonic clock, in microseconds since the start of the process or simulation.
+/// A monotonic timestamp, in microseconds since the start of the process or simulation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Tick(pub u64);
 
@@ -15,7 +15,7 @@ impl Tick {
         Tick(self.0.saturating_add(span.0))
     }
 
-    /// The time since `earlier`; 0 if that is later.
+    /// Returns the time elapsed since `earlier`, or 0 if `earlier` is later.
     #[must_use]
     pub const fn since(self, earlier: Tick) -> Span {
         Span(self.0.saturating_sub(earlier.0))
@@ -32,7 +32,7 @@ impl Span {
         Span(ms * 1000)
     }
 
-    /// Rounded down.
+    /// Returns the duration in milliseconds, rounded down.
     #[must_use]
     pub const fn as_ms(self) -> u64 {
         self.0 / 1000
@@ -43,7 +43,7 @@ impl Span {
         Span(self.0.saturating_mul(n))
     }
 
-    /// As people write it: `10m`, or `1h30m`.
+    /// Parses a duration such as `10m` or `1h30m`.
     #[must_use]
     pub fn read(text: &str) -> Option<Span> {
         let (mut rest, mut sum) = (text, 0.0);
@@ -65,11 +65,11 @@ impl Span {
     }
 }
 
-/// The time, read from the clocks once a turn and handed down.
+/// The current time, read once per loop iteration and passed down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Now {
-    /// The monotonic clock, for all decisions.
+    /// The monotonic clock, which is used for all decisions.
     pub tick: Tick,
-    /// The wall clock in milliseconds since 1970. Stamped on messages, never compared.
+    /// The wall clock, in milliseconds since the Unix epoch. Used to timestamp messages, never for comparisons.
     pub wall_ms: u64,
 }
