@@ -239,7 +239,7 @@ async function welcome(fault) {
   if (!past.changes) return;
   live.className = "live";
   const [sentence] = servers.sentence();
-  live.append(Object.assign(document.createElement("p"), { className: "why", textContent: sentence.replace(/^On /, "You reach ") }),
+  live.append(Object.assign(document.createElement("p"), { className: "why", textContent: sentence }),
     tracks(past, chat.link.servers.map(({ id }) => id), chat.server));
 }
 

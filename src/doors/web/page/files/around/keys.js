@@ -57,7 +57,6 @@ function in_messages(target, key) {
   }
   const item = /** @type {HTMLElement | null} */ (target.closest("#log > li, #pending > li"));
   if (!item) return false;
-  const named = (/** @type {string} */ name) => [...item.querySelectorAll("button")].find((one) => one.textContent === name);
   const fires = [...document.querySelectorAll("#log .fires")].map((row) => /** @type {HTMLElement} */ (row.parentElement));
   const to = {
     arrowup: item.previousElementSibling ?? (item.parentElement?.id === "pending" ? at("log").lastElementChild : null),
@@ -69,7 +68,7 @@ function in_messages(target, key) {
     /** @type {HTMLElement} */ (to).focus();
     return true;
   }
-  const act = { a: "I’m on it", c: "Copy", r: "Send again", enter: "All" }[key];
-  if (act) named(act)?.click();
+  const act = { a: "take", c: "copy", r: "retry", enter: "expand" }[key];
+  if (act) /** @type {HTMLElement | null} */ (item.querySelector(`button[data-action="${act}"]`))?.click();
   return act !== undefined || key.startsWith("arrow");
 }

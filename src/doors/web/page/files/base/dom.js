@@ -49,8 +49,8 @@ export function decoded(text) {
   }
 }
 
-/** A button that copies a text, and says so. @param {string} name @param {string} text */
-export function copier(name, text) {
+/** A button that copies a text, and says so. @param {string} name @param {string} text @param {Record<string, any>} [has] */
+export function copier(name, text, has = {}) {
   const copy = async () => {
     if (navigator.clipboard) await navigator.clipboard.writeText(text).catch(() => {});
     else {
@@ -65,7 +65,7 @@ export function copier(name, text) {
     press.textContent = "Copied";
     setTimeout(() => (press.textContent = name), 1000);
   };
-  const press = button(name, copy);
+  const press = button(name, copy, has);
   return press;
 }
 

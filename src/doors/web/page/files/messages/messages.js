@@ -267,8 +267,8 @@ export class Messages {
     if (sent.state !== "new") {
       const why = sent.state === "failed" ? sent.why : "It may be in the room already.";
       body.append(make("div", { class: "below" }, make("b", {}, why ?? ""),
-        sent.is_long ? button("Shorten", () => this.by.shorten(sent)) : button("Send again", () => this.by.again(sent)),
-        copier("Copy", text), button("Remove", () => this.by.drop(sent))));
+        sent.is_long ? button("Shorten", () => this.by.shorten(sent)) : button("Send again", () => this.by.again(sent), { "data-action": "retry" }),
+        copier("Copy", text, { "data-action": "copy" }), button("Remove", () => this.by.drop(sent))));
     }
     const kind = ["row", is_first && "first", sent.state === "failed" && "failed", is_dashed && "dashed"];
     return make("li", { tabindex: -1 }, make("div", { class: kind.filter(Boolean).join(" ") },

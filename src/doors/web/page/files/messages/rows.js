@@ -75,7 +75,7 @@ const prose = (text, me) => text.split(/`([^`\n]+)`/).flatMap((part, n) => (n % 
 /** @param {Item} item @param {string} text @param {string} me @param {Acts} by */
 function acts(item, text, me, by) {
   const { room, seq } = item;
-  const all = [copier("Copy", text), copier("Copy link", by.address(item))];
+  const all = [copier("Copy", text, { "data-action": "copy" }), copier("Copy link", by.address(item))];
   if (by.may_change(item)) all.push(button("Change", () => by.change(item)), remover(() => by.act({ delete: { room, seq } })));
   if (!item.taken) all.push(button("Take", () => by.act({ take: { room, seq } }), { title: "Say that you see to it" }));
   if (item.user !== me) {
@@ -87,10 +87,15 @@ function acts(item, text, me, by) {
 
 /** It can't be undone, so it is pressed twice. @param {() => void} remove */
 function remover(remove) {
+  let is_confirming = false;
   const press = button("Remove", () => {
-    if (press.textContent !== "Remove") return remove();
+    if (is_confirming) return remove();
+    is_confirming = true;
     press.textContent = "Remove for good";
-    setTimeout(() => (press.textContent = "Remove"), 3000);
+    setTimeout(() => {
+      is_confirming = false;
+      press.textContent = "Remove";
+    }, 3000);
   });
   return press;
 }
@@ -107,14 +112,15 @@ function alarm(item, me, by) {
     const all = button("All", () => {
       rest.hidden = text.classList.toggle("open") === false;
       all.textContent = rest.hidden ? "All" : "Less";
-    }, { class: "small" });
+      all.dataset.action = rest.hidden ? "expand" : "collapse";
+    }, { class: "small", "data-action": "expand" });
     text.append(rest);
     side.append(all);
   }
   if (item.link && /^https?:/.test(item.link)) side.append(link("Look", item.link, { class: "small" }));
   if (item.taken) side.append(make("span", { class: "small" }, `${item.taken} ${fires ? "is" : "was"} on it`));
   else if (item.times) side.append(make("span", { class: "small" }, `${item.times} times today`));
-  if (fires && !item.taken) side.append(button("I’m on it", () => by.act({ take: { room, seq } }), { class: "take" }));
+  if (fires && !item.taken) side.append(button("I’m on it", () => by.act({ take: { room, seq } }), { class: "take", "data-action": "take" }));
   if (fires && item.taken === me) side.append(button("It’s done", () => by.act({ settle: { room, seq } }), { class: "take" }));
   side.append(make("span", { class: "lasts", "data-since": fires ? item.time : null }, fires ? lasts(item.time) : `resolved after ${span((item.changed ?? item.time) - item.time)}`));
   return [make("div", { class: "said" }, text, side)];
@@ -128,7 +134,7 @@ function pasted(text, me) {
   const count = text.split("\n").length;
   const lines = make("pre", { dir: "auto", tabindex: 0 }, ...rich(text, me));
   const all = count > LINES && button(`All ${count} lines`, () => lines.classList.toggle("all"));
-  return make("div", { class: "pasted" }, lines, make("div", { class: "foot" }, all, copier("Copy", text)));
+  return make("div", { class: "pasted" }, lines, make("div", { class: "foot" }, all, copier("Copy", text, { "data-action": "copy" })));
 }
 
 /** What happened, in words. @param {Item} item */

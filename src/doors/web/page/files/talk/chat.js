@@ -83,7 +83,7 @@ export class Chat {
       lost: (address) => {
         this.session.is_open = false;
         // What was done on purpose, or was said before, is no failure.
-        const is_expected = this.link.is_searching || (this.last_words && !this.last_words.includes("stop"));
+        const is_expected = this.link.is_searching || this.last_words !== "";
         this.lost_at = is_expected ? 0 : Date.now();
         this.lost = this.server || address;
         this.forget_questions();
