@@ -44,7 +44,7 @@ use follow::Follower;
 use page::Speaker;
 use reply::Manner;
 use request::{Parsed, Parser, Request};
-use results::{monitor, posted};
+use results::Page;
 use routes::{METHODS, Route, route};
 use socket::Heard;
 use tokens::TokenId;
@@ -132,21 +132,6 @@ struct Admitting {
     now_ms: u64,
     /// How often the server has said hello: a second time when it knows the key.
     welcomes: u8,
-}
-
-/// What is to be made of the server's answer.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Page {
-    Ready,
-    Health,
-    /// In the form of ntfy.
-    Healthy,
-    /// The server's own figures.
-    Figures,
-    /// Of the message that was posted, with its author's name in the room.
-    Message(Box<Posting>, Box<str>),
-    /// A hook's sender wants to hear these very bytes, and nothing else.
-    Hooked,
 }
 
 impl Conversation {
@@ -531,22 +516,14 @@ impl Conversation {
                 Err(refusal) => self.stage = self.abort(authorizing.manner, &refusal, out),
             },
             Stage::Asked(manner, page) => {
-                let is_answered = match answer {
+                self.stage = match answer {
                     Answer::Fatal { text } => {
                         Manner::default().refuse(&Refusal::new(503, "busy", text), out);
-                        self.stage = Stage::Over;
-                        return;
+                        Stage::Over
                     }
-                    Answer::Status { row, .. } => monitor(manner, &page, row, out),
-                    Answer::Acks(acks) => posted(manner, &page, acks, out),
-                    Answer::Refused { code, text, .. } => {
-                        manner.refuse(&Refusal::of(*code, text), out);
-                        true
-                    }
-                    // News that nobody asked for here.
-                    _ => false,
+                    _ if page.respond(manner, answer, out) => after(manner),
+                    _ => Stage::Asked(manner, page),
                 };
-                self.stage = if is_answered { after(manner) } else { Stage::Asked(manner, page) };
             }
             Stage::Following(mut follower) => {
                 let (asks, is_done) = follower.hear(answer);
