@@ -46,7 +46,7 @@ export default async function access() {
     await page.keyboard.press("F6");
     await page.keyboard.press("f");
     await page.keyboard.press("a");
-    await until("mara has it", () => page.evaluate(() => document.querySelector("#log .side").textContent.startsWith("mara is on it")));
+    await until("mara has it", () => page.evaluate(() => document.querySelector("#log .side").textContent.startsWith("Taken by mara")));
     await page.keyboard.press("?");
     await check("keys");
     await page.keyboard.press("Escape");
@@ -54,7 +54,7 @@ export default async function access() {
     assert.equal(await page.evaluate(() => document.activeElement.id), "text");
 
     await page.click("#to-cluster");
-    await until("the cluster is shown", async () => (await page.textContent("#cluster")).includes("All is well"));
+    await until("the cluster is shown", async () => (await page.textContent("#cluster")).includes("Healthy"));
     await check("cluster");
     const stranger = await mara.context.browser().newContext();
     const welcome = await stranger.newPage();

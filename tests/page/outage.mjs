@@ -16,13 +16,13 @@ export default async function outage() {
     assert.equal(await mara.page.evaluate(() => document.documentElement.scrollWidth > innerWidth), false, "nothing is wider than the page");
 
     // What is new elsewhere is counted, and what names somebody more so.
-    await jonas.goes("deploys", "Make the room deploys");
+    await jonas.goes("deploys", "Create room deploys");
     await mara.page.click("#go");
     await until("mara knows the room", () => mara.page.evaluate(() => document.querySelector("#rooms").textContent.includes("deploys")));
     await mara.page.keyboard.press("Escape");
     await jonas.says("@mara it waits for you");
     await until("mara has something new", () => mara.page.evaluate(() =>
-      document.querySelector("#rooms").textContent.includes("deploys, 1 new, 1 for you") && document.title.startsWith("(1)")));
+      document.querySelector("#rooms").textContent.includes("deploys, 1 unread, 1 mention") && document.title.startsWith("(1)")));
 
     // A copied tab has a copy of the session, whose numbers it must not use.
     const copy = await mara.page.evaluate(() => ({ ...sessionStorage }));
@@ -43,11 +43,11 @@ export default async function outage() {
     const said = Array.from({ length: 5 }, (_, n) => `during the outage ${n}`);
     for (const text of said) await mara.says(text);
     await mara.sees(said.at(-1));
-    await mara.sees("server1 went silent, so you are on server");
+    await mara.sees("server1 stopped responding, so you were switched to server");
     await until("all is stored", () => mara.page.evaluate(() => !document.querySelector("#pending").childElementCount));
     const stored = async (texts) => (await texts()).filter((text) => text.startsWith("during"));
     assert.deepEqual(await stored(mara.texts), said, "once and in order");
-    await until("it is said that server1 is away", () => mara.page.evaluate(() => document.querySelector("#sentence").textContent.includes("server1 is away; no other may fail")));
+    await until("it is said that server1 is away", () => mara.page.evaluate(() => document.querySelector("#sentence").textContent.includes("server1 is offline; no further failures can be tolerated")));
     await mara.pictured("fail-over");
 
     // The page opens from the browser's copy, and finds another server.
@@ -58,7 +58,7 @@ export default async function outage() {
     // Without a majority messages wait, also through a reload, and are sent when it is back.
     running[2].kill("SIGKILL");
     await until("the majority is lost", () => mara.page.evaluate(() => document.querySelector("#quiet").classList.contains("burns")));
-    await mara.sees("server1 and server3 went silent");
+    await mara.sees("server1 and server3 stopped responding");
     await mara.says("waits for a majority");
     const warned = mara.page.waitForEvent("dialog").then((warning) => warning.accept());
     await Promise.all([warned, mara.page.reload()]);

@@ -34,16 +34,16 @@ export default async function rooms() {
     await jonas.sees("it is me");
 
     // A room that only its people find.
-    await mara.goes("plans", "Make the private room plans");
+    await mara.goes("plans", "Create private room plans");
     await mara.page.click("#title");
-    await mara.page.fill(".box [placeholder='a name']", "jonas");
+    await mara.page.fill(".box [placeholder='Username']", "jonas");
     await mara.page.click(".box button:has-text('Invite')");
     await jonas.page.locator("#rooms button", { hasText: "plans" }).click();
     await jonas.says("the merger is on friday");
     await mara.sees("the merger is on friday");
     await eve.page.click("#find");
     await eve.page.fill("#sought", "merger");
-    await until("eve finds nothing", () => eve.page.evaluate(() => document.querySelector("#count").textContent === "Nothing is found."));
+    await until("eve finds nothing", () => eve.page.evaluate(() => document.querySelector("#count").textContent === "No results."));
     assert.equal(await eve.page.locator("#rooms button", { hasText: "plans" }).count(), 0);
 
     // Neither a direct message nor a public room captures the links to it.
@@ -62,9 +62,9 @@ export default async function rooms() {
       await tab.keyboard.press("Control+k");
       await tab.fill("#wanted", "@plans");
       await tab.keyboard.press("Enter");
-      assert.equal(await tab.getAttribute("#text", "placeholder"), "Write to plans (private room)");
+      assert.equal(await tab.getAttribute("#text", "placeholder"), "Message plans (private room)");
       await tab.locator("#choices li", { hasText: "public room" }).click();
-      await tab.getByPlaceholder("Write to #@plans (public room)").waitFor();
+      await tab.getByPlaceholder("Message #@plans (public room)").waitFor();
       await tab.close();
     }
 
@@ -78,20 +78,20 @@ export default async function rooms() {
     await jonas.sees("it is on thursday edited");
     const row = jonas.page.locator("#log > li", { hasText: "it is on thursday" });
     await row.hover();
-    await row.getByRole("button", { name: "Agree" }).click();
+    await row.getByRole("button", { name: "Like" }).click();
     await until("mara sees who agrees", () => mara.page.evaluate(() => document.querySelector("#log").textContent.includes("👍 jonas")));
     const own = mara.page.locator("#log > li", { hasText: "it is on thursday" });
     await own.hover();
-    await own.getByText("Remove").click();
-    await own.getByText("Remove for good").click();
-    await jonas.sees("This message was removed.");
+    await own.getByText("Delete").click();
+    await own.getByText("Confirm delete").click();
+    await jonas.sees("This message was deleted.");
 
     // A sentence stays one beside pasted text, and a moderator's edit bears her name.
     await jonas.says("the kernel says:\n```\nlink down\n```");
     const his = mara.page.locator("#log > li", { hasText: "the kernel says" });
     assert.deepEqual([await his.locator(".text").textContent(), await his.locator("pre").textContent()], ["the kernel says:", "link down"]);
     await his.hover();
-    await his.getByRole("button", { name: "Change" }).click();
+    await his.getByRole("button", { name: "Edit" }).click();
     await mara.says("see the log");
     await jonas.sees("see the log edited by mara");
 
@@ -99,8 +99,8 @@ export default async function rooms() {
     await mara.says("x".repeat(300_000));
     await mara.says("and this is short");
     await jonas.sees("and this is short");
-    await until("it says why", async () => (await mara.page.textContent("#pending")).includes("Longer than 64 KiB."));
-    await mara.page.click("#pending >> text=Remove");
+    await until("it says why", async () => (await mara.page.textContent("#pending")).includes("Message exceeds the 64 KiB limit."));
+    await mara.page.click("#pending >> text=Discard");
 
     // Whoever leaves a private room is out of it.
     await jonas.page.click("#title");
@@ -114,9 +114,9 @@ export default async function rooms() {
     ] }), { "Content-Type": "application/json" });
     await alert("firing");
     await eve.sees("DiskFull The disk is full (db1)");
-    await eve.page.click("text=I’m on it");
+    await eve.page.click("#log .side >> text='Take'");
     await mara.goes("ops");
-    await until("mara sees who has it", () => mara.page.evaluate(() => document.querySelector("#log .side")?.textContent.startsWith("evelyn is on it")));
+    await until("mara sees who has it", () => mara.page.evaluate(() => document.querySelector("#log .side")?.textContent.startsWith("Taken by evelyn")));
     assert.equal(await mara.page.textContent("#firing"), "1 firing");
     await alert("resolved");
     await until("it is over", () => mara.page.evaluate(() => document.querySelector("#log .side")?.textContent.includes("resolved after")));
@@ -146,7 +146,7 @@ export default async function rooms() {
     }, LONG_WAY);
     await until("the beginning is reached", async () => {
       await scroll(-6000);
-      return (await mara.texts()).some((text) => text.endsWith("made the room"));
+      return (await mara.texts()).some((text) => text.endsWith("created the room"));
     }, LONG_WAY);
     assert.ok((await mara.page.locator("#log > li").count()) <= 400, "few of them have rows");
   } finally {

@@ -8,36 +8,36 @@ export default async function servers() {
     const mara = await person("mara", http[0]);
     const shows = (text) => until(`the page shows ${text}`, async () => (await mara.page.textContent("#cluster")).includes(text));
     await mara.page.click("#to-cluster");
-    await shows("All is well. server3 leads");
-    await shows("One of the three servers may fail, and messages are still stored.");
+    await shows("Healthy. server3 is the leader");
+    await shows("All 3 servers are online. The cluster can tolerate 1 server failure.");
 
     await until("the lead has rested", async () => {
       const title = await mara.page.textContent("#cluster h1");
-      if (title === "All is well. server1 leads") return true;
+      if (title === "Healthy. server1 is the leader") return true;
       await mara.page.selectOption("#heir", "server1", { timeout: 500 });
       await mara.page.click("#hand", { timeout: 500 });
     });
     await shows("Handed the lead to server1");
 
     running[2].kill("SIGKILL");
-    await shows("leads, server3 is away");
+    await shows("is the leader, server3 is offline");
     await shows("It only followed, so nothing changed. No other server may fail.");
     await mara.pictured("cluster");
     const newcomer = await mara.context.browser().newPage();
     await newcomer.goto(`http://127.0.0.1:${http[0]}/`);
-    await until("the first visit says so, too", async () => (await newcomer.textContent(".live")).includes("server3 is away"));
+    await until("the first visit says so, too", async () => (await newcomer.textContent(".live")).includes("server3 is offline"));
     await newcomer.close();
     again(2);
     await shows("Came back after");
-    await shows("All is well");
+    await shows("Healthy");
 
     // Also without a majority, in a tab that has never had a session.
     running[0].kill("SIGKILL");
     running[2].kill("SIGKILL");
-    await shows("No majority");
+    await shows("No quorum");
     const page = await mara.context.newPage();
     await page.goto(`http://127.0.0.1:${http[0]}/cluster`);
-    await until("a new tab shows it", async () => (await page.textContent("#cluster")).includes("What was acknowledged is safe."));
+    await until("a new tab shows it", async () => (await page.textContent("#cluster")).includes("Acknowledged messages are safe."));
   } finally {
     await end();
   }

@@ -28,7 +28,7 @@ export async function until(what, holds, patience = PATIENCE) {
     if (await Promise.resolve(holds()).catch(() => false)) return;
     await new Promise((done) => setTimeout(done, 50));
   }
-  assert.fail(`waited in vain until ${what}`);
+  assert.fail(`timed out waiting until ${what}`);
 }
 
 /** A cluster of three, formed. `chat` is what its configuration says below [chat]. */
@@ -81,7 +81,7 @@ export async function person(name, port, { room = "ops", password = "", ...how }
   if (!room.includes("=")) {
     await until(`${name} is in ${room}`, async () => {
       // Whoever comes first makes it.
-      const make = page.getByText("Make it, for everybody");
+      const make = page.getByText("Create public room");
       if (await make.isVisible()) await make.click();
       return (await title()) === room;
     });

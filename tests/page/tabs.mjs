@@ -23,7 +23,7 @@ export default async function tabs() {
     }));
 
     // The way back leads to a room that has another name by now.
-    await mara.goes("plans", "Make the room plans");
+    await mara.goes("plans", "Create room plans");
     await mara.goes("ops");
     await other.locator("#rooms button", { hasText: "plans" }).click();
     await shows("plans");
@@ -37,9 +37,9 @@ export default async function tabs() {
     // What was being written in a room that is deleted is given back.
     await mara.page.fill("#text", "half a thought");
     await other.click("#title");
-    await other.fill(".box [placeholder='write budget']", "budget");
+    await other.fill(".box [placeholder='Type budget to confirm']", "budget");
     await other.click(".box button:has-text('Delete')");
-    await mara.sees("budget is gone, or not for you any more. Not sent there: “half a thought”");
+    await mara.sees("budget was deleted, or you no longer have access. Unsent messages: “half a thought”");
 
     // Whoever logs out has left in both.
     await other.click("#settings");

@@ -37,8 +37,8 @@ const chat = new Chat({
     greeted();
     at("me").textContent = at("author").textContent = chat.me;
     if (pause && current) {
-      const changed = lost === chat.server ? `${lost} was away` : `${lost} went silent, so you are on ${chat.server} now`;
-      note(`${changed}. The pause was ${span(pause)}; nothing was lost or doubled.`);
+      const changed = lost === chat.server ? `Reconnected to ${lost}` : `${lost} stopped responding, so you were switched to ${chat.server}`;
+      note(`${changed}. The interruption lasted ${span(pause)}; no messages were lost or duplicated.`);
     }
     servers.look();
     // It may have been shown before any server answered.
@@ -95,20 +95,20 @@ const chat = new Chat({
     later();
     const name = room.title(chat.me);
     const texts = [...unsent, room === current ? composer.text.value : ""].filter(Boolean);
-    const lost = texts.length ? ` Not sent there: ${texts.map((text) => `“${text}”`).join(" ")}` : "";
-    if (room !== current) return lost && note(`${name} is gone.${lost}`);
+    const lost = texts.length ? ` Unsent messages: ${texts.map((text) => `“${text}”`).join(" ")}` : "";
+    if (room !== current) return lost && note(`${name} is no longer available.${lost}`);
     current = null;
     here.set("shown", null);
     here.set("room", LOBBY);
     is_asked = false;
-    go_home(`${name} is gone, or not for you any more.${lost}`);
+    go_home(`${name} was deleted, or you no longer have access.${lost}`);
     is_asked = true;
   },
   async quorum(available) {
     pending();
     await servers.look();
-    note(available ? "A majority is back. What waited here is sent."
-      : `${list(servers.with("silent")) || "Most servers"} went silent. One side without a majority can’t store messages: what you write waits here until it is back.`);
+    note(available ? "Quorum restored. Sending any queued messages."
+      : `${list(servers.with("silent")) || "Most servers"} stopped responding. Messages can’t be saved without a quorum, so yours will be queued until it is restored.`);
   },
   lost() {
     servers.draw();
@@ -184,7 +184,7 @@ function begin() {
   go_home();
   // It may be private: another of that name must not be made by an address alone.
   if (room) {
-    const box = dialog(`There is no room ${room}`, make("p", {}, "Or it is private, and not yours."), make("p", {}, button("Make it, for everybody", () => {
+    const box = dialog(`Room ${room} not found`, make("p", {}, "It doesn’t exist, or it’s private and you’re not a member."), make("p", {}, button("Create public room", () => {
       box.close();
       chat.make(room);
     })));

@@ -15,16 +15,16 @@ export function about(chat, room) {
   const owns = room.standing === "owner" || (chat.is_administrator && room.privacy === "everybody");
   const is_private = room.privacy === "members";
   const box = dialog(room.title(chat.me),
-    room.privacy !== "direct" && field("Topic", "Set", { value: room.topic, maxlength: 1000 }, (text) => act({ topic: { room: id, text } })),
+    room.privacy !== "direct" && field("Topic", "Save", { value: room.topic, maxlength: 1000 }, (text) => act({ topic: { room: id, text } })),
     is_private && chat.moderates(room)
-      && field("Invite", "Invite", { placeholder: "a name", required: true }, (person) => act({ place: { room: id, person, standing: "member" } })),
-    owns && room.privacy !== "direct" && field("Name", "Rename", { value: room.name, maxlength: 64, required: true }, (name) => act({ title: { room: id, name } })),
-    owns && room.privacy !== "direct" && make("p", {}, button(room.archived ? "Open it again" : "Archive it", () => act({ archive: { room: id, on: !room.archived } }))),
-    owns && room.privacy !== "direct" && field("Delete it with all that was said there", "Delete", { placeholder: `write ${room.name}` }, (typed) =>
-      typed === room.name ? act({ remove: { room: id } }) : `Write ${room.name} to delete it. That can’t be undone.`),
-    is_private && make("p", {}, button("Leave", () => {
+      && field("Add a member", "Invite", { placeholder: "Username", required: true }, (person) => act({ place: { room: id, person, standing: "member" } })),
+    owns && room.privacy !== "direct" && field("Room name", "Rename", { value: room.name, maxlength: 64, required: true }, (name) => act({ title: { room: id, name } })),
+    owns && room.privacy !== "direct" && make("p", {}, button(room.archived ? "Unarchive room" : "Archive room", () => act({ archive: { room: id, on: !room.archived } }))),
+    owns && room.privacy !== "direct" && field("Delete this room and all its messages", "Delete", { placeholder: `Type ${room.name} to confirm` }, (typed) =>
+      typed === room.name ? act({ remove: { room: id } }) : `Type ${room.name} to delete the room. This can’t be undone.`),
+    is_private && make("p", {}, button("Leave room", () => {
       box.close();
       chat.leave(room);
     })),
-    room.privacy === "direct" && make("p", {}, "Only those whose names it has can read here."));
+    room.privacy === "direct" && make("p", {}, "Only the participants can read this conversation."));
 }

@@ -4,13 +4,13 @@ import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
 
 const KEYS = /** @type {[string, [string, string][]][]} */ ([
-  ["Go", [["Go to a room or person", "Ctrl K"], ["Next room with news", "Alt ↓"], ["Room before", "Alt ↑"], ["Between rooms, messages and text", "F6"]]],
-  ["Write", [["Send", "Enter"], ["New line", "Shift Enter"], ["Change your last message", "↑"], ["Complete a name", "Tab after @"], ["Back to the text field", "Esc"]]],
-  ["Find", [["Search in this room", "/"], ["Search in all rooms", "Ctrl Shift F"], ["These keys", "?"]]],
-  ["In the messages", [["Message before, after", "↑ ↓"], ["First new message", "N"], ["Next alert that fires", "F"], ["I’m on it", "A"], ["All of an alert", "Enter"], ["Copy", "C"], ["Send again", "R"]]],
+  ["Navigation", [["Jump to a room or person", "Ctrl K"], ["Next unread room", "Alt ↓"], ["Previous room", "Alt ↑"], ["Switch between sidebar, messages and input", "F6"]]],
+  ["Composing", [["Send", "Enter"], ["New line", "Shift Enter"], ["Edit your last message", "↑"], ["Autocomplete a username", "Tab after @"], ["Focus the message input", "Esc"]]],
+  ["Search", [["Search this room", "/"], ["Search all rooms", "Ctrl Shift F"], ["Show keyboard shortcuts", "?"]]],
+  ["Messages", [["Previous or next message", "↑ ↓"], ["First unread message", "N"], ["Next firing alert", "F"], ["Take an alert", "A"], ["Expand an alert", "Enter"], ["Copy", "C"], ["Retry sending", "R"]]],
 ]);
 
-export const show_keys = () => dialog("Keys", make("div", { class: "keys" }, ...KEYS.map(([title, keys]) =>
+export const show_keys = () => dialog("Keyboard shortcuts", make("div", { class: "keys" }, ...KEYS.map(([title, keys]) =>
   make("section", {}, make("h3", {}, title), make("dl", {}, ...keys.map(([what, key]) => make("div", {}, make("dt", {}, what), make("dd", {}, key))))))));
 
 /**

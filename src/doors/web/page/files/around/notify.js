@@ -12,18 +12,18 @@ const is_wanted = () => always.get("notifies", false) && is_possible() && Notifi
 /** The setting, or what would be needed for it. */
 export function choice() {
   if (!is_possible()) {
-    return [make("p", { class: "small" }, "Notifications need a page with https://, or the one at http://localhost on the server’s own machine.")];
+    return [make("p", { class: "small" }, "Notifications require HTTPS, or http://localhost on the server itself.")];
   }
-  const told = make("span", { class: "small" }, Notification.permission === "denied" ? "This browser forbids them: allow them in its settings for this page." : "");
+  const told = make("span", { class: "small" }, Notification.permission === "denied" ? "Notifications are blocked. Allow them in your browser’s site settings." : "");
   const change = async (/** @type {Event} */ event) => {
     const box = /** @type {HTMLInputElement} */ (event.target);
     const allowed = !box.checked || (await Notification.requestPermission()) === "granted";
-    if (!allowed) told.textContent = "This browser forbids them: allow them in its settings for this page.";
+    if (!allowed) told.textContent = "Notifications are blocked. Allow them in your browser’s site settings.";
     box.checked &&= allowed;
     always.set("notifies", box.checked);
   };
   const box = make("input", { type: "checkbox", id: "notifies", checked: is_wanted(), onchange: change });
-  return [make("p", { class: "line" }, box, make("label", { for: "notifies" }, "Notify me of mentions, messages to me alone and alerts that nobody has taken")), told];
+  return [make("p", { class: "line" }, box, make("label", { for: "notifies" }, "Notify me about mentions, direct messages and unassigned alerts")), told];
 }
 
 /** Something was said where the user doesn't look. @param {Room} room @param {Item} item @param {string} me @param {boolean} is_mention @param {() => void} open */

@@ -42,10 +42,10 @@ export class People {
     const absent = [...new Set([...away, ...left])].filter((name) => !here.includes(name));
     this.names = [...people, ...absent];
     const part = (/** @type {string} */ title, /** @type {string[]} */ names, /** @type {string} */ dot) => (names.length ? [
-      make("h2", {}, `${title}, ${names.length}`),
+      make("h2", {}, `${title} (${names.length})`),
       make("ul", {}, ...names.map((name) => make("li", {}, this.person(room, name, dot)))),
     ] : []);
-    at("people").replaceChildren(...part("Here", people, "dot"), ...part("Away", absent, "dot away"), ...part("Programs", [...programs].sort(), "dot"));
+    at("people").replaceChildren(...part("Online", people, "dot"), ...part("Away", absent, "dot away"), ...part("Integrations", [...programs].sort(), "dot"));
   }
 
   /** @param {Room} room @param {string} name @param {string} dot */
@@ -65,13 +65,13 @@ export class People {
     };
     const place = (/** @type {string | null} */ standing) => then(() => this.chat.session.do({ place: { room: room.id, person: name, standing } }));
     const box = dialog(name, make("div", { class: "choices" },
-      this.chat.account && button("Talk alone", then(() => this.chat.talk_to(name))),
+      this.chat.account && button("Send direct message", then(() => this.chat.talk_to(name))),
       button("Mention", then(() => this.mention(name))),
       ...(this.chat.moderates(room) && room.privacy !== "direct" ? [
-        button("Let them read only", place("muted")),
-        button("Let them write", place("member")),
-        button("Make them a moderator", place("moderator")),
-        button("Keep them out", place("banned")),
+        button("Mute (read-only)", place("muted")),
+        button("Make member (can post)", place("member")),
+        button("Make moderator", place("moderator")),
+        button("Ban from room", place("banned")),
       ] : [])));
   }
 }

@@ -52,7 +52,7 @@ export class Search {
     const question = read(typed);
     if (!question) {
       this.list.replaceChildren();
-      this.count.textContent = "Words, and if you like from:ann in:ops after:2h before:2026-12-20";
+      this.count.textContent = "Enter search terms. Optional filters: from:ann in:ops after:2h before:2026-12-20";
       return;
     }
     // The server looks for one thing at a time.
@@ -65,10 +65,10 @@ export class Search {
     if (before) this.list.lastElementChild?.remove();
     else this.list.replaceChildren();
     this.list.append(...hits);
-    if (answer.more) this.list.append(make("li", {}, button("Older ones", () => this.ask(answer.more), { class: "more" })));
+    if (answer.more) this.list.append(make("li", {}, button("Show older results", () => this.ask(answer.more), { class: "more" })));
     const count = this.list.querySelectorAll(".hit").length;
-    const some = `${count}${answer.more ? " and more" : ""} ${count === 1 ? "message" : "messages"}`;
-    this.count.textContent = answer.text ?? (count ? `${some}${question.room ? "" : " in all rooms"}, newest first` : "Nothing is found.");
+    const some = `${count}${answer.more ? "+" : ""} ${count === 1 ? "message" : "messages"}`;
+    this.count.textContent = answer.text ?? (count ? `${some}${question.room ? "" : " in all rooms"}, newest first` : "No results.");
     if (!before) this.choose(-1);
   }
 

@@ -7,7 +7,7 @@ import * as notify from "./notify.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 
-const THEMES = [["", "as the system has it"], ["light", "light"], ["dark", "dark"]];
+const THEMES = [["", "System default"], ["light", "Light"], ["dark", "Dark"]];
 /** An invitation is good for a week, and for one. */
 const WEEK = 7 * 24 * 3600 * 1000;
 
@@ -24,10 +24,10 @@ export function settings(chat, keys) {
     shade();
   } }, ...THEMES.map(([value, name]) => make("option", { value, selected: always.get("theme", "") === value }, name)));
   dialog("Settings",
-    make("section", {}, make("h3", {}, "You"), ...you(chat)),
-    make("section", {}, make("h3", {}, "This browser"), make("p", { class: "line" }, make("label", { for: "theme" }, "Colours"), select), ...notify.choice()),
-    ...(chat.is_administrator ? [make("section", {}, make("h3", {}, "Others"), invite(chat))] : []),
-    make("p", {}, button("All keys", keys, { class: "plain" })));
+    make("section", {}, make("h3", {}, "Account"), ...you(chat)),
+    make("section", {}, make("h3", {}, "Preferences"), make("p", { class: "line" }, make("label", { for: "theme" }, "Theme"), select), ...notify.choice()),
+    ...(chat.is_administrator ? [make("section", {}, make("h3", {}, "Invitations"), invite(chat))] : []),
+    make("p", {}, button("Keyboard shortcuts", keys, { class: "plain" })));
 }
 
 /** @param {Chat} chat */
@@ -36,12 +36,12 @@ function you(chat) {
   const secret = { type: "password", minlength: 8, maxlength: 256, required: true, autocomplete: "new-password" };
   if (!account) {
     return [
-      field("Name", "Change", { value: me, maxlength: 32, required: true }, (name) => {
-        if (/\s/.test(name)) return "No spaces in the name, please.";
+      field("Username", "Change", { value: me, maxlength: 32, required: true }, (name) => {
+        if (/\s/.test(name)) return "Usernames can’t contain spaces.";
         if (name !== me) chat.session.do({ rename: { name } });
       }),
-      make("p", { class: "small" }, "The name belongs to this browser. With a passphrase it is yours on other devices, too, and you can talk in private rooms."),
-      field("Passphrase", "Keep the name", secret, async (password) => {
+      make("p", { class: "small" }, "You’re a guest, so this name only works in this browser. Set a password to use it on other devices and to join private rooms."),
+      field("Password", "Create account", secret, async (password) => {
         const credentials = { name: me, password, key: chat.session.key, label: "browser", invitation: "" };
         const fault = await chat.change({ type: "register", ...credentials });
         if (!fault) location.reload();
@@ -53,12 +53,12 @@ function you(chat) {
   let old = "";
   const before = make("input", { type: "password", autocomplete: "current-password", oninput: (/** @type {any} */ event) => (old = event.target.value) });
   return [
-    make("p", {}, make("b", { dir: "auto" }, account), " is your account."),
-    make("p", { class: "line" }, make("label", {}, make("span", {}, "Passphrase until now"), before)),
-    field("New passphrase", "Change", secret, async (password) => (await chat.change({ type: "password", old, new: password })) ?? "It is changed."),
+    make("p", {}, "Logged in as ", make("b", { dir: "auto" }, account)),
+    make("p", { class: "line" }, make("label", {}, make("span", {}, "Current password"), before)),
+    field("New password", "Change", secret, async (password) => (await chat.change({ type: "password", old, new: password })) ?? "Password changed."),
     button("Log out", async () => {
       const waits = chat.session.waiting.length > 0;
-      const refused = waits ? "What you wrote still waits here. Log out when it is sent." : await chat.change({ type: "logout" });
+      const refused = waits ? "You have unsent messages. Wait until they are sent before logging out." : await chat.change({ type: "logout" });
       if (refused) return void (fault.textContent = refused);
       chat.forget_user();
     }),
@@ -69,10 +69,10 @@ function you(chat) {
 /** @param {Chat} chat */
 function invite(chat) {
   const place = make("p", {});
-  return make("div", {}, button("Invite somebody", async () => {
+  return make("div", {}, button("Create invite link", async () => {
     const code = random(16);
     const fault = await chat.change({ type: "invite", code, uses: 1, until: Date.now() + WEEK });
     const link = `${location.origin}/#join=${code}`;
     place.replaceChildren(fault ?? make("span", {}, make("code", {}, link), " ", copier("Copy", link)));
-  }), make("p", { class: "small" }, "Whoever opens the link can make one account, for a week."), place);
+  }), make("p", { class: "small" }, "The link can be used to create one account and expires in a week."), place);
 }

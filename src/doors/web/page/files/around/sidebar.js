@@ -4,7 +4,7 @@ import { at, icon, make } from "../base/dom.js";
 
 /** @typedef {import("../talk/rooms.js").Room} Room */
 
-const SECTIONS = [["Rooms", "everybody"], ["Private", "members"], ["People", "direct"]];
+const SECTIONS = [["Rooms", "everybody"], ["Private rooms", "members"], ["Direct messages", "direct"]];
 
 /** News for the user first, then news, then the rest. @param {Room} room */
 export const urgency = (room) => (news_for_you(room) ? 2 : room.unread ? 1 : 0);
@@ -37,8 +37,8 @@ function line(room, is_current, me, open) {
   const mine = news_for_you(room);
   const free = alerts.filter((alert) => !alert.taken).length;
   const words = [
-    "", unread && `${unread} new`, !is_direct && mine && `${mine} for you`,
-    alerts.length && `${alerts.length} ${alerts.length === 1 ? "alert fires" : "alerts fire"}`, is_direct && room.is_here && "here",
+    "", unread && `${unread} unread`, !is_direct && mine && `${mine} ${mine === 1 ? "mention" : "mentions"}`,
+    alerts.length && `${alerts.length} ${alerts.length === 1 ? "alert firing" : "alerts firing"}`, is_direct && room.is_here && "online",
   ];
   return make("button", {
     type: "button", class: unread ? "new" : null, "aria-current": is_current ? "page" : null, "data-room": room.id,

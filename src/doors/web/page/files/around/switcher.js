@@ -16,10 +16,10 @@ const bare_name = (name) => name.toLowerCase().replace(/^[#@]+|~\d+$/g, "");
 /** @param {Chat} chat @param {string[]} people @param {(text: string) => void} search */
 export function go_to(chat, people, search) {
   if (is_open("switcher")) return close("switcher");
-  const list = make("ul", { id: "choices", role: "listbox", "aria-label": "Found" });
+  const list = make("ul", { id: "choices", role: "listbox", "aria-label": "Results" });
   const input = /** @type {HTMLInputElement} */ (make("input", {
     id: "wanted", role: "combobox", "aria-controls": "choices", "aria-expanded": "true", "aria-autocomplete": "list", autocomplete: "off", spellcheck: "false",
-    "aria-label": "A room, a person, or words that were said", placeholder: "A room, a person, or words that were said",
+    "aria-label": "Search rooms, people and messages", placeholder: "Search rooms, people and messages",
   }));
   /** @type {Choice[]} */
   let choices = [];
@@ -53,7 +53,7 @@ export function go_to(chat, people, search) {
     event.preventDefault();
     draw();
   });
-  open("Go to a room, or search", "switcher", input, list, make("p", { class: "small" }, "↑ ↓ choose", make("span", {}, "Enter goes there"), make("span", {}, "Esc closes")));
+  open("Jump to a room or search", "switcher", input, list, make("p", { class: "small" }, "↑ ↓ to select", make("span", {}, "Enter to open"), make("span", {}, "Esc to close")));
   typed();
 }
 
@@ -67,18 +67,18 @@ function find(chat, people, search, typed) {
   rooms.sort((one, other) => Number(is_exact(other)) - Number(is_exact(one)) || order(other)[0] - order(one)[0] || order(other)[1] - order(one)[1]);
   const found = rooms.slice(0, SHOWN).map((room) => /** @type {Choice} */ ({
     icon: room.privacy === "everybody" ? "room" : room.privacy === "members" ? "lock" : "", label: room.title(chat.me),
-    small: [typed && room.audience, room.unread ? `${room.unread} new` : room.archived && "archived"].filter(Boolean).join(", "),
+    small: [typed && room.audience, room.unread ? `${room.unread} unread` : room.archived && "archived"].filter(Boolean).join(", "),
     choose: () => chat.open(room),
   }));
   if (!typed) return found;
   const is_word = !/\s/.test(typed);
   if (chat.account) {
     const known = people.filter((name) => name !== chat.me && `@${name}`.toLowerCase().includes(begun) && !rooms.some((room) => room.title(chat.me) === `@${name}`));
-    found.push(...known.slice(0, SHOWN).map((name) => /** @type {Choice} */ ({ icon: "", label: name, small: "talk alone", choose: () => chat.talk_to(name) })));
+    found.push(...known.slice(0, SHOWN).map((name) => /** @type {Choice} */ ({ icon: "", label: name, small: "direct message", choose: () => chat.talk_to(name) })));
   }
   if (is_word && !chat.named(typed)) {
-    found.push({ icon: "room", label: `Make the room ${typed}`, choose: () => chat.make(typed, true) });
-    if (chat.account) found.push({ icon: "lock", label: `Make the private room ${typed}`, choose: () => chat.found({ gather: { name: typed, people: [] } }) });
+    found.push({ icon: "room", label: `Create room ${typed}`, choose: () => chat.make(typed, true) });
+    if (chat.account) found.push({ icon: "lock", label: `Create private room ${typed}`, choose: () => chat.found({ gather: { name: typed, people: [] } }) });
   }
   return [...found, { icon: "search", label: `Search messages for “${typed}”`, choose: () => search(typed) }];
 }

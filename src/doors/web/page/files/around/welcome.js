@@ -22,11 +22,11 @@ export function greet(chat, address, fault, tracks) {
   const name = input({ id: "name", autocomplete: "username", maxlength: 32, required: true, value: chat.me });
   const password = input({ id: "password", type: "password", autocomplete: invited ? "new-password" : "current-password", required: !is_open_to_all });
   const code = input({ id: "invitation", autocomplete: "off", value: invited });
-  const enter = make("button", { class: "main" }, "Come in");
+  const enter = make("button", { class: "main" }, "Continue");
   const look = () => {
     const wanted = name.value.trim();
-    wrong.textContent = /\s/.test(wanted) ? "No spaces in the name, please." : "";
-    enter.textContent = wanted ? `Come in as ${wanted}` : "Come in";
+    wrong.textContent = /\s/.test(wanted) ? "Usernames can’t contain spaces." : "";
+    enter.textContent = wanted ? `Continue as ${wanted}` : "Continue";
   };
   name.addEventListener("input", look);
   const submit = async (/** @type {Event} */ event) => {
@@ -36,26 +36,26 @@ export function greet(chat, address, fault, tracks) {
     // The page goes on only once it is in: then `greeted` closes this.
     wrong.textContent = (await chat.come(wanted, password.value, code.value.trim())) ?? "";
   };
-  const [title, why] = invited ? ["You are invited", "Choose the name by which the others see and mention you."]
-    : is_open_to_all ? ["Choose your name", "The others see and mention you by it."] : ["Welcome back", "This chat asks who you are."];
+  const [title, why] = invited ? ["You’re invited", "Choose a username. Others will see it and use it to mention you."]
+    : is_open_to_all ? ["Choose a username", "Others will see it and use it to mention you."] : ["Welcome back", "Log in to continue."];
   const field = (/** @type {string} */ label, /** @type {string} */ small, /** @type {HTMLElement} */ of, /** @type {string} */ below) =>
     make("p", { class: "field-of" }, make("label", { for: of.id }, label), make("span", { class: "small" }, small), of, below && make("span", { class: "small" }, below));
-  const invitation = field("Invitation", "", code, "");
+  const invitation = field("Invitation code", "", code, "");
   invitation.hidden = !invited;
   const form = make("form", { onsubmit: submit },
     make("h1", {}, title), make("p", { class: "why" }, why),
-    field("Name", "", name, ""),
-    field("Passphrase", is_open_to_all ? "may be empty" : "", password, is_open_to_all
-      ? "With one you have the same name on other devices, too. Without, the name belongs to this browser." : ""),
+    field("Username", "", name, ""),
+    field("Password", is_open_to_all ? "optional" : "", password, is_open_to_all
+      ? "Set a password to use this name on other devices. Without one, it only works in this browser." : ""),
     invitation, wrong, enter);
   const other = make("div", { class: "ways" },
-    is_open_to_all && make("h2", {}, "You have a name already?"),
-    is_open_to_all && make("p", {}, "Write it with its passphrase."),
-    !invited && make("h2", {}, "You have an invitation?"),
-    !invited && make("p", {}, button("Write its code", () => {
+    is_open_to_all && make("h2", {}, "Already have an account?"),
+    is_open_to_all && make("p", {}, "Enter your username and password."),
+    !invited && make("h2", {}, "Have an invitation?"),
+    !invited && make("p", {}, button("Enter the code", () => {
       invitation.hidden = false;
       code.focus();
-    }), ", or open its link."));
+    }), " or open the invite link."));
   const mark = shape("svg", { class: "mark", viewBox: "0 0 24 24", "aria-hidden": "true" }, shape("path", { d: "M2 5h10M7 12h10M12 19h10" }));
   open(title, "welcome", make("div", { class: "inside" },
     make("p", { class: "brand" }, mark, "SyncNet", make("span", {}, "the chat that stays up during the outage")), form, other, tracks));

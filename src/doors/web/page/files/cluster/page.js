@@ -9,7 +9,7 @@ import { Watch } from "./watch.js";
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 
 const number = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });
-const COUNTS = ["No", "One", "Two", "Three", "Four"];
+const failures = (/** @type {number} */ count) => `${count} server ${count === 1 ? "failure" : "failures"}`;
 /** A write that takes longer is told of, and so is a disk with less than this part free. */
 const SLOW_US = 100_000;
 const FULL = 0.1;
@@ -74,22 +74,22 @@ export class Cluster {
     const { watch, servers, said, past, leader, away, behind } = this.look();
     this.offer(watch, leader);
     if (!past) {
-      this.heading.replaceChildren(make("h1", {}, "No server answers"), make("p", { class: "why" }, "Is this device online? It goes on asking."));
+      this.heading.replaceChildren(make("h1", {}, "Can’t reach any server"), make("p", { class: "why" }, "Check your network connection. Retrying…"));
       return this.body.replaceChildren();
     }
     const [title, why] = verdict(servers, leader ?? (past.changes.findLast((/** @type {any} */ one) => one.does === "leads")?.server ?? ""), away, behind, said.some((one) => one.status.serves));
     const commit = Math.max(...said.map((one) => one.status.commit));
     const sum = (/** @type {(one: any) => number} */ of) => said.reduce((all, one) => all + of(one), 0);
     const figures = [
-      ["Term", number.format(Math.max(...said.map((one) => one.status.term)))], ["Stored entries", number.format(commit)],
-      ["People", number.format(sum((one) => one.past.people))], ["Messages a second", rate(sum((one) => last(one).messages_a_minute))],
+      ["Term", number.format(Math.max(...said.map((one) => one.status.term)))], ["Committed entries", number.format(commit)],
+      ["Users", number.format(sum((one) => one.past.people))], ["Messages per second", rate(sum((one) => last(one).messages_a_minute))],
     ];
     this.heading.replaceChildren(make("h1", {}, title), make("p", { class: "why" }, why));
     this.body.replaceChildren(
       make("dl", { class: "figures" }, ...figures.map(([name, figure]) => make("div", {}, make("dt", {}, name), make("dd", {}, figure)))),
-      make("h2", {}, "Who led in the last 15 minutes"), tracks(past, servers, this.chat.server),
-      make("h2", {}, "Now"), table(watch, servers, commit),
-      make("h2", {}, "What happened"),
+      make("h2", {}, "Leadership in the last 15 minutes"), tracks(past, servers, this.chat.server),
+      make("h2", {}, "Servers"), table(watch, servers, commit),
+      make("h2", {}, "Events"),
       make("ol", { class: "events" }, ...past.events.toReversed().map((/** @type {any} */ event) =>
         make("li", {}, make("time", {}, exactly(event.at_ms)), make("b", {}, event.server), make("span", {}, event.text)))),
     );
@@ -109,23 +109,23 @@ export class Cluster {
       this.fault = await watch.hand_over(/** @type {string} */ (leader), this.wanted);
       this.draw();
     };
-    const note = this.fault || (past.goes_back ? "After a minute it goes back to the highest on the ring." : "");
-    this.hands.replaceChildren(make("label", { for: "heir" }, "Hand the lead to"), select, button("Hand over", hand, { id: "hand" }),
+    const note = this.fault || (past.goes_back ? "After a minute, leadership returns to the server with the highest ring position." : "");
+    this.hands.replaceChildren(make("label", { for: "heir" }, "Transfer leadership to"), select, button("Transfer", hand, { id: "hand" }),
       make("p", { class: this.fault ? "small fault" : "small", role: "status" }, note));
   }
 }
 
 /** The heading, and what may still fail. @param {string[]} servers @param {string} leader @param {string[]} away @param {string[]} behind @param {boolean} serves */
 function verdict(servers, leader, away, behind, serves) {
-  if (!serves) return ["No majority", "Nothing new is stored until another server is back. What was acknowledged is safe."];
+  if (!serves) return ["No quorum", "New messages can’t be saved until a majority of servers is back online. Acknowledged messages are safe."];
   const all = servers.length;
   const left = Math.max(0, spare(all, away.length + behind.length));
-  const may = `${COUNTS[left] ?? left} ${left === 1 ? "server" : left ? "servers" : "other server"} may fail`;
-  const stored = "Messages are stored as ever.";
-  if (away.length) return [`${leader} leads, ${list(away)} ${away.length === 1 ? "is" : "are"} away`, `${stored} ${may} until ${away.length === 1 ? `${away[0]} is` : "they are"} back.`];
-  if (behind.length) return [`${leader} leads, ${list(behind)} ${behind.length === 1 ? "catches" : "catch"} up`, `${stored} ${may} now, ${(COUNTS[spare(all, 0)] ?? "").toLowerCase()} when all have everything.`];
-  if (all === 1) return [`All is well. ${leader} leads`, "It is the only server: when it is away, nothing is stored."];
-  return [`All is well. ${leader} leads`, `${COUNTS[left]} of the ${(COUNTS[all] ?? String(all)).toLowerCase()} servers may fail, and messages are still stored.`];
+  const may = `The cluster can tolerate ${left ? failures(left) : "no further failures"}`;
+  const stored = "Messages are being saved normally.";
+  if (away.length) return [`${leader} is the leader, ${list(away)} ${away.length === 1 ? "is" : "are"} offline`, `${stored} ${may} until ${away.length === 1 ? `${away[0]} is` : "they are"} back.`];
+  if (behind.length) return [`${leader} is the leader, ${list(behind)} ${behind.length === 1 ? "is" : "are"} catching up`, `${stored} ${may} now, and ${spare(all, 0)} once all servers have caught up.`];
+  if (all === 1) return [`Healthy. ${leader} is the leader`, "This is the only server, so messages can’t be saved while it is offline."];
+  return [`Healthy. ${leader} is the leader`, `All ${all} servers are online. The cluster can tolerate ${failures(left)}.`];
 }
 
 /** @param {any} said */
@@ -147,17 +147,17 @@ function table(watch, servers, commit) {
     const [free, all] = now?.past.disk ?? [0, 0];
     const is_known = all > 0 && all < Number.MAX_SAFE_INTEGER;
     const cells = /** @type {[string, (import("../base/dom.js").Part)[]][]} */ ([
-      ["Has entries up to", status ? [number.format(status.last), behind > 0 && make("span", { class: "small" }, ` ${number.format(behind)} behind`)] : ["–"]],
-      ["People", [now ? number.format(now.past.people) : "–"]],
-      ["Messages a second", [make("span", { class: "figure" }, now ? rate(messages_a_minute) : "–"), before?.past && spark(before, "messages_a_minute", most_messages)]],
-      ["Write to disk", [make("span", { class: write_us > SLOW_US ? "figure burns" : "figure" }, now && write_us ? `${(write_us / 1000).toFixed(1)} ms${write_us > SLOW_US ? ", slow" : ""}` : "–"),
+      ["Last log index", status ? [number.format(status.last), behind > 0 && make("span", { class: "small" }, ` ${number.format(behind)} behind`)] : ["–"]],
+      ["Users", [now ? number.format(now.past.people) : "–"]],
+      ["Messages per second", [make("span", { class: "figure" }, now ? rate(messages_a_minute) : "–"), before?.past && spark(before, "messages_a_minute", most_messages)]],
+      ["Write latency", [make("span", { class: write_us > SLOW_US ? "figure burns" : "figure" }, now && write_us ? `${(write_us / 1000).toFixed(1)} ms${write_us > SLOW_US ? ", slow" : ""}` : "–"),
         before?.past && spark(before, "write_us", most_write)]],
-      ["Disk free", is_known ? [make("span", { class: free < FULL * all ? "figure burns" : "figure" }, `${bytes(free)}${free < FULL * all ? ", nearly full" : ""}`), bar(1 - free / all)] : ["–"]],
+      ["Free disk space", is_known ? [make("span", { class: free < FULL * all ? "figure burns" : "figure" }, `${bytes(free)}${free < FULL * all ? ", nearly full" : ""}`), bar(1 - free / all)] : ["–"]],
     ]);
     return make("tr", { class: now ? null : "gone" }, make("th", { scope: "row" }, id),
       ...cells.map(([name, inside]) => make("td", { "data-name": name }, make("div", {}, ...inside))));
   });
-  const heads = ["Server", "Has entries up to", "People", "Messages a second", "Write to disk", "Disk free"];
+  const heads = ["Server", "Last log index", "Users", "Messages per second", "Write latency", "Free disk space"];
   return make("table", {}, make("thead", {}, make("tr", {}, ...heads.map((name) => make("th", { scope: "col" }, name)))), make("tbody", {}, ...rows));
 }
 

@@ -30,18 +30,18 @@ export class Servers {
     const all = link.servers.length;
     const away = this.with("silent");
     const waiting = session.waiting.filter(({ act }) => act.post || act.edit).length;
-    const wait = waiting ? ` ${waiting} ${waiting === 1 ? "message waits" : "messages wait"} here.` : "";
+    const wait = waiting ? ` ${waiting} ${waiting === 1 ? "message" : "messages"} queued.` : "";
     if (!link.is_up && !link.is_searching) {
       if (last_words && link.tried > link.addresses.length) return [last_words, true];
       return link.tried <= link.addresses.length
-        ? [`${server || "The server"} doesn’t answer. Trying the next one.`, false]
-        : [`No server answers. Is this device online?${wait}`, true];
+        ? [`${server || "The server"} isn’t responding. Trying another server…`, false]
+        : [`Can’t reach any server. Check your network connection.${wait}`, true];
     }
-    if (!has_quorum) return [`No majority: ${all - away.length} of ${all} servers ${all - away.length === 1 ? "answers" : "answer"}.${wait}`, true];
-    if (away.length) return [`On ${server}. ${list(away)} ${away.length === 1 ? "is" : "are"} away; ${may_fail(spare(all, away.length))}.`, false];
+    if (!has_quorum) return [`No quorum: ${all - away.length} of ${all} servers online.${wait}`, true];
+    if (away.length) return [`Connected to ${server}. ${list(away)} ${away.length === 1 ? "is" : "are"} offline; ${may_fail(spare(all, away.length))}.`, false];
     const behind = this.with("catches_up");
-    if (behind.length) return [`On ${server}. ${list(behind)} ${behind.length === 1 ? "is back and catches" : "are back and catch"} up.`, false];
-    return [`On ${server}. ${all === 1 ? "It is the only server." : `All ${all} servers are well.`}`, false];
+    if (behind.length) return [`Connected to ${server}. ${list(behind)} ${behind.length === 1 ? "is" : "are"} back online and catching up.`, false];
+    return [`Connected to ${server}. ${all === 1 ? "It is the only server." : `All ${all} servers are healthy.`}`, false];
   }
 
   /** @param {Doing} doing */
@@ -70,7 +70,7 @@ export class Servers {
 export const spare = (all, away) => all - away - (Math.floor(all / 2) + 1);
 
 /** @param {number} count */
-const may_fail = (count) => (count <= 0 ? "no other may fail" : count === 1 ? "one more may fail" : `${count} more may fail`);
+const may_fail = (count) => (count <= 0 ? "no further failures can be tolerated" : count === 1 ? "1 more failure can be tolerated" : `${count} more failures can be tolerated`);
 
 /** @param {string[]} names */
 export const list = (names) => new Intl.ListFormat("en-GB").format(names);

@@ -5,7 +5,7 @@ import { clock, span } from "../base/time.js";
 
 export const TIME = 15 * 60_000;
 const ROW = 40;
-const WORDS = /** @type {Record<string, string>} */ ({ leads: "leads", follows: "follows", catches_up: "catches up", silent: "silent" });
+const WORDS = /** @type {Record<string, string>} */ ({ leads: "leader", follows: "follower", catches_up: "catching up", silent: "offline" });
 
 /** @typedef {{server: string, does: string, from: number, to: number}} Stretch */
 
@@ -27,7 +27,7 @@ export function tracks(past, servers, own) {
   const line = (/** @type {string} */ kind, /** @type {number[]} */ [x1, y1, x2, y2]) => shape("line", { class: kind, x1, y1, x2, y2 });
   const leads = all.filter((one) => one.does === "leads").sort((one, other) => one.from - other.from);
   const height = servers.length * ROW;
-  const told = leads.map((one) => `${one.server} led from ${clock(one.from)} to ${clock(one.to)}`).join(", ") || "Nobody led";
+  const told = leads.map((one) => `${one.server} was leader from ${clock(one.from)} to ${clock(one.to)}`).join(", ") || "No leader";
   const picture = shape("svg", { viewBox: `0 0 1000 ${height}`, preserveAspectRatio: "none", role: "img", "aria-label": told },
     ...[0, 333.3, 666.6, 1000].map((at) => line("mark-line", [at, 0, at, height])),
     ...all.map((one) => line(one.does, [x(one.from), y(one.server), x(one.to), y(one.server)])),
@@ -35,9 +35,9 @@ export function tracks(past, servers, own) {
   picture.style.setProperty("height", `${height}px`);
   const label = (/** @type {string} */ server) => {
     const now = all.findLast((one) => one.server === server);
-    const does = !now ? "" : now.does === "silent" ? `silent for ${span(past.now_ms - now.from)}` : WORDS[now.does];
+    const does = !now ? "" : now.does === "silent" ? `offline for ${span(past.now_ms - now.from)}` : WORDS[now.does];
     const is_own = server === own && now?.does !== "silent";
-    return make("li", {}, make("b", {}, server), make("span", { class: "small" }, is_own ? `${does}, you are here` : does), is_own && make("span", { class: "dot yours", "aria-hidden": "true" }));
+    return make("li", {}, make("b", {}, server), make("span", { class: "small" }, is_own ? `${does}, connected` : does), is_own && make("span", { class: "dot yours", "aria-hidden": "true" }));
   };
   const times = [0, 1 / 3, 2 / 3].map((part) => make("span", {}, clock(begin + part * TIME)));
   return make("div", { class: "tracks" }, make("ul", {}, ...servers.map(label)), make("div", {}, picture, make("p", { class: "small", "aria-hidden": "true" }, ...times, make("span", {}, "now"))));

@@ -74,7 +74,7 @@ export class Watch {
   hand_over(leader, to) {
     const socket = this.sockets.get(leader);
     return new Promise((done) => {
-      if (socket?.readyState !== WebSocket.OPEN) return done(`${leader} doesn’t answer this browser.`);
+      if (socket?.readyState !== WebSocket.OPEN) return done(`Can’t reach ${leader} from this browser.`);
       const hear = (/** @type {MessageEvent} */ event) => {
         const message = JSON.parse(event.data);
         if (message.id !== 2) return;

@@ -37,7 +37,7 @@ export class Composer {
 
   /** Says where it is written to. @param {Room} room */
   call(room) {
-    const place = `Write to ${room.title(this.by.me())} (${room.audience})`;
+    const place = `Message ${room.title(this.by.me())} (${room.audience})`;
     this.text.setAttribute("aria-label", place);
     this.text.placeholder = place;
   }
@@ -57,7 +57,7 @@ export class Composer {
     this.text.style.setProperty("height", "auto");
     this.text.style.setProperty("height", `${this.text.scrollHeight}px`);
     at("cancel").hidden = !this.changing;
-    at("state").textContent = this.changing ? "changing" : this.text.value ? "draft" : "";
+    at("state").textContent = this.changing ? "editing" : this.text.value ? "draft" : "";
   }
 
   /** @param {string} text */

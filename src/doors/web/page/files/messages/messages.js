@@ -100,7 +100,7 @@ export class Messages {
     this.from = Math.max(0, from);
     this.to = Math.min(to, this.items.length);
     this.log.replaceChildren(...this.rows(this.from, this.to));
-    if (!this.items.length) this.log.append(make("li", { class: "empty" }, "Nothing here yet. Write the first message."));
+    if (!this.items.length) this.log.append(make("li", { class: "empty" }, "No messages yet. Start the conversation."));
   }
 
   /** Shows these items, some of which have rows already. @param {number} from @param {number} to */
@@ -214,7 +214,7 @@ export class Messages {
   /** The way to the end, for whoever is elsewhere. */
   bar() {
     const is_far = this.room?.is_cut || this.room?.is_pinned;
-    this.news.textContent = this.missed ? `${this.missed} new ${this.missed === 1 ? "message" : "messages"} ↓` : "Newest messages ↓";
+    this.news.textContent = this.missed ? `${this.missed} new ${this.missed === 1 ? "message" : "messages"} ↓` : "Jump to latest ↓";
     this.news.hidden = !this.missed && !is_far;
   }
 
@@ -254,21 +254,21 @@ export class Messages {
 
   /** What stands in the place of the time, and whether the line is dashed. @param {Sent} sent @param {boolean} can_store @returns {[string, boolean]} */
   state(sent, can_store) {
-    if (sent.state !== "new") return [sent.state === "failed" ? "not sent" : "not sure", true];
+    if (sent.state !== "new") return [sent.state === "failed" ? "not sent" : "unconfirmed", true];
     const age = Date.now() - sent.at;
-    return can_store ? [age > 1000 ? "sending" : "", age > 150] : ["waiting", true];
+    return can_store ? [age > 1000 ? "sending" : "", age > 150] : ["queued", true];
   }
 
   /** @param {Sent} sent @param {boolean} is_first @param {boolean} can_store */
   waiting(sent, is_first, can_store) {
     const [state, is_dashed] = this.state(sent, can_store);
     const { text } = sent.act.post ?? sent.act.edit;
-    const body = make("div", { class: "said" }, make("div", { class: "text", dir: "auto" }, text, sent.act.edit && make("span", { class: "small" }, " a change")));
+    const body = make("div", { class: "said" }, make("div", { class: "text", dir: "auto" }, text, sent.act.edit && make("span", { class: "small" }, " (edit)")));
     if (sent.state !== "new") {
-      const why = sent.state === "failed" ? sent.why : "It may be in the room already.";
+      const why = sent.state === "failed" ? sent.why : "This message may already have been delivered.";
       body.append(make("div", { class: "below" }, make("b", {}, why ?? ""),
-        sent.is_long ? button("Shorten", () => this.by.shorten(sent)) : button("Send again", () => this.by.again(sent), { "data-action": "retry" }),
-        copier("Copy", text, { "data-action": "copy" }), button("Remove", () => this.by.drop(sent))));
+        sent.is_long ? button("Edit", () => this.by.shorten(sent)) : button("Retry", () => this.by.again(sent), { "data-action": "retry" }),
+        copier("Copy", text, { "data-action": "copy" }), button("Discard", () => this.by.drop(sent))));
     }
     const kind = ["row", is_first && "first", sent.state === "failed" && "failed", is_dashed && "dashed"];
     return make("li", { tabindex: -1 }, make("div", { class: kind.filter(Boolean).join(" ") },

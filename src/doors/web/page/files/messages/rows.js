@@ -24,7 +24,7 @@ const LINES = 12;
  */
 export function row(item, before, room, me, by) {
   const above = [];
-  if (!before && room.is_whole && room.removed) above.push(make("div", { class: "gone-before" }, `Messages 1 to ${room.removed} have been removed.`));
+  if (!before && room.is_whole && room.removed) above.push(make("div", { class: "gone-before" }, `Messages 1 to ${room.removed} are no longer retained.`));
   if (before ? day_of(before.time) !== day_of(item.time) : room.is_whole) above.push(make("div", { class: "day" }, day_of(item.time)));
   if (room.fresh === item.position) above.push(make("div", { class: "fresh" }, "New"));
   const alert = state(item);
@@ -46,7 +46,7 @@ export function row(item, before, room, me, by) {
 /** @param {Item} item */
 function stored(item) {
   if (!item.seq) return null;
-  return item.changed ? `On the disks of a majority. Changed at ${clock(item.changed)}` : "On the disks of a majority";
+  return item.changed ? `Saved on a majority of servers. Updated at ${clock(item.changed)}` : "Saved on a majority of servers";
 }
 
 /** @param {Item} item @param {string} me @param {Acts} by */
@@ -63,7 +63,7 @@ function said(item, me, by) {
   (body.querySelector(":scope > .text:last-child") ?? body).append(edited);
   if (item.link && /^https?:/.test(item.link)) body.append(link(item.link, item.link, { class: "small" }));
   const signs = Object.entries(item.signs ?? {}).filter(([, who]) => who.length).map(([sign, who]) => `${sign} ${who.join(", ")}`);
-  const care = item.settled ? `${item.taken} has settled it` : item.taken ? `${item.taken} is on it` : "";
+  const care = item.settled ? `Resolved by ${item.taken}` : item.taken ? `Taken by ${item.taken}` : "";
   const below = [care, ...signs].filter(Boolean).join(" · ");
   if (below) body.append(make("div", { class: "small", dir: "auto" }, below));
   return [body, acts(item, text, me, by)];
@@ -76,11 +76,11 @@ const prose = (text, me) => text.split(/`([^`\n]+)`/).flatMap((part, n) => (n % 
 function acts(item, text, me, by) {
   const { room, seq } = item;
   const all = [copier("Copy", text, { "data-action": "copy" }), copier("Copy link", by.address(item))];
-  if (by.may_change(item)) all.push(button("Change", () => by.change(item)), remover(() => by.act({ delete: { room, seq } })));
-  if (!item.taken) all.push(button("Take", () => by.act({ take: { room, seq } }), { title: "Say that you see to it" }));
+  if (by.may_change(item)) all.push(button("Edit", () => by.change(item)), remover(() => by.act({ delete: { room, seq } })));
+  if (!item.taken) all.push(button("Take", () => by.act({ take: { room, seq } }), { title: "Assign to me" }));
   if (item.user !== me) {
     const has = item.signs?.["👍"]?.includes(me) ?? false;
-    all.push(button("Agree", () => by.act({ react: { room, seq, sign: "👍", on: !has } }), { "aria-pressed": has }));
+    all.push(button("Like", () => by.act({ react: { room, seq, sign: "👍", on: !has } }), { "aria-pressed": has }));
   }
   return make("div", { class: "acts" }, ...all);
 }
@@ -88,13 +88,13 @@ function acts(item, text, me, by) {
 /** It can't be undone, so it is pressed twice. @param {() => void} remove */
 function remover(remove) {
   let is_confirming = false;
-  const press = button("Remove", () => {
+  const press = button("Delete", () => {
     if (is_confirming) return remove();
     is_confirming = true;
-    press.textContent = "Remove for good";
+    press.textContent = "Confirm delete";
     setTimeout(() => {
       is_confirming = false;
-      press.textContent = "Remove";
+      press.textContent = "Delete";
     }, 3000);
   });
   return press;
@@ -109,19 +109,19 @@ function alarm(item, me, by) {
   const side = make("div", { class: "side" });
   if (more.length) {
     const rest = make("span", { hidden: true }, "\n", ...rich(more.join("\n"), me));
-    const all = button("All", () => {
+    const all = button("More", () => {
       rest.hidden = text.classList.toggle("open") === false;
-      all.textContent = rest.hidden ? "All" : "Less";
+      all.textContent = rest.hidden ? "More" : "Less";
       all.dataset.action = rest.hidden ? "expand" : "collapse";
     }, { class: "small", "data-action": "expand" });
     text.append(rest);
     side.append(all);
   }
-  if (item.link && /^https?:/.test(item.link)) side.append(link("Look", item.link, { class: "small" }));
-  if (item.taken) side.append(make("span", { class: "small" }, `${item.taken} ${fires ? "is" : "was"} on it`));
+  if (item.link && /^https?:/.test(item.link)) side.append(link("View", item.link, { class: "small" }));
+  if (item.taken) side.append(make("span", { class: "small" }, `Taken by ${item.taken}`));
   else if (item.times) side.append(make("span", { class: "small" }, `${item.times} times today`));
-  if (fires && !item.taken) side.append(button("I’m on it", () => by.act({ take: { room, seq } }), { class: "take", "data-action": "take" }));
-  if (fires && item.taken === me) side.append(button("It’s done", () => by.act({ settle: { room, seq } }), { class: "take" }));
+  if (fires && !item.taken) side.append(button("Take", () => by.act({ take: { room, seq } }), { class: "take", "data-action": "take" }));
+  if (fires && item.taken === me) side.append(button("Resolve", () => by.act({ settle: { room, seq } }), { class: "take" }));
   side.append(make("span", { class: "lasts", "data-since": fires ? item.time : null }, fires ? lasts(item.time) : `resolved after ${span((item.changed ?? item.time) - item.time)}`));
   return [make("div", { class: "said" }, text, side)];
 }
@@ -133,7 +133,7 @@ export const lasts = (since) => `firing for ${span(Math.max(1000, Date.now() - s
 function pasted(text, me) {
   const count = text.split("\n").length;
   const lines = make("pre", { dir: "auto", tabindex: 0 }, ...rich(text, me));
-  const all = count > LINES && button(`All ${count} lines`, () => lines.classList.toggle("all"));
+  const all = count > LINES && button(`Show all ${count} lines`, () => lines.classList.toggle("all"));
   return make("div", { class: "pasted" }, lines, make("div", { class: "foot" }, all, copier("Copy", text, { "data-action": "copy" })));
 }
 
@@ -141,13 +141,13 @@ function pasted(text, me) {
 function happened({ event, user, person, text, standing, on }) {
   switch (event) {
     case "note": return text ?? "";
-    case "removed": return "This message was removed.";
-    case "created": return `${user} made the room`;
+    case "removed": return "This message was deleted.";
+    case "created": return `${user} created the room`;
     case "topic": return text ? `${user} set the topic: ${text}` : `${user} cleared the topic`;
-    case "renamed": return `${user} is called ${person} now`;
-    case "placed": return standing ? `${user} made ${person} ${standing}` : `${person} is no longer in the room`;
-    case "titled": return `${user} named the room ${text}`;
-    case "archived": return on ? `${user} archived the room` : `${user} opened the room again`;
+    case "renamed": return `${user} is now known as ${person}`;
+    case "placed": return standing ? `${user} set the role of ${person} to ${standing}` : `${person} is no longer in the room`;
+    case "titled": return `${user} renamed the room to ${text}`;
+    case "archived": return on ? `${user} archived the room` : `${user} unarchived the room`;
   }
   return `${user}: ${event}`;
 }

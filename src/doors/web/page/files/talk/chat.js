@@ -70,12 +70,12 @@ export class Chat {
       send: (message) => this.link.send(message),
       opened: () => this.opened(),
       told: (sent, outcome) => this.told(sent, outcome),
-      lost: () => by.note("Something that you did may not have come through. Look, and do it again."),
+      lost: () => by.note("A recent action may not have been saved. Check it and try again if needed."),
       refused: (code, why) => {
         // The account's own name is refused only to a key that was revoked.
         const is_revoked = code === "login_needed" || (code === "name_owned" && always.get("account", "") === this.me);
         if (is_revoked && always.get("account", "")) return this.forget_user();
-        by.stranger(code === "name_taken" || code === "name_owned" ? `${this.session.name} is taken. Choose another name, or log in if it is yours.` : why);
+        by.stranger(code === "name_taken" || code === "name_owned" ? `${this.session.name} is taken. Choose another name, or log in if this is your account.` : why);
       },
     });
     this.link = new Link({
@@ -127,7 +127,7 @@ export class Chat {
   ask(question) {
     this.last_id += 1;
     const id = this.last_id;
-    if (!this.link.is_up) return Promise.resolve({ type: "refused", code: "no_server", text: "No server answers now. Try again in a moment." });
+    if (!this.link.is_up) return Promise.resolve({ type: "refused", code: "no_server", text: "Can’t reach any server. Try again in a moment." });
     return new Promise((done) => {
       this.asked.set(id, done);
       this.link.send({ ...question, id });
@@ -143,7 +143,7 @@ export class Chat {
   forget_questions() {
     const asked = [...this.asked.values()];
     this.asked.clear();
-    asked.forEach((then) => then({ type: "refused", code: "no_server", text: "The server is gone. Try again." }));
+    asked.forEach((then) => then({ type: "refused", code: "no_server", text: "Connection lost. Try again." }));
   }
 
   /** @param {any} message */
@@ -326,14 +326,14 @@ export class Chat {
    */
   make(name, reuse_name = false) {
     this.found({ create: { room: name, reuse_name } });
-    if (!this.has_quorum) this.by.note(`The room ${name} is made when a majority is back.`);
+    if (!this.has_quorum) this.by.note(`The room ${name} will be created when quorum is restored.`);
   }
 
   /** Has a room made, to go there if the user hasn't gone elsewhere meanwhile. @param {any} act */
   found(act) {
     this.asked_at = this.moves;
     this.session.do(act);
-    if (act.gather && !this.has_quorum) this.by.note("The private conversation opens when a majority is back. Until then you write in this room.");
+    if (act.gather && !this.has_quorum) this.by.note("The private conversation will open when quorum is restored. Until then, your messages go to this room.");
   }
 
   /** Talks to somebody alone. @param {string} name */
@@ -430,7 +430,7 @@ export class Chat {
   /** Does something that the user wants, once, at whichever server. @param {any} act */
   act(act) {
     const bytes = new TextEncoder().encode(act.post?.text ?? act.edit?.text ?? "").length;
-    const why = `Longer than ${Math.floor(this.text_bytes_max / 1024)} KiB.`;
+    const why = `Message exceeds the ${Math.floor(this.text_bytes_max / 1024)} KiB limit.`;
     if (bytes <= this.text_bytes_max) this.session.do(act);
     else if (act.post) this.session.refuse(act, why);
     else this.by.note(why);
@@ -464,6 +464,6 @@ export class Chat {
     const found = await this.ask({ type: "lookup", name: outcome.name });
     [...(own.rooms ?? []), found.room].forEach((info) => info && this.know(info));
     if (this.moves === this.asked_at) this.open(known);
-    else this.by.note(`The room ${known.title(this.me)} is there now.`);
+    else this.by.note(`The room ${known.title(this.me)} is ready.`);
   }
 }
