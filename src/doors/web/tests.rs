@@ -261,7 +261,7 @@ fn the_description_is_that_of_the_routes() {
         }
     }
     // One for each arm of `route` that isn't a refusal.
-    assert_eq!(found.len(), 16, "{found:?}");
+    assert_eq!(found.len(), 17, "{found:?}");
 }
 
 #[test]
