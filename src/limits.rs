@@ -1,4 +1,5 @@
-//! Every limit, with its cost and the reason for its value. Anything that a stranger can make grow has its limit here.
+//! All limits, each with its cost and the reason for its value. Anything that an untrusted client can grow is bounded
+//! here.
 
 mod access;
 mod people;
@@ -9,559 +10,595 @@ pub(crate) use access::*;
 pub use people::*;
 pub(crate) use requests::*;
 
-/// Servers in a cluster. More voters make every commit wait for more disks; five survive two failures already.
+/// Maximum servers per cluster. More voters make every commit wait for more disks, and five already tolerate two
+/// failures.
 pub const SERVERS_MAX: usize = 9;
-/// Bytes of a server's id: it is kept inline in every message that names a server.
+/// Maximum length of a server ID, in bytes. IDs are stored inline in every message that names a server.
 pub const SERVER_ID_BYTES_MAX: usize = 23;
-/// Bytes of a cluster's name.
+/// Maximum length of a cluster name, in bytes.
 pub const CLUSTER_NAME_BYTES_MAX: usize = 64;
-/// The shortest `heartbeat_interval`: below it, heartbeats cost more than they find out sooner.
+/// Minimum `heartbeat_interval`. Below this, the overhead outweighs the faster failure detection.
 pub const HEARTBEAT_INTERVAL_MIN: Span = Span::from_ms(10);
-/// The least `failure_timeout` and `election_timeout`, in heartbeats: with less, one late heartbeat looks like a dead server.
+/// Minimum `failure_timeout` and `election_timeout`, in heartbeats. With less, one late heartbeat looks like a server
+/// failure.
 pub const TIMEOUT_HEARTBEATS_MIN: u64 = 2;
-/// Time-outs of fewer heartbeats are accepted with a warning: one lost and one late heartbeat then look like a dead server.
+/// Timeouts of fewer heartbeats than this cause a warning, because one lost and one late heartbeat then look like a
+/// server failure.
 pub const TIMEOUT_HEARTBEATS_GOOD: u64 = 3;
-/// The longest interval or time-out of a configuration: what is longer is a mistake in the unit.
+/// Maximum configurable interval or timeout. Anything longer is most likely a wrong unit.
 pub const TIMING_MAX: Span = Span::from_ms(3_600_000);
-/// Bytes of a file with a secret: many times more than any secret has.
+/// Maximum size of a secret file, in bytes. Far larger than any real secret.
 pub const SECRET_FILE_BYTES_MAX: u64 = 64 * 1024;
-/// Bytes of the shortest cluster secret: as many as the hash that it keys.
+/// Minimum length of a cluster secret, in bytes. Matches the output size of the hash that it keys.
 pub const SECRET_BYTES_MIN: usize = 32;
-/// Secrets that a server has at a time: the old and the next, while one is exchanged for the other. Each costs a datagram a heartbeat and a
-/// message in the handshake of a link.
+/// Maximum secrets active at once: the old and the new one during a rotation. Each costs one datagram per heartbeat and
+/// one message per link handshake.
 pub const SECRETS_MAX: usize = 2;
-/// Bytes of a token for HTTP, which nobody may guess.
+/// Minimum length of an HTTP token, in bytes, so that it cannot be guessed.
 pub const TOKEN_BYTES_MIN: usize = 16;
-/// Bytes of a file with certificates: those of all authorities of a system have a quarter of it.
+/// Maximum size of a certificate file, in bytes. A system CA bundle is about a quarter of this.
 pub const CERTIFICATE_FILE_BYTES_MAX: u64 = 1024 * 1024;
-/// A certificate that expires within so many days is worth a warning.
+/// A certificate that expires within this many days causes a warning.
 pub const CERTIFICATE_SOON_DAYS: i64 = 14;
 
 // --- Chat ---------------------------------------------------------------------------------------
 
-/// Bytes of a user's name (UTF-8). Fits a column of a terminal in most scripts.
+/// Maximum length of a username, in UTF-8 bytes. Fits a terminal column in most scripts.
 pub const NAME_BYTES_MAX: usize = 32;
-/// Bytes of a room's name (UTF-8).
+/// Maximum length of a room name, in UTF-8 bytes.
 pub const ROOM_NAME_BYTES_MAX: usize = 64;
-/// Bytes of a topic (UTF-8).
+/// Maximum length of a topic, in UTF-8 bytes.
 pub const TOPIC_BYTES_MAX: usize = 1024;
-/// A notice's title, link and tags, in bytes: a line each. Together with its text they are no longer than a message, so no other limit grows.
+/// Maximum length of a notice's single-line fields (title and tags), in bytes. All fields and the text together must
+/// fit the message size limit, so no other limit grows.
 pub const NOTICE_LINE_BYTES_MAX: usize = 1024;
-/// Bytes of its link: those of dashboards are long.
+/// Maximum length of a notice's link, in bytes. Dashboard URLs are long.
 pub const NOTICE_LINK_BYTES_MAX: usize = 4096;
-/// A notice's key, in bytes.
+/// Maximum length of a notice's replacement key, in bytes.
 pub const NOTICE_KEY_BYTES_MAX: usize = 64;
-/// The largest `message_size_max` that a configuration may ask for, in bytes.
+/// Upper bound for the `message_size_max` setting, in bytes.
 pub const MESSAGE_BYTES_CEILING: usize = 256 * 1024;
-/// The `message_size_max` of a configuration that says nothing, in bytes.
+/// Default `message_size_max`, in bytes.
 pub const MESSAGE_BYTES_DEFAULT: usize = 64 * 1024;
-/// What clients of one network may write, on average, unless the configuration says something else.
+/// Default limit on the average message rate of all clients in one network.
 pub const MESSAGES_PER_SECOND_DEFAULT: u32 = 10_000;
-/// Rooms of a cluster: some 300 bytes each.
+/// Maximum rooms per cluster, at about 300 bytes each.
 pub const ROOMS_MAX: usize = 65_536;
-/// Rooms that one session is in.
+/// Maximum rooms that one session can join.
 pub const ROOMS_PER_SESSION_MAX: usize = 256;
-/// Sessions of a cluster, live and silent: some 300 bytes each.
+/// Maximum sessions per cluster, active or idle, at about 300 bytes each.
 pub const SESSIONS_MAX: usize = 100_000;
-/// Outcomes kept for one session until its client has acknowledged them; also how many commands a client
-/// may have unacknowledged. 1,024 fill a 100 ms round trip at 10,000 messages a second.
+/// Maximum outcomes retained per session until the client acknowledges them, and thus the maximum unacknowledged
+/// commands per client. 1,024 cover a 100 ms round trip at 10,000 messages per second.
 pub const SESSION_RESULTS_MAX: usize = 1024;
-/// Idempotency keys kept by a cluster: some 100 bytes each.
+/// Maximum idempotency keys per cluster, at about 100 bytes each.
 pub const DEDUP_KEYS_MAX: usize = 1_000_000;
-/// A client's Lamport clock may be this far ahead of the cluster's; a higher one is clamped.
+/// How far a client's Lamport clock may be ahead of the cluster's. Higher values are clamped.
 pub const LAMPORT_STEP_MAX: u64 = 1 << 20;
-/// Sessions named in one Touch entry; a server with more sends several.
+/// Maximum sessions per Touch entry. A server with more sessions proposes several entries.
 pub const TOUCH_SESSIONS_MAX: usize = 1024;
-/// Log age without a sign of life after which a session's name is free for others.
+/// Inactivity, in log age, after which other users can take a session's name.
 pub const NAME_RELEASE: Span = Span::from_ms(60_000);
-/// Log age after which a silent session and an idempotency key are forgotten, if nobody says otherwise.
+/// Default expiry of idle sessions and idempotency keys, in log age.
 pub const SESSION_EXPIRY_DEFAULT: Span = Span::from_ms(24 * 3_600_000);
-/// How long idempotency keys that have run out may wait for others, so that one entry forgets many.
+/// How long expired idempotency keys may accumulate, so that one entry removes many.
 pub const FORGET_KEYS_INTERVAL: Span = Span::from_ms(60_000);
-/// Idempotency keys that one entry forgets: some 5 ms; what is left is due again at once.
+/// Maximum idempotency keys removed per entry (about 5 ms). Any remainder is due again immediately.
 pub const FORGET_KEYS_MAX: usize = 8192;
-/// How often a server reports its live sessions; several of these fit in `NAME_RELEASE`.
+/// How often a server reports its active sessions. Several intervals fit in `NAME_RELEASE`.
 pub const TOUCH_INTERVAL: Span = Span::from_ms(20_000);
-/// Log age advances by at most this much a step, so that a leader that was asleep expires nobody.
+/// Maximum advance of the log age per step, so that a leader resuming from suspend does not expire sessions.
 pub const AGE_STEP_MAX: Span = Span::from_ms(1_000);
 
-/// Bytes of one row of the state's image: what a reader of a checkpoint holds at once.
+/// Maximum size of a snapshot row, in bytes. A checkpoint reader buffers one row at a time.
 pub const IMAGE_ROW_BYTES_MAX: usize = 64 * 1024;
-/// Bytes of the head of a checkpoint: the members entry and a few numbers.
+/// Maximum size of a checkpoint header, in bytes: the membership entry and a few integers.
 pub const CHECKPOINT_HEAD_BYTES_MAX: usize = PAYLOAD_BYTES_MAX + 1024;
-/// Networks in one row of the state's image.
+/// Maximum networks per snapshot row.
 pub const IMAGE_ORIGINS_MAX: usize = 256;
-/// Outcomes of changes of accounts in one row.
+/// Maximum account change results per snapshot row.
 pub const IMAGE_CHANGES_MAX: usize = 1024;
-/// Messages in one row of those that can be changed, or aren't shown.
+/// Maximum editable or hidden messages per snapshot row.
 pub const IMAGE_SAID_MAX: usize = 1024;
-/// Outcomes in one row: with the longest names and topics some 40 KiB.
+/// Maximum outcomes per snapshot row: about 40 KiB with the longest names and topics.
 pub const IMAGE_OUTCOMES_MAX: usize = 32;
-/// Names of people in one row: at most 20 KiB.
+/// Maximum usernames per snapshot row: at most 20 KiB.
 pub const IMAGE_NAMES_MAX: usize = 256;
-/// Idempotency keys in one row: at most 25 KiB.
+/// Maximum idempotency keys per snapshot row: at most 25 KiB.
 pub const IMAGE_KEYS_MAX: usize = 256;
 
 // --- Frames -------------------------------------------------------------------------------------
 
-/// Bytes of a frame between client and server, without its length.
+/// Maximum size of a client-server frame, in bytes, excluding the length prefix.
 pub const CLIENT_FRAME_BYTES_MAX: usize = MESSAGE_BYTES_CEILING + 4096;
-/// Bytes of a frame between servers, without its length.
+/// Maximum size of a server-to-server frame, in bytes, excluding the length prefix.
 pub const PEER_FRAME_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Bytes of a datagram: one Ethernet frame with room for tunnels.
+/// Maximum datagram size, in bytes. Fits one Ethernet frame with room for tunnel headers.
 pub const DATAGRAM_BYTES_MAX: usize = 1200;
-/// Bytes of an entry's payload: a message and its head.
+/// Maximum size of an entry's payload, in bytes: a message plus its header.
 pub const PAYLOAD_BYTES_MAX: usize = MESSAGE_BYTES_CEILING + 2048;
-/// A rename makes an item in every room of its owner. Each item counts as this much time, and a server accepts renames from its clients only at
-/// that pace, except for a burst of [`RENAMES_AHEAD`].
+/// Rate-limit cost of each room event caused by a rename. A rename creates one event in every room that the user is in.
+/// A server accepts renames from its clients at this rate, with a burst of [`RENAMES_AHEAD`].
 pub const RENAME_ITEM_TIME: Span = Span::from_ms(4);
-/// The burst of renames for all clients of a server: sixteen people in the most rooms possible.
+/// Rename burst for all clients of a server: sixteen users who are each in the maximum number of rooms.
 pub const RENAMES_AHEAD: Span = Span::from_ms(16_000);
-/// The burst of renames for one client, so that the others can still take a name.
+/// Rename burst for one client, so that it cannot use up the server's burst.
 pub const RENAMES_AHEAD_OF_ONE: Span = Span::from_ms(2_000);
-/// Commands that one entry holds at most. All that an entry costs (its head and checks on disk, on links and in memory) is shared by them; more
-/// would save little, and the number of a command in its entry takes 6 bits where messages are looked up.
+/// Maximum commands per entry. They share the entry's overhead (header and checksums on disk, on links and in memory).
+/// More would save little, and the message index has 6 bits for a command's position in its entry.
 pub const ENTRY_COMMANDS_MAX: usize = 64;
-/// Bytes of an entry's payload beyond which no other command is added: reading one command reads the whole entry.
+/// Payload size, in bytes, beyond which no more commands are added to an entry. Reading one command reads the whole
+/// entry.
 pub const ENTRY_COMMANDS_BYTES_MAX: usize = 32 * 1024;
 
 // --- Replication --------------------------------------------------------------------------------
 
-/// Bytes of entries that a leader sends ahead of a follower's answers.
+/// Maximum bytes of unacknowledged entries that a leader has in flight to a follower.
 pub const INFLIGHT_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Bytes of entries in one append to a follower. It answers only when all are there, and a leader without answers steps down: so much goes over
-/// a link of 10 Mbit/s in less than the shortest time that it waits by default.
+/// Maximum bytes of entries per append. A follower responds only to a complete append, and a leader steps down without
+/// responses. This much crosses a 10 Mbit/s link within the shortest default timeout.
 pub const APPEND_BYTES_MAX: usize = 256 * 1024;
-/// Bytes of entries that a follower with unreadable entries holds until it can tell whether they match its log.
+/// Maximum bytes of entries that a follower with unreadable entries buffers until it can tell whether they match its
+/// log.
 pub const UNDECIDED_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// What an entry costs in a frame or in memory beside its payload, in bytes.
+/// Overhead of an entry in a frame or in memory, in bytes, excluding its payload.
 pub const ENTRY_OVERHEAD_BYTES: usize = 48;
-/// Entries in one append to a follower.
+/// Maximum entries per append.
 pub const APPEND_ENTRIES_MAX: usize = 8192;
-/// Bytes of recent entries kept in memory for followers and for applying.
+/// Maximum bytes of recent entries cached for replication and apply.
 pub const ENTRY_CACHE_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Of these, bytes that no server waits for any more. A server that comes back after a moment finds what it missed here, any other
-/// is served from the disk; and memory that is used again and again stays in the processor's cache.
+/// Maximum bytes of cached entries that no server still needs. A server that reconnects quickly catches up from these;
+/// others are served from disk. Kept small so that the reused memory stays in the CPU cache.
 pub const ENTRY_CACHE_SPARE_BYTES_MAX: usize = 64 * 1024;
 const _: () = assert!(ENTRY_CACHE_SPARE_BYTES_MAX < ENTRY_CACHE_BYTES_MAX);
-/// Bytes that a leader has proposed and not yet seen committed; beyond it, it takes no more commands.
+/// Maximum bytes that a leader has proposed but not committed. Beyond this, it accepts no more commands.
 pub const UNCOMMITTED_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Bytes of forwarded commands that a leader holds while it takes office or hands over.
+/// Maximum bytes of forwarded commands that a leader buffers while it assumes or transfers leadership.
 pub const HELD_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Bytes of commands that a server has accepted from its clients and not yet applied; beyond it, it reads no more of them.
+/// Maximum bytes of client commands that a server has accepted but not applied. Beyond this, it stops reading commands.
 pub const UNAPPLIED_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Of these, from one connection: one writer alone can't keep the others from being heard.
+/// One connection's share of that limit, so that a single writer cannot starve the others.
 pub const UNAPPLIED_BYTES_PER_CONNECTION_MAX: usize = 1024 * 1024;
-/// Appends handed to the log writer and not yet persisted; beyond it, nothing is proposed (votes still find room).
+/// Maximum appends queued for the log writer. Beyond this, nothing is proposed, but votes can still be persisted.
 pub const UNPERSISTED_APPENDS_MAX: usize = 1024;
-/// Replicas compare digests of their state at every index that this divides.
+/// Replicas compare state digests at every index that is a multiple of this.
 pub const DIGEST_EVERY: u64 = 1024;
-/// After so many failed attempts, a server no longer stands without waiting or in the place of a worse candidate, and its waits stop growing.
+/// After this many failed elections, a server no longer becomes a candidate immediately or in place of a worse
+/// candidate, and its backoff stops growing.
 pub const ELECTION_BACKOFF_MAX: u32 = 3;
-/// Own digests kept for comparing: heartbeats of replicas that are a little behind or ahead still find their index.
+/// Number of its own digests that a server retains, so that it can compare with replicas that are slightly ahead or
+/// behind.
 pub const DIGESTS_KEPT: usize = 8;
-/// How long a read waits for a majority.
+/// How long a read waits for a quorum.
 pub const READ_TIMEOUT: Span = Span::from_ms(1_500);
-/// How long a preferred server must be able to lead before it gets the lead, so that an unsteady link doesn't move the lead to and fro.
+/// How long a preferred server must be eligible before it receives leadership, so that an unstable link does not make
+/// leadership flap.
 pub const PREFERRED_AFTER: Span = Span::from_ms(2_000);
-/// How long a server is passed over after a failed hand-over: at first, and at most (it doubles each time). A failed hand-over costs an
-/// election time-out in which no command is accepted.
+/// Initial and maximum time for which a server is skipped after a failed leadership transfer; it doubles each time. A
+/// failed transfer blocks commands for one election timeout.
 pub const PASSED_OVER: (Span, Span) = (Span::from_ms(2_000), Span::from_ms(60_000));
-/// How many entries a server may be behind and still count as caught up: a fraction of a second of full load.
+/// Maximum lag, in entries, at which a server counts as caught up: a fraction of a second at full load.
 pub const CAUGHT_UP_ENTRIES: u64 = 1024;
-/// How long a stopping leader tries to hand over: less than the 5 s that a stop may take.
+/// How long a leader that is shutting down tries to transfer leadership. Below the 5 s shutdown limit.
 pub const HAND_OVER_TIMEOUT: Span = Span::from_ms(2_000);
-/// How often a server logs for which others the first start waits.
+/// How often a server logs which peers it is waiting for during cluster formation.
 pub const FORMATION_REPORT_INTERVAL: Span = Span::from_ms(5_000);
-/// Reads (`tail --no-follow` and the like) that wait for a majority; the next one is refused.
+/// Maximum reads (such as `tail --no-follow`) waiting for a quorum. Further reads are rejected.
 pub const READS_WAITING_MAX: usize = 4096;
-/// Unreadable entries in one request to another server.
+/// Maximum unreadable entries per fetch request to a peer.
 pub const FETCH_ENTRIES_MAX: usize = 1024;
-/// Bytes of entries in one answer to such a request: one read of the disk. A single entry may be larger.
+/// Maximum bytes of entries per fetch response: one disk read. A single entry may exceed this.
 pub const FETCH_BYTES_MAX: usize = 256 * 1024;
-/// After this long without an answer, the next server is asked.
+/// Fetch timeout, after which the next peer is tried.
 pub const FETCH_TIMEOUT: Span = Span::from_ms(1_000);
-/// The pause after no server had the entries. A new link ends it.
+/// Retry delay when no peer had the entries. A new link ends the delay.
 pub const FETCH_REST: Span = Span::from_ms(1_000);
-/// Bytes of a checkpoint in one frame. Only one piece at a time is under way to a server, so that appends never wait long.
+/// Maximum size of a checkpoint chunk, in bytes. Only one chunk per peer is in flight, so appends never wait long.
 pub const CHECKPOINT_PIECE_BYTES_MAX: usize = 256 * 1024;
-/// After this long without an answer, a follower is asked again how much of a checkpoint it has.
+/// Timeout after which a follower is asked again how much of a checkpoint it has received.
 pub const CHECKPOINT_TIMEOUT: Span = Span::from_ms(2_000);
-/// The pause before a leader without a checkpoint looks for one again.
+/// Delay before a leader without a checkpoint checks for one again.
 pub const CHECKPOINT_REST: Span = Span::from_ms(1_000);
 
-/// Bytes of the buffer of `Pieces` that are kept for the next turn, which needs about as many.
+/// Buffer capacity, in bytes, that `Pieces` retains for the next iteration, which needs about as much.
 pub const PIECES_KEPT_BYTES: usize = 256 * 1024;
 
-/// Commands applied in a turn: some 10 ms; what is left is applied in the next.
+/// Maximum commands applied per iteration (about 10 ms). The rest is applied in the next one.
 pub const APPLIES_PER_TURN: usize = 8192;
 
 // --- The log ------------------------------------------------------------------------------------
 
-/// Bytes of a record's header on disk.
+/// Size of a record header on disk, in bytes.
 pub const RECORD_HEADER_BYTES: usize = 64;
-/// The smallest `segment_size`, in bytes: the largest record must fit.
+/// Minimum `segment_size`, in bytes. The largest record must fit.
 pub const SEGMENT_BYTES_MIN: u64 = 1024 * 1024;
-/// The largest `segment_size`, in bytes: offsets in a segment are 32 bits.
+/// Maximum `segment_size`, in bytes. Offsets within a segment are 32 bits.
 pub const SEGMENT_BYTES_MAX: u64 = 1 << 30;
-/// The `segment_size` of a configuration that says nothing, in bytes.
+/// Default `segment_size`, in bytes.
 pub const SEGMENT_BYTES_DEFAULT: u64 = 16 * 1024 * 1024;
-/// Where items have come to more than one for so many bytes of a segment, the next one begins. The housekeeper has the items of a segment in
-/// memory, 40 bytes each, and one short entry may make hundreds: a new name, in every room of its owner. Messages never come to as many.
+/// A new segment starts early if the current one has more than one room event per this many bytes. The maintenance
+/// worker holds a segment's events in memory at 40 bytes each, and one short entry can create hundreds (a rename, in
+/// each of the user's rooms). Messages alone never reach this density.
 pub const SEGMENT_BYTES_PER_ITEM: u64 = 16;
-/// Segments of the smallest `retention` that is a size: what is given up goes in whole ones.
+/// Minimum size-based `retention`, in segments, because only whole segments are deleted.
 pub const RETENTION_SEGMENTS_MIN: u64 = 4;
-/// The shortest `retention` that is an age: below it, readers that reconnect would miss what they were sent a moment ago.
+/// Minimum age-based `retention`. Below this, reconnecting readers would miss very recent messages.
 pub const RETENTION_AGE_MIN: Span = Span::from_ms(60_000);
-/// Bytes that one answer of the reader thread holds at most (one entry more if that alone is larger).
+/// Maximum bytes per response of the reader thread. A single entry may exceed this.
 pub const READ_BYTES_MAX: usize = 256 * 1024;
-/// Jobs waiting for the reader thread.
+/// Maximum jobs queued for the reader thread.
 pub const READ_JOBS_MAX: usize = 4096;
-/// Entries or items that one answer of the reader thread holds at most: bounds the places looked up for one question.
+/// Maximum entries or events per response of the reader thread. Bounds the index lookups per query.
 pub const READ_ENTRIES_MAX: usize = 4096;
-/// Bytes read from a segment at once: neighbours come along for the price of one system call.
+/// Bytes read from a segment at once, so that one system call also fetches neighboring records.
 pub const READ_WINDOW_BYTES: u64 = 256 * 1024;
-/// Two records that are wanted and lie closer than this are read at once; beyond it, reading what lies between costs more than a call.
+/// Requested records closer together than this are fetched in one read. Reading a larger gap costs more than another
+/// system call.
 pub const READ_GAP_BYTES: u64 = 32 * 1024;
-/// Segments that the reader keeps open.
+/// Maximum segments that the reader keeps open.
 pub const READ_FILES_MAX: usize = 16;
-/// Index files that the reader keeps open.
+/// Maximum index files that the reader keeps open.
 pub const READ_INDEXES_MAX: usize = 16;
-/// Blocks of 4 KiB that each of these keeps in memory: 2 MiB for all.
+/// Cached 4 KiB blocks per open index file: 2 MiB in total.
 pub const INDEX_BLOCKS_KEPT: usize = 32;
-/// Bytes of the log that a search reads before others get their turn, and what a look into another segment counts as.
+/// Log bytes that a search reads before it yields, followed by the bytes charged for visiting another segment.
 pub const SEARCH_BYTES: usize = 2 * 1024 * 1024;
 pub const SEARCH_SEGMENT_BYTES: usize = 32 * 1024;
-/// Entries that it reads at once where no word file says which.
+/// Entries that a search reads at once where there is no search index.
 pub const SEARCH_ENTRIES: usize = 256;
-/// Messages that it finds before others get their turn, and at most in an answer, which has more bytes than this only for a single one.
+/// Hits after which a search yields, which is also the maximum per response. Followed by the maximum response size,
+/// which only a single hit may exceed.
 pub const SEARCH_HITS: usize = 50;
 pub const SEARCH_ANSWER_BYTES: usize = 128 * 1024;
-/// Searches that a server does at once.
+/// Maximum concurrent searches per server.
 pub const SEARCHES_MAX: usize = 8;
-/// Words and the like in one, and bytes of all of them.
+/// Maximum terms per search, followed by their maximum total length in bytes.
 pub const SEARCH_WORDS_MAX: usize = 32;
 pub const SEARCH_WORDS_BYTES_MAX: usize = 1024;
-/// Between two steps of making word files, each of `READ_BYTES_MAX` and a millisecond or two: while many write and read, that must cost them
-/// nothing. A segment of 16 MiB takes some seconds.
+/// Delay between steps of building a search index, so that indexing does not slow a busy server. Each step reads
+/// `READ_BYTES_MAX` and takes 1 to 2 ms, so a 16 MiB segment takes a few seconds.
 pub const WORDS_REST: Span = Span::from_ms(100);
-/// Bytes of the log in a stretch that a word file tells apart, and places in such a file, at 8 bytes while it is made: with more, stretches are longer.
+/// Granularity of the search index, in log bytes, followed by the maximum postings per index file (8 bytes each while
+/// it is built). With more postings, the granularity becomes coarser.
 pub const WORD_STRETCH_BYTES: u64 = 16 * 1024;
 pub const WORD_PLACES_MAX: usize = 2 * 1024 * 1024;
-/// Segments with items that one answer goes through: finding the next costs up to a dozen blocks of each of a dozen index files.
+/// Maximum segments with events that one response spans. Finding the next one costs up to a dozen blocks in each of a
+/// dozen index files.
 pub const READ_SEGMENTS_MAX: usize = 16;
-/// Records behind one that can't be read that are looked at, so that what can't be read either is asked for in one go.
+/// Records checked after an unreadable one, so that all corrupt records nearby are fetched in one request.
 pub const DAMAGE_LOOKAHEAD: usize = 256;
-/// Bytes of a block of a checkpoint file.
+/// Block size of a checkpoint file, in bytes.
 pub const CHECKPOINT_BLOCK_BYTES: usize = 64 * 1024;
-/// Questions of clients that the reader thread has at a time. Their answers are some 10 MiB, a turn's work of at most 50 ms.
+/// Maximum client queries outstanding at the reader thread. Their responses total about 10 MiB, at most 50 ms of work
+/// in one iteration.
 pub const READER_QUESTIONS_MAX: usize = 32;
-/// Answers of the log's threads that wait for the loop. Each is at most `READ_BYTES_MAX`, so 64 cost 16 MiB. No more are taken in a turn that
-/// hold what was read.
+/// Maximum responses from the log threads queued for the event loop. Each is at most `READ_BYTES_MAX`, so 64 cost 16
+/// MiB. Also the maximum read results handled per iteration.
 pub const ANSWERS_MAX: usize = 64;
-/// Places in the channel to the log writer beyond `UNPERSISTED_APPENDS_MAX`, so that a vote finds room when proposals don't.
+/// Extra slots in the log writer's channel beyond `UNPERSISTED_APPENDS_MAX`, so that a vote fits even when proposals do
+/// not.
 pub const APPEND_PLACES_FOR_VOTES: usize = 64;
-/// Bytes that the log writer gathers before it writes and syncs. More would make everybody wait for the last to come.
+/// Maximum bytes that the log writer batches per write and sync. Larger batches would delay the earliest entries.
 pub const LOG_BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Bytes of the disk that segments leave free, so that a server whose log has filled the disk can still count its starts, note what it
-/// knows and end a checkpoint that it has begun.
+/// Disk space, in bytes, that segments leave free. A server whose log has filled the disk can then still record
+/// restarts, save its metadata and finish a checkpoint in progress.
 pub const DISK_KEPT_FREE_BYTES: u64 = 1024 * 1024;
-/// Bytes that must be free beside two segments for a server to lead: others write to the disk too, and a leader that stops at a full one
-/// makes everybody wait for an election. Lead is taken again only when as much again is free, so that it doesn't go to and fro.
+/// Free disk space, in bytes, that a leader needs in addition to two segments. Other processes also use the disk, and a
+/// leader that runs out of space forces an election. To avoid flapping, a server needs twice this margin to lead again.
 pub const DISK_MARGIN_BYTES: u64 = 8 * 1024 * 1024;
-/// How often what the disk can't read is read in all before that counts as damage. Linux has one error for a bad sector and for what passes:
-/// a time-out, a lost path, a controller that begins anew.
+/// Total attempts before a read error counts as corruption. Linux reports the same error for a bad sector and for
+/// transient faults such as a timeout, a lost path or a controller reset.
 pub const READ_TRIES: usize = 4;
-/// The rest between two of them. Together they take about a second, for which who reads has to wait.
+/// Delay between read attempts. All attempts together block the reader for about a second.
 pub const READ_RETRY: Span = Span::from_ms(300);
-/// How often the free space is looked at: one call of the system.
+/// Interval between free-space checks, at one system call each.
 pub const DISK_LOOK: Span = Span::from_ms(1_000);
-/// The rest before a write is tried again for which there was no space.
+/// Delay before retrying a write that failed because the disk was full.
 pub const DISK_FULL_REST: Span = Span::from_ms(500);
-/// Bytes of a record's payload: an entry's, or the head of a segment with the members of every group.
+/// Maximum size of a record's payload, in bytes: an entry, or a segment header with the members of every group.
 pub const RECORD_PAYLOAD_BYTES_MAX: usize = PAYLOAD_BYTES_MAX + 64 * 1024;
-/// Bytes that can stand behind the last synced position after a crash: a full batch, one record more, and what rides along.
-/// Recovery wipes so much.
+/// Maximum bytes that can follow the last synced position after a crash: a full batch, one more record, and piggybacked
+/// data. Recovery wipes this many bytes.
 pub const LOG_UNSYNCED_BYTES_MAX: usize = LOG_BATCH_BYTES_MAX + 2 * RECORD_PAYLOAD_BYTES_MAX;
-/// Damaged places that a recovery names one by one: more tell nobody more, and each costs a line.
+/// Maximum corrupt ranges that recovery reports individually. Each costs a log line, and more would add no information.
 pub const DAMAGED_PLACES_MAX: usize = 64;
-/// Damaged places that a look at a directory from outside names one by one, at about 200 bytes of memory each; the rest is counted.
+/// Maximum corrupt ranges that an offline check reports individually, at about 200 bytes of memory each. The rest are
+/// only counted.
 pub const OFFLINE_PLACES_MAX: usize = 10_000;
-/// How long the log writer is without work before it seals what it has synced.
+/// Idle time after which the log writer seals the records that it has synced.
 pub const SEAL_AFTER: Span = Span::from_ms(50);
-/// What the system reads and writes of a file at least; or a multiple of that.
+/// The operating system's minimum unit of file I/O, or a multiple of it.
 pub const BLOCK_BYTES: usize = 4096;
-/// Bytes of the next segment that are written in one step: so much a write of the log may have to wait for.
+/// Bytes of the next segment preallocated per step. A log write may have to wait for one step.
 pub const PREWRITE_STEP_BYTES: usize = 256 * 1024;
-/// Bytes of the next segment after which they are synced: so much, at most, a sync of the log may have to wait for, where the disk has a
-/// cache of its own, or the file system takes direct writes for others.
+/// Preallocated bytes between syncs of the next segment. Bounds what a log sync may have to wait for if the disk has
+/// its own cache or the file system buffers direct writes.
 pub const PREWRITE_SYNC_BYTES: usize = 4 * 1024 * 1024;
-/// The rest between two such steps, unless the current segment fills faster.
+/// Delay between preallocation steps, unless the current segment is filling faster.
 pub const PREWRITE_PAUSE: Span = Span::from_ms(5);
-/// The rest after a step that failed (the disk is full): the writer itself ends the process if it comes to that.
+/// Delay after a failed preallocation step (disk full). If necessary, the log writer itself terminates the process.
 pub const PREWRITE_RETRY: Span = Span::from_ms(1_000);
 
-// --- Housekeeping ---------------------------------------------------------------------------------
+// --- Maintenance ----------------------------------------------------------------------------------
 
-/// While proposals come as often as this, followers learn of a commit with the next append; if none follows, after this time.
+/// While proposals arrive at least this often, the commit index is piggybacked on the next append. If none follows, it
+/// is sent after this delay.
 pub const COMMIT_HOLD: Span = Span::from_ms(1);
-/// Items that may wait for the next question to the reading thread.
+/// Maximum events buffered until the next query to the reader thread.
 pub const INDEX_ITEMS_HELD: usize = 1024;
-/// Checkpoints that are kept however large they are, if no retention removes them before: each may be as large as the state.
+/// Checkpoints retained regardless of size, unless retention removes them first. Each can be as large as the state.
 pub const CHECKPOINTS_FEW: usize = 8;
-/// Checkpoints that are kept while all together are small beside the log. Retention goes from one to the next: with so many, no more than a twentieth
-/// of the log is kept for nothing; with the few, half of it.
+/// Checkpoints retained while their total size is small relative to the log. Retention trims from one checkpoint to the
+/// next, so with this many at most a twentieth of the log is retained needlessly, compared with half for the minimum
+/// number.
 pub const CHECKPOINTS_MANY: usize = 64;
-/// What small means: this part of the log.
+/// Checkpoints count as small up to the log size divided by this.
 pub const CHECKPOINTS_PART: u64 = 16;
-/// Jobs waiting for the housekeeper.
+/// Maximum jobs queued for the maintenance worker.
 pub const KEEP_JOBS_MAX: usize = 64;
-/// How long it takes to look at everything that is on the disk: damage is found while others still hold the same.
+/// Duration of a full scrub. Short enough to find corruption while peers still have the same data.
 pub const SCRUB_PERIOD: Span = Span::from_ms(3 * 24 * 3_600_000);
-/// The longest rest between two looks at something.
+/// Maximum delay between scrub steps.
 pub const SCRUB_REST_MAX: Span = Span::from_ms(60_000);
-/// While it rests, the housekeeper looks so often whether a reader has found an index file damaged. It costs a look at a lock.
+/// How often the idle maintenance worker checks whether a reader has reported a corrupt index file. Each check takes a
+/// lock.
 pub const KEEP_LOOK: Span = Span::from_ms(100);
-/// Bytes of a segment that are looked at in one step.
+/// Bytes of a segment verified per scrub step.
 pub const SCRUB_STEP_BYTES: usize = 64 * 1024;
 
 // --- Fan-out ------------------------------------------------------------------------------------
 
-/// Bytes of the live tail of one room and encoding.
+/// Maximum size of the live tail per room and encoding, in bytes.
 pub const TAIL_BYTES_MAX: usize = 256 * 1024;
-/// What each item in a tail or block takes beside its bytes: where it begins, and when it was made.
+/// Overhead per event in a tail or block, in bytes: its offset and its timestamp.
 pub const ITEM_PLACE_BYTES: usize = 16;
-/// Bytes of all tails and of all blocks read from disk together.
+/// Maximum total bytes of all tails and all blocks read from disk.
 pub const BLOCKS_BYTES_MAX: usize = 32 * 1024 * 1024;
-/// Subscriptions of one connection.
+/// Maximum subscriptions per connection.
 pub const SUBSCRIPTIONS_PER_CONNECTION_MAX: usize = 256;
 
 // --- The poll loop ------------------------------------------------------------------------------
 
-/// Events taken from one poll.
+/// Maximum events per poll call.
 pub const EVENTS_PER_TURN: usize = 1024;
-/// Bytes read from one connection in a turn; what is left waits on the ready list.
+/// Maximum bytes read from one connection per iteration. A connection with more data stays on the ready list.
 pub const READ_BYTES_PER_TURN: usize = 64 * 1024;
-/// Bytes read from one peer link in a turn: one full append and more.
+/// Maximum bytes read from one peer link per iteration: more than one full append.
 pub const PEER_READ_BYTES_PER_TURN: usize = 2 * 1024 * 1024;
-/// Bytes of items sent to one connection in a turn.
+/// Maximum bytes of room events sent to one connection per iteration.
 pub const SEND_BYTES_PER_TURN: usize = 256 * 1024;
-/// Bytes sent to all clients in a turn, after which heartbeats and other servers have theirs: some 30 ms. A burst of short messages for ten
-/// thousand readers is less.
+/// Maximum bytes sent to all clients per iteration (about 30 ms), before heartbeats and peers are served again. Exceeds
+/// a burst of short messages to ten thousand readers.
 pub const CLIENT_SEND_BYTES_PER_TURN: usize = 64 * 1024 * 1024;
-/// Connections of clients sent to in a turn: some 0.7 ms. A message to a thousand readers takes the system 10 ms, in which others' messages would wait
-/// unread, and then a whole turn more for their commit.
+/// Maximum client connections written to per iteration (about 0.7 ms). Sending a message to a thousand readers takes
+/// the kernel 10 ms, during which new messages would wait unread, and then another full iteration for their commit.
 pub const CLIENTS_SENT_TO_PER_TURN: usize = 64;
-/// Connections that wait to be accepted. All clients of a server that dies come to the others at once, and the system drops what finds no
-/// place; a client gives up after [`CLIENT_CONNECT_TIMEOUT`]. The kernel allows no more than `net.core.somaxconn`, which is 4096 too.
+/// Listen backlog. When a server fails, all its clients connect to the others at once. The kernel drops connections
+/// that do not fit, and a client gives up after [`CLIENT_CONNECT_TIMEOUT`]. The kernel caps this at
+/// `net.core.somaxconn`, which is also 4096.
 pub const ACCEPT_QUEUE: i32 = 4096;
-/// What a connection from another machine counts as, and how many may come at once from one network: as many as may be there, when another
-/// server has died.
+/// Rate-limit cost of a remote connection, followed by the burst per network. The burst equals the network's connection
+/// limit, so that all its clients can fail over at once.
 pub const CONNECT_TIME: Span = Span::from_ms(5);
 pub const CONNECTS_AHEAD: u64 = CONNECTIONS_PER_NETWORK_MAX as u64;
-/// Connections accepted in a turn.
+/// Maximum connections accepted per iteration.
 pub const ACCEPTS_PER_TURN: usize = 64;
-/// Connections accepted at the peer port in a turn: fewer than half of `HANDSHAKES_MAX`, so that one that is new can say hello before newer ones push it out.
+/// Maximum connections accepted on the peer port per iteration. Less than half of `HANDSHAKES_MAX`, so that a new
+/// connection can send its hello before newer ones evict it.
 pub const PEER_ACCEPTS_PER_TURN: usize = 12;
-/// Datagrams read in a turn.
+/// Maximum datagrams read per iteration.
 pub const DATAGRAMS_PER_TURN: usize = 256;
-/// Bytes that came from all clients together and can't be used yet: frames that aren't whole, or commands for which there is no room. While there
-/// are more, no more than `INPUT_BYTES_FEW` are read at once, and connections that hold up more than that are ended if these are many.
+/// Maximum buffered input across all clients, in bytes: incomplete frames, and commands blocked by backpressure. Above
+/// this, reads are limited to `INPUT_BYTES_FEW`, and connections that buffer more than that are closed if they hold a
+/// large share.
 pub const CLIENTS_INPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Bytes of an unfinished frame that any client may always have sent: as many as may connect cost 80 MiB.
+/// Bytes of an incomplete frame that every client may always have buffered. Costs 80 MiB at the connection limit.
 pub const INPUT_BYTES_FEW: usize = 4 * 1024;
-/// Bytes of answers waiting for one client; a client that lets more pile up isn't read from until it has taken them.
+/// Maximum bytes of responses queued for one client. Above this, the server stops reading from the client until it
+/// catches up.
 pub const OUTPUT_BYTES_MAX: usize = 512 * 1024;
-/// Bytes of answers waiting for all clients together. While there are more, `OUTPUT_BYTES_FEW` are enough for a client to be left unread, and it
-/// may ask one question a turn and have `COMMANDS_FEW` commands on their way: as many as may connect, of which none reads, cost some 320 MiB and an
-/// answer to each of these, not 10 GiB.
+/// Maximum bytes of responses queued across all clients. Above this, each client is limited to `OUTPUT_BYTES_FEW` of
+/// output, one query per iteration and `COMMANDS_FEW` commands in flight. If the maximum number of clients all stop
+/// reading, they then cost about 320 MiB plus one response each, instead of 10 GiB.
 pub const CLIENTS_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Bytes of answers that one client may always have waiting.
+/// Bytes of responses that every client may always have queued.
 pub const OUTPUT_BYTES_FEW: usize = 16 * 1024;
-/// Bytes of a client's answers or items that its TLS has taken and its socket has not: the longest record. They aren't counted with the others; as
-/// many clients as may connect, of which none reads, cost 320 MiB. `rustls` also holds what it can't decrypt yet: at most a record, and 64 KiB of a
-/// handshake until [`HELLO_TIMEOUT`].
+/// Maximum bytes of a client's output held by the TLS layer but not yet written to the socket: one maximum-size record.
+/// Not counted toward the other limits; costs 320 MiB if the maximum number of clients all stop reading. `rustls` also
+/// buffers input that it cannot decrypt yet: at most one record, and 64 KiB of a handshake until [`HELLO_TIMEOUT`].
 pub const TLS_HELD_BYTES_MAX: usize = 16 * 1024;
-/// Reads in a turn from clients whose TLS handshake isn't done. A handshake is two or three of them, and one costs the server 0.4 ms with an ECDSA
-/// key (P-256), 1.4 ms with an RSA key of 2048 bits, and 7 ms with one of 4096.
+/// Maximum reads per iteration from clients that are still in the TLS handshake. A handshake takes two or three reads
+/// and costs the server 0.4 ms with an ECDSA P-256 key, 1.4 ms with RSA-2048 and 7 ms with RSA-4096.
 pub const CLIENT_HANDSHAKE_READS_PER_TURN: usize = 8;
-/// A read from a client counts as so many bytes at least: what came may have been no data, but a part of TLS.
+/// Minimum bytes charged per client read, because a read may yield only TLS overhead and no data.
 pub const READ_BYTES_LEAST: usize = 1024;
-/// Commands that one client may always have on their way. The answer to each may tell a topic.
+/// Commands that every client may always have in flight. Each response may include a topic.
 pub const COMMANDS_FEW: usize = 16;
-/// The size of a client socket's buffers, in each direction; Linux doubles it for its own overhead. Buffers that the system sizes itself grow
-/// to 4 MiB and more. A thousand clients that read nothing then use up the memory for all sockets (`tcp_mem`, an eleventh of the machine's),
-/// and the links between the servers crawl. With this limit, 700 clients per GiB of the machine's memory may stop reading. A client still gets
-/// some 64 KiB a round trip at least.
+/// Send and receive buffer size of client sockets; Linux doubles it for overhead. Auto-tuned buffers grow to 4 MiB or
+/// more, so a thousand clients that stop reading would exhaust socket memory (`tcp_mem`, an eleventh of RAM) and slow
+/// the peer links to a crawl. With this limit, 700 clients per GiB of RAM can stop reading. A client still receives at
+/// least about 64 KiB per round trip.
 pub const CLIENT_SOCKET_BYTES: usize = 64 * 1024;
-/// Bytes of frames waiting for one peer; what doesn't fit is dropped, and the link is reset so that both sides know.
+/// Maximum bytes of frames queued for one peer. On overflow, frames are dropped and the link is reset so that both
+/// sides notice.
 pub const PEER_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Memory that an empty buffer of a link keeps, in bytes; there are two a link.
+/// Capacity that an empty link buffer retains, in bytes. Each link has two buffers.
 pub const LINK_BYTES_KEPT: u32 = 1024 * 1024;
-/// Bytes of a sealed record between servers, without its length: the most that the Noise protocol allows, for each costs a write. A link has
-/// only one beside what `PEER_OUTPUT_BYTES_MAX` counts.
+/// Maximum size of an encrypted record between servers, in bytes, excluding the length prefix. This is the Noise
+/// protocol's maximum, because each record costs a write. A link holds only one in addition to what
+/// `PEER_OUTPUT_BYTES_MAX` counts.
 pub const RECORD_BYTES_MAX: usize = 65_535;
-/// Connections of clients, if the descriptor limit allows.
+/// Maximum client connections, if the file descriptor limit allows.
 pub const CONNECTIONS_MAX: usize = 20_000;
-/// Where the descriptor limit allows less than so many, it is worth a warning.
+/// The server warns if the file descriptor limit allows fewer connections than this.
 pub const CONNECTIONS_FEW: usize = 256;
-/// Connections of clients from one address that isn't loopback.
+/// Maximum client connections per non-loopback address.
 pub const CONNECTIONS_PER_ADDRESS_MAX: usize = 1_000;
-/// The same from one IPv6 network of 64 bits: one machine may have all addresses in it, or many machines some.
+/// Maximum client connections per IPv6 /64 network, which may be a single machine or many.
 pub const CONNECTIONS_PER_NETWORK_MAX: usize = 5_000;
-/// Descriptors held back for servers, the log and what every process has open: clients never get them, so that a server that is full still
-/// links and writes.
+/// File descriptors reserved for peers, the log and process basics. Clients never get them, so a server at its
+/// connection limit can still replicate and write.
 pub const DESCRIPTORS_RESERVED: usize = 192;
-/// Of these, what isn't a link or a file of the two readers: standard streams, listeners, poll, wakers, signals, lock, the segments that
-/// are written and made, what the housekeeper writes, clients that are being turned away.
+/// The reserved descriptors not used by links or the two readers: standard streams, listeners, poll, wakers, signals,
+/// the lock file, the current and next segment, the maintenance worker's output, and clients being rejected.
 pub const DESCRIPTORS_FIXED: usize = 40;
-/// How long the log waits for a descriptor when there is none, before that counts as a disk that failed.
+/// How long the log waits for a free file descriptor before treating it as a disk failure.
 pub const DESCRIPTORS_PATIENCE: Span = Span::from_ms(10_000);
-/// The rest between two tries.
+/// Delay between attempts to get a file descriptor.
 pub const DESCRIPTORS_RETRY: Span = Span::from_ms(20);
-/// Bytes of the first frame of a client, without its length: a hello and a long name of a program.
+/// Maximum size of a client's first frame, in bytes, excluding the length prefix: a hello with a long user agent.
 pub const HELLO_BYTES_MAX: usize = 1024;
-/// Bytes of the head of an HTTP request, and the headers in it: what browsers with many cookies send.
+/// Maximum size of an HTTP request head, in bytes, followed by the maximum number of headers. Fits browsers with many
+/// cookies.
 pub const HTTP_HEAD_BYTES_MAX: usize = 16 * 1024;
 pub const HTTP_HEADERS_MAX: usize = 64;
-/// Bytes of the body of an HTTP request: what an alert manager sends of a thousand alerts. Until it is whole it waits with the other input of
-/// clients, below `CLIENTS_INPUT_BYTES_MAX`.
+/// Maximum size of an HTTP request body, in bytes. Fits an Alertmanager payload with a thousand alerts. An incomplete
+/// body counts toward `CLIENTS_INPUT_BYTES_MAX`.
 pub const HTTP_BODY_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// Pieces of a chunked body, at 16 bytes each beside their own, and bytes of the line in front of one.
+/// Maximum chunks in a chunked body (16 bytes of overhead each), followed by the maximum length of a chunk-size line.
 pub const HTTP_CHUNKS_MAX: usize = 4096;
 pub const HTTP_CHUNK_HEAD_BYTES_MAX: usize = 1024;
-/// Bytes of a frame from a client of a WebSocket.
+/// Maximum size of a frame from a WebSocket client, in bytes.
 pub const WEBSOCKET_FRAME_BYTES_MAX: usize = 64 * 1024;
-/// How long a connection over HTTP may be idle, and how long the rest of a request may take. Longer than most programs keep an idle connection.
+/// Idle timeout of an HTTP connection, and the time allowed for the rest of a request. Longer than most clients keep
+/// idle connections.
 pub const HTTP_TIMEOUT: Span = Span::from_ms(75_000);
-/// How often connections that follow rooms over HTTP are looked after: a room that was missing is found so soon.
+/// Timer interval for HTTP subscriptions. A subscribed room that did not exist is found within this time of its
+/// creation.
 pub const PULSE: Span = Span::from_ms(5_000);
-/// Rooms that one HTTP request may follow.
+/// Maximum rooms per HTTP subscription.
 pub const HTTP_ROOMS_MAX: usize = 64;
 const _: () = assert!(HTTP_ROOMS_MAX <= SUBSCRIPTIONS_PER_CONNECTION_MAX);
-/// How long a message that came over HTTP may wait to be on the disks of a majority. Longer than a fail-over, shorter than the time-outs of those
-/// that send alerts.
+/// How long a message posted over HTTP may wait to be committed. Longer than a failover, shorter than the timeouts of
+/// alert senders.
 pub const AGENT_PATIENCE: Span = Span::from_ms(8_000);
-/// Agents of a server: one for each account that posts over HTTP, and some of the server's own. An idle one makes room for another.
+/// Maximum proxy sessions per server: one per account that posts over HTTP, plus a few for the server itself. Idle ones
+/// are evicted.
 pub const AGENTS_MAX: usize = 256;
-/// Rooms whose names a server's agent remembers.
+/// Maximum room names cached per proxy session.
 pub const AGENT_ROOMS_MAX: usize = 1024;
-/// A connection that has not finished its hello by then is closed.
+/// A connection that has not completed its hello within this time is closed.
 pub const HELLO_TIMEOUT: Span = Span::from_ms(5_000);
-/// How long a listener rests when the system has no descriptor left.
+/// How long a listener pauses when the system is out of file descriptors.
 pub const ACCEPT_REST: Span = Span::from_ms(100);
-/// How long an orderly stop may take: less than the 5 s that are promised.
+/// Time limit for a graceful shutdown. Below the documented 5 s.
 pub const STOP_TIMEOUT: Span = Span::from_ms(4_000);
-/// Of that, how long it waits for clients that take nothing: a round trip or two. One that was halted would use up all of it.
+/// How long shutdown waits for clients that are not reading: a round trip or two. A suspended client would otherwise
+/// use up the whole time limit.
 pub const STOP_PATIENCE: Span = Span::from_ms(300);
-/// How long a server without a leader waits before it tells its clients that there is no quorum.
+/// How long a server is without a leader before it tells its clients that there is no quorum.
 pub const NO_QUORUM_NOTICE: Span = Span::from_ms(1_000);
-/// Frames taken from one client in a turn: one full window of commands.
+/// Maximum frames processed per client and iteration: one full window of commands.
 pub const FRAMES_PER_TURN: usize = 1024;
-/// People named when somebody asks who is in a room: with the longest names they fill half a frame.
+/// Maximum users in a `who` response. With the longest names, they fill half a frame.
 pub const WHO_USERS_MAX: usize = CLIENT_FRAME_BYTES_MAX / (2 * NAME_BYTES_MAX);
-/// For how many other questions such a list counts in what is taken in a turn.
+/// Number of queries that a `who` request counts as in the iteration budget.
 pub const WHO_QUESTIONS: usize = QUESTIONS_PER_TURN;
-/// Requests other than commands taken from one client in a turn: each may have an answer as large as a frame.
+/// Maximum queries (requests other than commands) per client and iteration. Each response can be as large as a frame.
 pub const QUESTIONS_PER_TURN: usize = 8;
-/// Requests other than commands taken from all clients in a turn: a fraction of a millisecond, so that a crowd that asks without end doesn't
-/// hold up what others say. Those that are left go first in the next.
+/// Maximum queries across all clients per iteration (a fraction of a millisecond), so that a flood of queries does not
+/// delay messages. Deferred clients go first in the next iteration.
 pub const CLIENT_QUESTIONS_PER_TURN: usize = 64;
-/// Frames taken from all clients in a turn: some tens of milliseconds of work, so that heartbeats are never late for them.
+/// Maximum frames across all clients per iteration (tens of milliseconds of work), so that they never delay heartbeats.
 pub const CLIENT_FRAMES_PER_TURN: usize = 16_384;
-/// Connections at the peer port whose handshake isn't done; one more pushes out the oldest that has not said hello. Each costs a descriptor and `HANDSHAKE_BYTES_MAX`.
+/// Maximum incomplete handshakes on the peer port. A new connection evicts the oldest that has not sent its hello. Each
+/// costs a file descriptor and `HANDSHAKE_BYTES_MAX`.
 pub const HANDSHAKES_MAX: usize = 32;
-/// Bytes of a frame of the handshake between servers.
+/// Maximum size of a peer handshake frame, in bytes.
 pub const HANDSHAKE_BYTES_MAX: usize = 4096;
-/// A server that can't be reached is dialled at least so often.
+/// Maximum delay between attempts to connect to an unreachable peer.
 pub const DIAL_REST_MAX: Span = Span::from_ms(1_000);
-/// A connection that was told why it ends has so long to take it.
+/// How long a client has to read the final error before its connection is closed.
 pub const LINGER_TIMEOUT: Span = Span::from_ms(2_000);
-/// How long a server gathers who comes and goes before it tells the others again. The first is told at once.
+/// How long a server batches presence changes before it notifies its peers again. The first change is sent immediately.
 pub const PRESENCE_REST: Span = Span::from_ms(50);
-/// How far a server remembers who led. It is kept in memory.
+/// Time span of the leadership history, which is held in memory.
 pub const PAST_TIME: Span = Span::from_ms(15 * 60_000);
-/// How often it measures what it does: what is remembered fills a small picture.
+/// Sampling interval of the cluster history. Yields enough points for a sparkline.
 pub const PAST_SAMPLE: Span = Span::from_ms(10_000);
-/// Events that it remembers, however old: some 100 bytes each.
+/// Maximum cluster events retained, regardless of age, at about 100 bytes each.
 pub const PAST_EVENTS_MAX: usize = 64;
-/// Changes of what servers do: some 30 bytes each, and all in one answer.
+/// Maximum server state changes retained, at about 30 bytes each. All are sent in one response.
 pub const PAST_CHANGES_MAX: usize = 1024;
-/// A leader that was chosen by a person stays for so long, though another may be higher on the ring.
+/// How long a manually chosen leader keeps leadership even if another server has a higher ring position.
 pub const CHOSEN_FOR: Span = Span::from_ms(60_000);
-/// After another leader began, nobody can have the lead handed over for so long: each time there is a pause of some milliseconds.
+/// Cooldown after a leader change before a manual transfer is allowed. Each transfer pauses writes for a few
+/// milliseconds.
 pub const HAND_OVER_REST: Span = Span::from_ms(5_000);
-/// The same complaint is logged at most this often.
+/// Minimum interval between repeats of the same warning.
 pub const COMPLAINT_INTERVAL: Span = Span::from_ms(60_000);
-/// Turns of the poll loop are counted by their lengths for so long, and for as long again after that.
+/// Window for iteration duration statistics. Each sample also remains counted during the following window.
 pub const TURNS_COUNTED_FOR: Span = Span::from_ms(60_000);
-/// A turn that begins so much later than its deadline was held up: what waits is read before anybody is suspected.
+/// An iteration that starts this long after its deadline counts as stalled. Pending input is then read before any peer
+/// is suspected.
 pub const LATE_WAKE: Span = Span::from_ms(20);
-/// Rounds of reading after a late wake: 16 full rounds are more than socket buffers hold.
+/// Read rounds after a late wakeup. 16 full rounds exceed what socket buffers hold.
 pub const CATCH_UP_ROUNDS: usize = 16;
-/// Log lines waiting for the log file; beyond it they are counted and dropped.
+/// Maximum log lines queued for the log file. Further lines are counted and dropped.
 pub const LOG_LINES_MAX: usize = 8192;
 
 // --- Clients ------------------------------------------------------------------------------------
 
-/// Servers that a client keeps in mind: what is given and what it learns.
+/// Maximum servers that a client tracks, both configured and discovered.
 pub const CLIENT_SERVERS_MAX: usize = 32;
-/// Commands that wait unsent in a client's outbox, behind those that are on the way; beyond it the program must wait.
+/// Maximum unsent commands in a client's outbox, excluding those in flight. Beyond this, the application must wait.
 pub const CLIENT_WAITING_MAX: usize = 1024;
-/// Bytes of texts in a client's outbox beyond which the program must wait.
+/// Maximum bytes of text in a client's outbox. Beyond this, the application must wait.
 pub const CLIENT_WAITING_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Bytes of texts that a client sends ahead of the acknowledgements (one command always goes).
+/// Maximum unacknowledged bytes of text that a client has in flight. One command is always allowed.
 pub const CLIENT_INFLIGHT_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// Questions of a client without an answer yet; the next is refused.
+/// Maximum outstanding queries per client. Further queries are rejected.
 pub const CLIENT_QUESTIONS_MAX: usize = 64;
-/// Events waiting for a client's program; beyond it the connection isn't read, and the server reads on from its log later.
+/// Maximum events queued for the application. Beyond this, the client stops reading, and the server later resumes from
+/// its log.
 pub const CLIENT_EVENTS_MAX: usize = 4096;
-/// Calls of a program waiting for its client's thread.
+/// Maximum application calls queued for the client thread.
 pub const CLIENT_CALLS_MAX: usize = 64;
-/// Bytes that a client reads from its connection in a turn.
+/// Maximum bytes that a client reads from its connection per iteration.
 pub const CLIENT_READ_BYTES_PER_TURN: usize = 256 * 1024;
-/// A connection that isn't made by then is given up for the next server. Longer than any round trip on earth.
+/// Connect timeout, after which the client tries the next server. Longer than any terrestrial round trip.
 pub const CLIENT_CONNECT_TIMEOUT: Span = Span::from_ms(1_000);
-/// A server that hasn't answered the hello by then is given up for the next one.
+/// Timeout for the response to the hello, after which the client tries the next server.
 pub const CLIENT_HELLO_TIMEOUT: Span = Span::from_ms(1_000);
-/// The longest rest after the first round of attempts that failed; doubles with each round.
+/// Maximum backoff after the first failed round of connection attempts. Doubles with each round.
 pub const CLIENT_BACKOFF_MIN: Span = Span::from_ms(50);
-/// The longest rest after any round of attempts.
+/// Upper bound for the backoff between rounds of connection attempts.
 pub const CLIENT_BACKOFF_MAX: Span = Span::from_ms(1_000);
-/// A connection that was silent for so long, although an answer is due, is pinged. A server answers a ping at once, even one that waits for
-/// its disk or for a leader.
+/// The client pings a server that has been silent this long while a response is due. A server responds to pings
+/// immediately, even while it waits for its disk or for a leader.
 pub const CLIENT_SILENCE: Span = Span::from_ms(500);
-/// The same while more than `CLIENT_LARGE_BYTES` are on the way to the server: a ping comes behind them.
+/// Replaces that threshold while more than `CLIENT_LARGE_BYTES` are in flight, because a ping would queue behind them.
 pub const CLIENT_SILENCE_LARGE: Span = Span::from_ms(1_500);
-/// Bytes of texts on the way that take a slow line longer than a ping should wait.
+/// Bytes of text in flight that take longer on a slow link than a ping should wait.
 pub const CLIENT_LARGE_BYTES: usize = 32 * 1024;
-/// The slowest line on which texts of any length get through, in bytes a second: a text has as long as it takes there before the
-/// silence of its server counts. A server that hangs is noticed so much later, by whoever has just sent it a long one.
+/// Slowest supported link, in bytes per second. The server's silence only counts after the time that a message needs at
+/// this rate, so a client that has just sent a long message detects a hung server that much later.
 pub const CLIENT_LINE_BYTES_PER_S: u64 = 8 * 1024;
-/// A connection that only follows is pinged when it was silent for so long.
+/// Idle time after which a connection that only has subscriptions is pinged.
 pub const CLIENT_IDLE_PING: Span = Span::from_ms(2_000);
-/// A server that doesn't answer a ping by then hangs: the next one is tried.
+/// A server that does not respond to a ping within this time counts as hung, and the client tries the next one.
 pub const CLIENT_PONG_TIMEOUT: Span = Span::from_ms(1_000);
-/// How long a client stays with a server without a quorum before it asks the others again: longer than that server takes
-/// to answer that it can't know, or the client would always leave before the answer.
+/// How long a client stays with a server that has no quorum before trying the others. Must exceed that server's read
+/// timeout, or the client would always leave before the response.
 pub const CLIENT_QUORUM_RETRY: Span = Span::from_ms(2_000);
-/// How long a client gathers what its user has seen before it tells.
+/// How long a client batches read markers before sending them.
 pub const CLIENT_SEEN_REST: Span = Span::from_ms(1_000);
-/// Rest before a question, subscription or opening that a server had no room for is tried again.
+/// Delay before retrying a query, subscription or session open that the server rejected as busy.
 pub const CLIENT_BUSY_REST: Span = Span::from_ms(200);
-/// The shortest rest between two repetitions that servers ask for without an acknowledgement in between; doubles up to
-/// `CLIENT_BACKOFF_MAX`. The first is free.
+/// Minimum delay between server-requested resends with no acknowledgment in between. Doubles up to
+/// `CLIENT_BACKOFF_MAX`. The first resend is immediate.
 pub const CLIENT_RESEND_REST: Span = Span::from_ms(20);
-/// Commands without any acknowledgement for so long are sent again on the same connection: a server on the way may have
-/// lost them with its own link. Harmless, since a repetition is recognised.
+/// Commands unacknowledged for this long are resent on the same connection, because a forwarding server may have lost
+/// them with its own link. This is safe because duplicates are detected.
 pub const CLIENT_RESEND_AFTER: Span = Span::from_ms(2_500);
-/// How long closing a session may take before the client ends without.
+/// How long a client waits for its session to close before exiting anyway.
 pub const CLIENT_CLOSE_TIMEOUT: Span = Span::from_ms(2_000);
-/// Lines of standard input read ahead of what can be sent.
+/// Maximum lines of standard input read ahead of sending.
 pub const CLIENT_LINES_AHEAD_MAX: usize = 256;
-/// Lines that the chat holds for a room that it is still joining. When it is there, all go on at once.
+/// Maximum lines that the interactive client buffers for a room that it is still joining. All are sent at once after
+/// the join.
 pub const CLIENT_HELD_TEXTS_MAX: usize = CLIENT_CALLS_MAX;
-/// Lines that the chat keeps as its history.
+/// Maximum lines in the interactive client's input history.
 pub const CLIENT_HISTORY_LINES_MAX: usize = 1000;
 
 const _: () = assert!(APPEND_BYTES_MAX + PAYLOAD_BYTES_MAX + 65_536 <= PEER_FRAME_BYTES_MAX);

@@ -1,88 +1,97 @@
-//! Limits of accounts, of who belongs to a room, and of what is remembered of people.
+//! Limits for accounts, room membership and per-user state.
 
 use super::{AGENT_PATIENCE, NAME_BYTES_MAX, ROOMS_MAX, SESSIONS_MAX};
 use crate::tick::Span;
 
-/// Accounts of a cluster, at some 300 bytes each.
+/// Maximum accounts per cluster, at about 300 bytes each.
 pub const ACCOUNTS_MAX: usize = 50_000;
-/// Keys that speak for one account: machines, browsers and scripts.
+/// Maximum keys per account, across machines, browsers and scripts.
 pub const KEYS_PER_ACCOUNT_MAX: usize = 64;
-/// Rooms to which a key can be bound.
+/// Maximum rooms in a token's scope.
 pub const ROOMS_PER_KEY_MAX: usize = 16;
-/// Invitations that wait for somebody.
+/// Maximum outstanding invitations.
 pub const INVITATIONS_MAX: usize = 4096;
-/// Sessions of one remote user: an account, a cluster token, or the guests of a network. Idle ones count until they expire.
+/// Maximum sessions per remote user (an account, a cluster token, or all guests of a network). Idle sessions count
+/// until they expire.
 pub const SESSIONS_PER_ORIGIN_MAX: u32 = 5_000;
-/// Rooms that one remote user has created and that still exist.
+/// Maximum existing rooms created by one remote user.
 pub const ROOMS_PER_ORIGIN_MAX: u32 = 4_096;
 const _: () =
     assert!(SESSIONS_PER_ORIGIN_MAX as usize * 10 < SESSIONS_MAX && ROOMS_PER_ORIGIN_MAX as usize * 10 < ROOMS_MAX);
-/// People of a room who are something there: members, moderators, or banned.
+/// Maximum users with a role in one room, including banned users.
 pub const PEOPLE_PER_ROOM_MAX: usize = 4096;
-/// People who talk among themselves, all of them. Each knows the others by name, which the room's name tells.
+/// Maximum participants in a direct message, including its creator. The room name lists them all.
 pub const DIRECT_PEOPLE_MAX: usize = 8;
-/// Bytes of the name of such a room.
+/// Maximum length of a direct message's room name, in bytes.
 pub const DIRECT_NAME_BYTES_MAX: usize = DIRECT_PEOPLE_MAX * (NAME_BYTES_MAX + 3);
-/// For how long the author of a message may change it.
+/// How long the author of a message can edit or delete it.
 pub const AMEND_WITHIN: Span = Span::from_ms(3_600_000);
-/// The most recent messages of an account that it can edit or delete. Below feature level 6, of all accounts together.
+/// Number of an account's most recent messages that it can edit or delete. Below feature level 6, all accounts share
+/// this limit.
 pub const RECENT_MAX: usize = 16_384;
-/// Messages that were deleted, at some 250 bytes each: they aren't shown, wherever they are still in the log.
+/// Maximum tracked deletions, at about 250 bytes each. They hide deleted messages that are still in the log.
 pub const DELETED_MAX: usize = 262_144;
-/// Edited messages whose earlier texts a search leaves out, at some 250 bytes each. Beyond it, some are found by all their texts.
+/// Maximum edited messages whose earlier versions are excluded from search, at about 250 bytes each. Beyond this limit,
+/// some messages also match on their earlier versions.
 pub const EDITED_MAX: usize = 65_536;
-/// Bytes of the sign with which a message is marked: the longest family of people is shorter.
+/// Maximum length of a reaction, in bytes. Fits the longest family emoji.
 pub const REACTION_BYTES_MAX: usize = 32;
-/// Outcomes that are kept for all sessions together, at 40 bytes each. Beyond it, a session with more than [`OUTCOMES_FEW`] must acknowledge
-/// some before it goes on.
+/// Maximum outcomes retained across all sessions, at 40 bytes each. Beyond this limit, a session with more than
+/// [`OUTCOMES_FEW`] must acknowledge some before it can continue.
 pub const OUTCOMES_MAX: usize = 524_288;
 pub const OUTCOMES_FEW: usize = 16;
-/// Rooms in which somebody has read, for all people together, at some 80 bytes each.
+/// Maximum read markers (one per user and room) across all users, at about 80 bytes each.
 pub const MARKS_MAX: usize = 262_144;
-/// Messages that name somebody and are remembered for them.
+/// Maximum mentions tracked for a user.
 pub const MENTIONS_MAX: usize = 64;
-/// Marks of people in one command, and in one row of the state's image.
+/// Maximum read markers per command and per snapshot row.
 pub const MARKS_PER_COMMAND: usize = 1024;
-/// Between two commands with what the people at a server have read: a thousand readers of a message cost one.
+/// Interval at which a server batches its users' read markers into a command, so that a thousand readers of a message
+/// cost one command.
 pub const MARKS_INTERVAL: Span = Span::from_ms(2_000);
-/// The same when somebody goes.
+/// Shorter batching delay that applies when a user disconnects.
 pub const MARKS_SOON: Span = Span::from_ms(50);
-/// Messages of which rooms are reminded.
+/// Maximum messages with an active reminder.
 pub const REMINDERS_MAX: usize = 1024;
-/// The last repetitions by which a reminder can be taken, beside its message.
+/// Number of a reminder's most recent repetitions through which it can be taken, in addition to the original message.
 pub const REMINDER_REPEATS_MAX: usize = 64;
-/// How often a room can be reminded of the same.
+/// Minimum and maximum reminder interval.
 pub const REMINDER_EVERY: (Span, Span) = (Span::from_ms(60_000), Span::from_ms(24 * 3_600_000));
-/// Bytes of what a reminder repeats.
+/// Maximum length of the text that a reminder repeats, in bytes.
 pub const REMINDER_BYTES_MAX: usize = 512;
-/// Networks from which nobody may connect: each is looked at for every connection.
+/// Maximum banned networks. Every connection is checked against each of them.
 pub const BANS_MAX: usize = 1024;
-/// Accounts in one answer.
+/// Maximum accounts per response.
 pub const ACCOUNTS_PER_PAGE: usize = 256;
-/// What a try of a password counts as, and the burst that is allowed: of one name from one network ten at once, and then one in six seconds. Each server allows its share, so that it makes no difference how many are tried.
+/// Rate limit for login attempts: the cost of one attempt, followed by the burst allowance. Per username and network,
+/// this allows ten attempts at once and then one every six seconds. Each server enforces its share, so trying several
+/// servers gains nothing.
 pub const LOGIN_TRY_TIME: Span = Span::from_ms(6_000);
 pub const LOGIN_TRIES_AHEAD: Span = Span::from_ms(54_000);
-/// So many times as many tries of one name from all networks, and from one network of all names: enough for an office, and to hold up nobody
-/// else.
+/// Multiplier for the login rate limits per username (across networks) and per network (across usernames). Large enough
+/// for an office, and for one client not to lock out the others.
 pub const LOGIN_TRIES_SHARED: u64 = 20;
-/// For how long, in log age, it is remembered what a change of accounts came to, and of how many at most: longer than clients and servers repeat it.
+/// How long (in log age) the results of account changes are retained, followed by their maximum number. Exceeds the
+/// time for which clients and servers retry.
 pub const CHANGE_REMEMBERED: Span = Span::from_ms(120_000);
 pub const CHANGES_REMEMBERED_MAX: usize = 4096;
 const _: () = assert!(CHANGE_REMEMBERED.0 > 2 * AGENT_PATIENCE.0);
-/// What a change of accounts counts as, and the burst that is allowed to one person: each costs a look at every session and connection.
+/// Rate limit for account changes per user: the cost of one change, followed by the burst allowance. Each change scans
+/// all sessions and connections.
 pub const ACCOUNT_CHANGE_TIME: Span = Span::from_ms(1_000);
 pub const ACCOUNT_CHANGES_AHEAD: Span = Span::from_ms(100_000);
-/// The same of an account that somebody makes from another machine: nobody fills the table of accounts alone.
+/// Rate-limit cost of registering an account from a remote machine, so that one client cannot fill the account table.
 pub const REGISTER_TIME: Span = Span::from_ms(10_000);
-/// Passwords that wait to be hashed. Each takes some 40 ms and 34 MiB, one at a time.
+/// Maximum passwords queued for hashing. They are hashed one at a time, at about 40 ms and 34 MiB each.
 pub const HASHES_MAX: usize = 64;
-/// Changes of accounts that wait to be applied, for all clients of a server.
+/// Maximum account changes waiting to be applied, across all clients of a server.
 pub const ACCOUNT_CHANGES_MAX: usize = 1024;
-/// Bytes of the hash of a password in its text form.
+/// Maximum length of an encoded password hash, in bytes.
 pub const PASSWORD_HASH_BYTES_MAX: usize = 256;
-/// Bytes of the label of a key.
+/// Maximum length of a key label, in bytes.
 pub const KEY_LABEL_BYTES_MAX: usize = 64;
-/// Bytes of a password. The shortest that people can remember and that takes long to guess; the longest that a hash is made of.
+/// Minimum and maximum password length, in bytes. The minimum is memorable but slow to guess; the maximum bounds the
+/// hash input.
 pub const PASSWORD_BYTES: (usize, usize) = (8, 256);
 
 /// The last quarter of a shared table is reserved for users who hold less than 1/64 of it. One user can therefore run a
@@ -93,27 +102,28 @@ pub(crate) const SHARE_DIVISOR: usize = 64;
 pub(crate) const NETWORK_DIVISOR: usize = 2;
 /// Keys of an account that its tokens cannot fill, so that a leaked token does not lock out the password.
 pub(crate) const KEYS_RESERVED: usize = 8;
-/// Revoked keys that are told apart from the keys of guests, at some 200 bytes each.
+/// Maximum revoked keys that are tracked to distinguish them from guest keys, at about 200 bytes each.
 pub(crate) const REVOKED_KEYS_MAX: usize = 16_384;
-/// Former names of public rooms, at some 300 bytes each.
+/// Maximum tracked former names of public rooms, at about 300 bytes each.
 pub(crate) const VACATED_NAMES_MAX: usize = 16_384;
 /// Unopened invitations that may precede other rooms in an account's list, of which a client gets one page.
 pub(crate) const INVITATIONS_LISTED_FIRST: usize = 32;
 /// Entries of each table that retention frees per log entry, so that a large trim does not stall the event loop.
 pub(crate) const PRUNED_PER_ENTRY: usize = 256;
-/// Editable messages of all accounts together, at 40 bytes each.
+/// Maximum editable messages across all accounts, at 40 bytes each.
 pub(crate) const EDITABLE_MAX: usize = 262_144;
-/// Former names of private rooms, counted per member, at some 300 bytes each.
+/// Maximum tracked former names of private rooms, counted per member, at about 300 bytes each.
 pub(crate) const FORMER_NAMES_MAX: usize = 131_072;
-/// User names whose last author is known, at some 300 bytes each. Exceeds the number of accounts.
+/// Maximum usernames whose last author is tracked, at about 300 bytes each. Exceeds the number of accounts.
 pub(crate) const AUTHOR_NAMES_MAX: usize = 65_536;
-/// Messages with a replacement key whose author is known, at some 400 bytes each.
+/// Maximum messages with a replacement key whose author is tracked, at about 400 bytes each.
 pub(crate) const VERSIONS_MAX: usize = 32_768;
 /// Tracked versions per replacement key, so that a progress bar does not evict its author's other keys.
 pub(crate) const VERSIONS_PER_KEY: usize = 16;
-/// Tracked versions that one deletion follows. Only a chain in which each names the id of the previous gets this long.
+/// Maximum tracked versions that one deletion follows. Only a chain in which each version refers to the previous one by
+/// ID gets this long.
 pub(crate) const LINKED_VERSIONS_MAX: usize = 256;
-/// Records of feature level 6 in one checkpoint row. The largest is a token with all its rooms.
+/// Maximum feature level 6 records per snapshot row. The largest record is a token with all its rooms.
 pub(crate) const IMAGE_RECORDS_MAX: usize = 48;
 const _: () = assert!(
     IMAGE_RECORDS_MAX * (ROOMS_PER_KEY_MAX * (super::ROOM_NAME_BYTES_MAX + 2) + 64) < super::IMAGE_ROW_BYTES_MAX
