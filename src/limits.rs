@@ -2,11 +2,13 @@
 //! here.
 
 mod access;
+mod client;
 mod people;
 mod requests;
 
 use crate::tick::Span;
 pub(crate) use access::*;
+pub use client::*;
 pub use people::*;
 pub(crate) use requests::*;
 
@@ -536,70 +538,6 @@ pub const LATE_WAKE: Span = Span::from_ms(20);
 pub const CATCH_UP_ROUNDS: usize = 16;
 /// Maximum log lines queued for the log file. Further lines are counted and dropped.
 pub const LOG_LINES_MAX: usize = 8192;
-
-// --- Clients ------------------------------------------------------------------------------------
-
-/// Maximum servers that a client tracks, both configured and discovered.
-pub const CLIENT_SERVERS_MAX: usize = 32;
-/// Maximum unsent commands in a client's outbox, excluding those in flight. Beyond this, the application must wait.
-pub const CLIENT_WAITING_MAX: usize = 1024;
-/// Maximum bytes of text in a client's outbox. Beyond this, the application must wait.
-pub const CLIENT_WAITING_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Maximum unacknowledged bytes of text that a client has in flight. One command is always allowed.
-pub const CLIENT_INFLIGHT_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// Maximum outstanding queries per client. Further queries are rejected.
-pub const CLIENT_QUESTIONS_MAX: usize = 64;
-/// Maximum events queued for the application. Beyond this, the client stops reading, and the server later resumes from
-/// its log.
-pub const CLIENT_EVENTS_MAX: usize = 4096;
-/// Maximum application calls queued for the client thread.
-pub const CLIENT_CALLS_MAX: usize = 64;
-/// Maximum bytes that a client reads from its connection per iteration.
-pub const CLIENT_READ_BYTES_PER_TURN: usize = 256 * 1024;
-/// Connect timeout, after which the client tries the next server. Longer than any terrestrial round trip.
-pub const CLIENT_CONNECT_TIMEOUT: Span = Span::from_ms(1_000);
-/// Timeout for the response to the hello, after which the client tries the next server.
-pub const CLIENT_HELLO_TIMEOUT: Span = Span::from_ms(1_000);
-/// Maximum backoff after the first failed round of connection attempts. Doubles with each round.
-pub const CLIENT_BACKOFF_MIN: Span = Span::from_ms(50);
-/// Upper bound for the backoff between rounds of connection attempts.
-pub const CLIENT_BACKOFF_MAX: Span = Span::from_ms(1_000);
-/// The client pings a server that has been silent this long while a response is due. A server responds to pings
-/// immediately, even while it waits for its disk or for a leader.
-pub const CLIENT_SILENCE: Span = Span::from_ms(500);
-/// Replaces that threshold while more than `CLIENT_LARGE_BYTES` are in flight, because a ping would queue behind them.
-pub const CLIENT_SILENCE_LARGE: Span = Span::from_ms(1_500);
-/// Bytes of text in flight that take longer on a slow link than a ping should wait.
-pub const CLIENT_LARGE_BYTES: usize = 32 * 1024;
-/// Slowest supported link, in bytes per second. The server's silence only counts after the time that a message needs at
-/// this rate, so a client that has just sent a long message detects a hung server that much later.
-pub const CLIENT_LINE_BYTES_PER_S: u64 = 8 * 1024;
-/// Idle time after which a connection that only has subscriptions is pinged.
-pub const CLIENT_IDLE_PING: Span = Span::from_ms(2_000);
-/// A server that does not respond to a ping within this time counts as hung, and the client tries the next one.
-pub const CLIENT_PONG_TIMEOUT: Span = Span::from_ms(1_000);
-/// How long a client stays with a server that has no quorum before trying the others. Must exceed that server's read
-/// timeout, or the client would always leave before the response.
-pub const CLIENT_QUORUM_RETRY: Span = Span::from_ms(2_000);
-/// How long a client batches read markers before sending them.
-pub const CLIENT_SEEN_REST: Span = Span::from_ms(1_000);
-/// Delay before retrying a query, subscription or session open that the server rejected as busy.
-pub const CLIENT_BUSY_REST: Span = Span::from_ms(200);
-/// Minimum delay between server-requested resends with no acknowledgment in between. Doubles up to
-/// `CLIENT_BACKOFF_MAX`. The first resend is immediate.
-pub const CLIENT_RESEND_REST: Span = Span::from_ms(20);
-/// Commands unacknowledged for this long are resent on the same connection, because a forwarding server may have lost
-/// them with its own link. This is safe because duplicates are detected.
-pub const CLIENT_RESEND_AFTER: Span = Span::from_ms(2_500);
-/// How long a client waits for its session to close before exiting anyway.
-pub const CLIENT_CLOSE_TIMEOUT: Span = Span::from_ms(2_000);
-/// Maximum lines of standard input read ahead of sending.
-pub const CLIENT_LINES_AHEAD_MAX: usize = 256;
-/// Maximum lines that the interactive client buffers for a room that it is still joining. All are sent at once after
-/// the join.
-pub const CLIENT_HELD_TEXTS_MAX: usize = CLIENT_CALLS_MAX;
-/// Maximum lines in the interactive client's input history.
-pub const CLIENT_HISTORY_LINES_MAX: usize = 1000;
 
 const _: () = assert!(APPEND_BYTES_MAX + PAYLOAD_BYTES_MAX + 65_536 <= PEER_FRAME_BYTES_MAX);
 const _: () = assert!(FETCH_BYTES_MAX + PAYLOAD_BYTES_MAX + 65_536 <= PEER_FRAME_BYTES_MAX);
