@@ -1,6 +1,6 @@
-//! Pure: the doors through which clients come. A door turns bytes into [`Ask`]s and acts, and [`Answer`]s and items into bytes; it knows no
-//! rule of the chat. A new door is a folder here, and a variant of [`Conversation`] and, if its clients read rooms, of [`Codec`]. Calls
-//! `talk`, `wire`, what the agent takes, and the ground floor.
+//! Client-facing protocols, without I/O. A protocol decodes bytes into [`Ask`]s and operations, and encodes [`Answer`]s
+//! and room events. It contains no chat logic. To add one, add a directory here, a variant of [`Conversation`] and, if
+//! its clients read rooms, a variant of [`Codec`].
 
 pub mod native;
 pub mod web;
@@ -12,29 +12,30 @@ use crate::limits;
 use crate::talk::{Answer, Ask, Item, Numbered};
 use crate::types::Span;
 
-/// How the items of a room are written for a kind of clients: once for all readers with the same codec.
+/// The encoding of room events for one kind of client. Each event is encoded once for all readers with the same codec.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Codec {
-    /// Frames of this version.
+    /// Native frames of the given protocol version.
     Native(u16),
     Web(web::Form),
-    /// JSON for pages.
+    /// JSON for the web UI's WebSocket protocol.
     Page,
 }
 
 impl Codec {
-    /// The first in the order of the type.
+    /// The smallest value in the `Ord` order.
     pub const FIRST: Codec = Codec::Native(0);
-    /// The last.
+    /// The largest value in the `Ord` order.
     pub const LAST: Codec = Codec::Page;
 
-    /// Whether a reader of several rooms knows its place in all of them by one id, so that what was made first must come first.
+    /// Returns true if a reader of several rooms uses one cursor for all of them, so events must be merged in creation
+    /// order.
     #[must_use]
     pub fn is_merged(self) -> bool {
         matches!(self, Codec::Web(_))
     }
 
-    /// Appends an item; nothing, if clients of this kind aren't shown it. `room` is the name of its room.
+    /// Appends an event, unless this kind of client does not receive it. `room` is the name of its room.
     pub fn item(self, room: &str, item: &Item<'_>, out: &mut Vec<u8>) {
         match self {
             Codec::Native(version) => native::encode_item(version, item, out),
@@ -43,56 +44,56 @@ impl Codec {
         }
     }
 
-    /// Appends an answer that belongs between the items: what a reader has missed.
+    /// Appends a response that is ordered with the events, such as a gap.
     pub fn answer(self, answer: &Answer, out: &mut Vec<u8>) {
         match self {
             Codec::Native(version) => native::encode_answer(version, answer, out),
-            // Their readers know no gaps.
+            // HTTP streams have no way to report gaps.
             Codec::Web(_) => {}
             Codec::Page => web::page::told::answer(answer, &[], out),
         }
     }
 }
 
-/// What the bytes of a client begin with.
+/// The result of decoding the start of a client's input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Next<'a> {
     /// More bytes are needed.
     Incomplete,
-    /// So many bytes are this; nothing, if the door has answered by itself.
+    /// A decoded message and the number of bytes consumed. `None` if the protocol handled it internally.
     Complete(Option<Said<'a>>, usize),
-    /// What was said before must be answered first.
+    /// The previous request must be answered first.
     Busy,
-    /// Nothing that this door understands: the connection ends, and why.
+    /// A protocol violation. The connection is closed with this reason.
     Invalid(String),
 }
 
-/// What a client said.
+/// A decoded client message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Said<'a> {
-    /// The connection begins; its rooms are to be written like this.
+    /// Starts the connection and selects the codec for its room events.
     Hello(Codec),
-    /// An act, and its bytes as they stand in the log.
+    /// An operation and its log encoding.
     Act(Numbered<'a>, Cow<'a, [u8]>),
     Ask(Ask),
-    /// A message of a client that keeps no outbox: the server's agent sees to it.
+    /// A message from a client without an outbox, to be posted through a proxy session.
     Post(Box<Posting>),
-    /// It wants the figures of the server, as text, for [`Conversation::show`].
+    /// A request for the server's metrics, to be answered through [`Conversation::show`].
     Figures,
 }
 
-/// What is to be done when a client has said nothing whole for long.
+/// The action to take when a client has not completed a request in time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Late {
-    /// Nothing: something is being done for it.
+    /// None, because a request is being processed.
     Busy,
-    /// It has some more time.
+    /// Extend the deadline.
     Wait,
-    /// The connection ends; with these words, if there are any.
+    /// Close the connection, with this error message if there is one.
     End(Option<String>),
 }
 
-/// One connection's side of a door.
+/// The server-side protocol state of one client connection.
 #[derive(Clone, Debug)]
 pub enum Conversation {
     Native(native::Conversation),
@@ -100,8 +101,8 @@ pub enum Conversation {
 }
 
 impl Conversation {
-    /// Looks at what the client has sent and wasn't taken yet. What can be answered at once is appended to `out`. `now_ms` is the time in
-    /// milliseconds since 1970.
+    /// Decodes the next message from the client's unconsumed input. Immediate responses are appended to `out`. `now_ms`
+    /// is the Unix time in milliseconds.
     pub fn next<'a>(&mut self, bytes: &'a [u8], now_ms: u64, out: &mut Vec<u8>) -> Next<'a> {
         match self {
             Conversation::Native(native) => native.next(bytes, out),
@@ -109,7 +110,7 @@ impl Conversation {
         }
     }
 
-    /// Appends an answer.
+    /// Encodes a response into `out`.
     pub fn answer(&mut self, answer: &Answer, out: &mut Vec<u8>) {
         match self {
             Conversation::Native(native) => native.answer(answer, out),
@@ -117,28 +118,28 @@ impl Conversation {
         }
     }
 
-    /// Appends that the client must use TLS. Nothing follows.
+    /// Appends the error that TLS is required. Nothing may be sent after it.
     pub fn bar(&mut self, out: &mut Vec<u8>) {
         match self {
             Conversation::Native(native) => {
-                let text = "this server speaks with other machines in TLS only: add --tls FILE with the ca.crt of the cluster, or set \
-                            SYNCNET_TLS";
+                let text = "this server requires TLS for remote clients: add --tls FILE with the cluster's ca.crt, \
+                            or set SYNCNET_TLS";
                 native.answer(&Answer::Fatal { text: text.to_string() }, out);
             }
             Conversation::Web(web) => web.bar(out),
         }
     }
 
-    /// Appends the figures that were asked for.
+    /// Appends the response to a metrics request.
     pub fn show(&mut self, figures: &str, out: &mut Vec<u8>) {
         match self {
-            // Its clients ask for no such thing.
+            // Native clients never request metrics.
             Conversation::Native(_) => {}
             Conversation::Web(web) => web.show(figures, out),
         }
     }
 
-    /// Whether [`Conversation::next`] has something to say of its own.
+    /// Returns true if [`Conversation::next`] will yield a message without further input.
     #[must_use]
     pub fn has_wishes(&self) -> bool {
         match self {
@@ -147,17 +148,18 @@ impl Conversation {
         }
     }
 
-    /// Whether a client that has nothing more to say still waits for something. `is_flushed` says whether all answers so far were sent.
+    /// Returns true if a client that has closed its sending side is still waiting for output. `is_flushed` is whether
+    /// all responses so far have been sent.
     #[must_use]
     pub fn is_owed(&self, is_flushed: bool) -> bool {
         match self {
-            // It has closed its outbox first.
+            // A native client drains its outbox before it closes.
             Conversation::Native(_) => false,
             Conversation::Web(web) => !is_flushed || web.is_asked(),
         }
     }
 
-    /// How long the client may take for its next request; `None` if it may be silent for ever.
+    /// Returns the timeout for the client's next request, or `None` if it may stay idle indefinitely.
     #[must_use]
     pub fn patience(&self) -> Option<Span> {
         match self {
@@ -166,18 +168,18 @@ impl Conversation {
         }
     }
 
-    /// That time is over.
+    /// Handles the expiry of that timeout.
     pub fn late(&mut self) -> Late {
         match self {
             Conversation::Native(native) if native.is_greeted() => Late::Busy,
             Conversation::Native(_) => {
-                Late::End(Some("no hello came in time; this port speaks SyncNet's native protocol".to_string()))
+                Late::End(Some("timed out waiting for a hello; this port uses SyncNet's native protocol".to_string()))
             }
             Conversation::Web(web) => web.late(),
         }
     }
 
-    /// Comes every [`limits::PULSE`].
+    /// Runs periodic work such as keepalives. Call it every [`limits::PULSE`].
     pub fn pulse(&mut self, now_ms: u64, out: &mut Vec<u8>) {
         match self {
             Conversation::Native(_) => {}
@@ -185,7 +187,7 @@ impl Conversation {
         }
     }
 
-    /// Whether the connection ends once all answers are sent.
+    /// Returns true if the connection should close once all responses are sent.
     #[must_use]
     pub fn is_over(&self) -> bool {
         match self {

@@ -1,4 +1,5 @@
-//! What is asked and answered about accounts. Numbers are assigned here, once and for ever; records grow as in all frames.
+//! Encoding of account requests and responses. The tags assigned here must never change. Records are extensible, as in
+//! all frames.
 
 use super::fields::{Reader, Writer};
 use crate::talk::{
@@ -114,12 +115,12 @@ pub(super) fn read_told(fields: &mut Reader<'_>) -> Result<AccountTold, Error> {
         3 => AccountTold::Keys(fields.records(read_key)?),
         4 => AccountTold::Invitations(fields.records(read_invitation)?),
         5 => AccountTold::Bans(fields.records(read_ban)?),
-        other => return Err(unknown("answer", other)),
+        other => return Err(unknown("response", other)),
     })
 }
 
 fn unknown(what: &'static str, number: u8) -> Error {
-    Error::Malformed { what: "frame about accounts", why: format!("no {what} has the number {number}") }
+    Error::Malformed { what: "account frame", why: format!("unknown {what} tag {number}") }
 }
 
 fn rank_number(rank: Rank) -> u8 {
@@ -129,12 +130,12 @@ fn rank_number(rank: Rank) -> u8 {
     }
 }
 
-/// A rank that only later programs know is the lowest here.
+/// Reads an account role. Unknown roles from newer versions map to the lowest one.
 fn rank(fields: &mut Reader<'_>) -> Result<Rank, Error> {
     Ok(if fields.field::<u8>()? == 1 { Rank::Administrator } else { Rank::Member })
 }
 
-/// As people write it.
+/// Reads a network in its text form.
 fn network(fields: &mut Reader<'_>) -> Result<Network, Error> {
     let text: String = fields.field()?;
     text.parse().map_err(|why| Error::Malformed { what: "network", why })

@@ -1,4 +1,4 @@
-//! Answers and items. What grows with the chat (rooms, people, servers) stands in records.
+//! Encoding of responses and room events. Extensible data (rooms, users, servers) is wrapped in records.
 
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -36,18 +36,18 @@ const FOUND: u8 = 20;
 const PAST: u8 = 21;
 const DONE: u8 = 22;
 
-/// What a client finds in a frame.
+/// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Decoded {
-    /// The first answer: the version that both sides speak from now on.
+    /// The first response, with the negotiated protocol version.
     Welcome(u16, Answer),
     Answer(Answer),
-    /// Of a kind that a later program knows: to be skipped.
+    /// A frame type from a newer version, which the client skips.
     Unknown(u8),
 }
 
 impl Decoded {
-    /// The answer, if this program knows it.
+    /// Returns the response, or `None` if its type is unknown.
     #[must_use]
     pub fn answer(self) -> Option<Answer> {
         match self {
@@ -57,7 +57,7 @@ impl Decoded {
     }
 }
 
-/// An outcome in an acknowledgement.
+/// The wire form of an outcome in an acknowledgment.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Outcome")]
 enum OutcomeFields {
@@ -73,18 +73,18 @@ struct OutcomeOut<'a>(#[serde(with = "OutcomeFields")] &'a Outcome);
 #[derive(Deserialize)]
 struct OutcomeIn(#[serde(with = "OutcomeFields")] Outcome);
 
-/// Appends the frame of an answer in the form of a version.
+/// Appends a response frame in the given protocol version.
 pub fn encode_answer(version: u16, answer: &Answer, out: &mut Vec<u8>) {
     if let Answer::Item(item) = answer {
         return encode_item(version, item, out);
     }
-    // What a code is called is no business of a program that doesn't know it.
+    // Version 1 clients get the closest error code that they know.
     let known = |code: &Code| if version < RECORDS { code.released() } else { *code };
     frame::frame(out, |out| {
         let out = &mut Writer { version, out };
         match answer {
             Answer::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth } => {
-                // In the form of the first version: the client learns here which one is spoken.
+                // Encoded as version 1, because this frame tells the client the negotiated version.
                 let mut first = Writer { version: 1, out: out.out };
                 first.field((WELCOME, version, cluster, server)).records(servers, address);
                 first.field((leader, quorum, message_bytes_max));
@@ -139,10 +139,10 @@ pub fn encode_answer(version: u16, answer: &Answer, out: &mut Vec<u8>) {
     });
 }
 
-/// Appends the frame of an item in the form of a version.
+/// Appends an event frame in the given protocol version.
 pub fn encode_item(version: u16, item: &Item<'_>, out: &mut Vec<u8>) {
     if version < RECORDS && !matches!(item.what, What::Notice(_)) && !OF_FIRST.contains(&kind_of(&item.what)) {
-        // What the first version can't read takes its place there, and nothing is shown.
+        // Version 1 cannot decode this event, so send a gap that only advances the position.
         let positions = (item.position, item.position);
         return encode_answer(version, &Answer::Gap { room: item.room, positions, seqs: (Seq(1), Seq(0)) }, out);
     }
@@ -172,10 +172,10 @@ fn framed(version: u16, fields: impl Serialize, out: &mut Vec<u8>) {
     });
 }
 
-/// The kinds of items that the first version knows.
+/// The event tags that version 1 supports.
 const OF_FIRST: std::ops::RangeInclusive<u8> = 0..=5;
 
-/// The number of a kind of item.
+/// Returns the wire tag of an event kind.
 fn kind_of(what: &What<'_>) -> u8 {
     match what {
         What::Message(_) => 0,
@@ -192,7 +192,7 @@ fn kind_of(what: &What<'_>) -> u8 {
     }
 }
 
-/// What a frame's body says; `version` is that of the connection.
+/// Decodes the body of a response frame. `version` is the connection's protocol version.
 ///
 /// # Errors
 /// [`Error::Malformed`].
@@ -258,13 +258,13 @@ pub fn decode_answer(version: u16, body: &[u8]) -> Result<Decoded, Error> {
             Answer::Account { id: fields.field()?, told: accounts::read_told(&mut fields)? }
         }
         other if version >= RECORDS => return Ok(Decoded::Unknown(other)),
-        other => return Err(Error::Malformed { what: "answer", why: format!("no kind has the number {other}") }),
+        other => return Err(Error::Malformed { what: "response", why: format!("unknown type {other}") }),
     };
     fields.end()?;
     Ok(Decoded::Answer(answer))
 }
 
-/// An item of a kind that this program doesn't know is a gap without messages: it takes its place, and nothing is shown.
+/// Decodes a room event. An unknown kind becomes a gap without messages, which only advances the position.
 fn read_item(fields: &mut Reader<'_>) -> Result<Answer, Error> {
     let (room, position, seq) = fields.field()?;
     let (lamport, time_ms, session, client_seq) = fields.field()?;
@@ -296,7 +296,7 @@ fn read_item(fields: &mut Reader<'_>) -> Result<Answer, Error> {
         _ if fields.version >= RECORDS => {
             return Ok(Answer::Gap { room, positions: (position, position), seqs: (Seq(1), Seq(0)) });
         }
-        other => return Err(Error::Malformed { what: "item", why: format!("no kind has the number {other}") }),
+        other => return Err(Error::Malformed { what: "event", why: format!("unknown kind {other}") }),
     };
     Ok(Answer::Item(Item { room, position, seq, lamport, time_ms, session, client_seq, user, what }))
 }
@@ -311,12 +311,12 @@ fn hit(hit: &Hit, out: &mut Writer<'_>) {
     out.field((&hit.room, item.split_off(frame::LENGTH_BYTES)));
 }
 
-/// `None` if it is of a kind that this program doesn't know.
+/// Decodes a search hit. Returns `None` if its event kind is unknown.
 fn read_hit(fields: &mut Reader<'_>) -> Result<Option<Hit>, Error> {
     let (room, item): (_, Vec<u8>) = fields.field()?;
     let mut item = Reader { version: fields.version, rest: &item };
     if item.field::<u8>()? != ITEM {
-        return Err(Error::Malformed { what: "answer", why: "what was found is no item".to_string() });
+        return Err(Error::Malformed { what: "response", why: "search hit is not an event".to_string() });
     }
     Ok(match read_item(&mut item)? {
         Answer::Item(item) => Some(Hit { room, item }),
@@ -370,14 +370,14 @@ fn read_status(fields: &mut Reader<'_>) -> Result<StatusRow, Error> {
         1 => Role::Follower,
         2 => Role::Candidate,
         3 => Role::Learner,
-        other => return Err(Error::Malformed { what: "status", why: format!("no role has the number {other}") }),
+        other => return Err(Error::Malformed { what: "status", why: format!("unknown role {other}") }),
     };
     let (leader, term, ring_position, uptime_ms, clients, messages): (Option<ServerId>, _, _, _, _, _) =
         fields.field()?;
     let (commit, applied, last_log, repairing, address): (_, _, _, bool, _) = fields.field()?;
     let (level, supports, serves) = match fields.version {
         RECORDS.. => fields.field()?,
-        // A server of the first release says no more.
+        // Version 1 servers do not send these fields.
         _ => (FeatureLevel::RELEASED, FeatureLevel::RELEASED, leader.is_some() && !repairing),
     };
     let configured_auth = if fields.version >= RECORDS { fields.field()? } else { None };

@@ -1,4 +1,4 @@
-//! Requests: the same bytes in both versions.
+//! Encoding of requests, which is identical in both protocol versions.
 
 use super::accounts;
 use super::fields::{Reader, Writer};
@@ -28,22 +28,22 @@ const SEARCH: u8 = 17;
 const PAST: u8 = 18;
 const HAND_OVER: u8 = 19;
 
-/// What a server finds in a frame.
+/// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Frame<'a> {
-    /// The first one: the version that both sides speak from now on.
+    /// The first frame, with the negotiated protocol version and the client's user agent.
     Hello {
         version: u16,
         agent: String,
     },
-    /// An act, and its bytes as they stand in the log.
+    /// An operation and its log encoding.
     Act(Numbered<'a>, &'a [u8]),
     Ask(Ask),
-    /// Of a kind that a later program knows.
+    /// A frame type from a newer version.
     Unknown(u8),
 }
 
-/// Appends the frame of a request.
+/// Appends a request frame.
 pub fn encode_ask(ask: &Ask, out: &mut Vec<u8>) {
     frame::frame(out, |out| {
         let mut out = Writer { version: VERSIONS.0, out };
@@ -99,17 +99,17 @@ pub fn encode_ask(ask: &Ask, out: &mut Vec<u8>) {
     });
 }
 
-/// What a frame's body asks; `version` is that of the connection.
+/// Decodes the body of a request frame. `version` is the connection's protocol version.
 ///
 /// # Errors
-/// [`Error::Malformed`], [`Error::NotOurs`], or [`Error::Version`] if there is no common one.
+/// [`Error::Malformed`], [`Error::NotOurs`], or [`Error::Version`] if the two sides have no version in common.
 pub fn decode_ask(version: u16, body: &[u8]) -> Result<Frame<'_>, Error> {
     let Some((&kind, mut rest)) = body.split_first() else {
-        return Err(Error::Malformed { what: "request", why: "it is empty".to_string() });
+        return Err(Error::Malformed { what: "request", why: "empty frame".to_string() });
     };
     if kind == ACT {
         let bytes = varint::take_bytes(&mut rest).filter(|_| rest.is_empty());
-        let bytes = bytes.ok_or_else(|| Error::Malformed { what: "act", why: "its length is wrong".to_string() })?;
+        let bytes = bytes.ok_or_else(|| Error::Malformed { what: "operation", why: "wrong length".to_string() })?;
         return Ok(Frame::Act(command::decode_act(bytes)?, bytes));
     }
     let mut fields = Reader { version, rest };
@@ -144,7 +144,7 @@ pub fn decode_ask(version: u16, body: &[u8]) -> Result<Frame<'_>, Error> {
                 3 if version >= RECORDS => Begin::After(fields.field()?),
                 4 if version >= RECORDS => Begin::Time(fields.field()?),
                 5 if version >= RECORDS => Begin::Ago(fields.field()?),
-                other => return Err(unknown("beginning", other)),
+                other => return Err(unknown("start", other)),
             };
             let until = match fields.field::<u8>()? {
                 0 => Until::Forever,
@@ -171,5 +171,5 @@ pub fn decode_ask(version: u16, body: &[u8]) -> Result<Frame<'_>, Error> {
 }
 
 fn unknown(what: &'static str, number: u8) -> Error {
-    Error::Malformed { what: "subscription", why: format!("no {what} has the number {number}") }
+    Error::Malformed { what: "subscription", why: format!("unknown {what} tag {number}") }
 }

@@ -1,4 +1,4 @@
-//! A server's side of a native connection.
+//! The server side of a native protocol connection.
 
 use super::{Frame, decode_ask, encode_answer};
 use crate::doors::{Codec, Next, Said};
@@ -6,7 +6,7 @@ use crate::limits;
 use crate::talk::{Answer, Code};
 use crate::wire::frame::{Split, split};
 
-/// Before the hello the version is the first: a refusal must be readable for everybody.
+/// Protocol state of a native connection. It uses version 1 until the hello, so that every client can read a rejection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Conversation {
     version: u16,
@@ -20,19 +20,21 @@ impl Default for Conversation {
 }
 
 impl Conversation {
-    /// Whether the client has said hello.
+    /// Returns true once the client has sent its hello.
     #[must_use]
     pub fn is_greeted(&self) -> bool {
         self.is_greeted
     }
 
     pub fn next<'a>(&mut self, bytes: &'a [u8], out: &mut Vec<u8>) -> Next<'a> {
-        const OURS: &str = "this port speaks SyncNet's native protocol";
-        // Who hasn't said hello has no need for more, and costs no more.
+        const OURS: &str = "this port uses SyncNet's native protocol";
+        // The hello is small, so a client that has not sent one gets only a small buffer.
         let max = if self.is_greeted { limits::CLIENT_FRAME_BYTES_MAX } else { limits::HELLO_BYTES_MAX };
         let (body, consumed) = match split(bytes, max) {
             Split::Incomplete => return Next::Incomplete,
-            Split::TooLong(n) => return Next::Invalid(format!("a frame of {n} bytes; the limit is {max}; {OURS}")),
+            Split::TooLong(n) => {
+                return Next::Invalid(format!("frame of {n} bytes exceeds the limit of {max}; {OURS}"));
+            }
             Split::Complete { body, consumed } => (body, consumed),
         };
         let said = match decode_ask(self.version, body) {
@@ -44,10 +46,10 @@ impl Conversation {
             Ok(Frame::Act(act, bytes)) => Said::Act(act, bytes.into()),
             Ok(Frame::Ask(ask)) => Said::Ask(ask),
             Ok(Frame::Unknown(kind)) if self.version == 1 => {
-                return Next::Invalid(format!("no request has the kind {kind}; {OURS}"));
+                return Next::Invalid(format!("unknown request type {kind}; {OURS}"));
             }
             Ok(Frame::Unknown(kind)) => {
-                let text = format!("this server doesn't know requests of the kind {kind}: upgrade it");
+                let text = format!("this server does not support request type {kind}: upgrade the server");
                 self.answer(&Answer::Refused { id: 0, code: Code::Malformed, text }, out);
                 return Next::Complete(None, consumed);
             }

@@ -1,5 +1,6 @@
-//! The fields of frames and records, one behind the other. What grows later stands in records: from [`RECORDS`] on each has its length in
-//! front, so that a reader skips the fields that it doesn't know. Fields that an older writer lacks are zero, empty or absent.
+//! Sequential encoding of the fields of frames and records. Extensible data goes into records. From version [`RECORDS`]
+//! on, each record has a length prefix so that readers can skip unknown fields. Fields that an older writer omits
+//! decode as zero, empty or `None`.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,10 +8,10 @@ use super::RECORDS;
 use crate::limits;
 use crate::wire::{Error, decode_first, encode, varint};
 
-/// What missing fields are read from.
+/// The source from which missing fields are decoded.
 static ZEROS: [u8; 64] = [0; 64];
 
-/// Appends fields in the form of a version.
+/// Appends fields in the encoding of a protocol version.
 pub(super) struct Writer<'a> {
     pub version: u16,
     pub out: &'a mut Vec<u8>,
@@ -43,7 +44,7 @@ impl Writer<'_> {
     }
 }
 
-/// Takes fields from the front.
+/// Decodes fields from the front of a buffer.
 pub(super) struct Reader<'a> {
     pub version: u16,
     pub rest: &'a [u8],
@@ -70,21 +71,21 @@ impl<'a> Reader<'a> {
 
     pub fn records<T>(&mut self, read: impl Fn(&mut Reader<'a>) -> Result<T, Error>) -> Result<Vec<T>, Error> {
         let count: u64 = self.field()?;
-        // A stranger's count allocates nothing: the list grows with the records that are there.
+        // The count is untrusted, so do not preallocate.
         let mut all = Vec::new();
         for _ in 0..count {
             if self.rest.is_empty() {
-                return Err(Error::Malformed { what: "frame", why: format!("only {} of {count} records", all.len()) });
+                return Err(Error::Malformed { what: "frame", why: format!("found {} of {count} records", all.len()) });
             }
             all.push(self.record(&read)?);
         }
         Ok(all)
     }
 
-    /// The first version knows no field that may be skipped.
+    /// Checks for trailing bytes, which version 1 does not allow.
     pub fn end(&self) -> Result<(), Error> {
         if self.version < RECORDS && !self.rest.is_empty() {
-            return Err(Error::Malformed { what: "frame", why: format!("{} bytes too many", self.rest.len()) });
+            return Err(Error::Malformed { what: "frame", why: format!("{} trailing bytes", self.rest.len()) });
         }
         Ok(())
     }

@@ -1,9 +1,10 @@
-//! The native door. A frame is a length of 4 bytes (little-endian, at most `limits::CLIENT_FRAME_BYTES_MAX`), the number of its kind, and
-//! its fields in bincode. Numbers of kinds are assigned in `asks` and `answers`, once and for ever.
+//! The native protocol. A frame consists of a 4-byte little-endian length (at most `limits::CLIENT_FRAME_BYTES_MAX`), a
+//! type tag, and bincode-encoded fields. The tags are assigned in `asks` and `answers` and must never change.
 //!
-//! Version 1 is that of the first release: a program that meets a kind or field that it doesn't know closes the connection. It is therefore
-//! never sent one; an item that it can't read is a gap without messages, which keeps its positions in step. From version 2 on, kinds and
-//! fields that a reader doesn't know are skipped, so that later programs may add both without another version.
+//! Version 1 is the protocol of the first release, where an unknown type or field closes the connection. Version 1
+//! peers are therefore never sent either: an event that they cannot decode becomes a gap without messages, which keeps
+//! their positions in sync. From version 2 on, readers skip unknown types and fields, so both can be added without a
+//! new version.
 
 mod accounts;
 mod answers;
@@ -15,11 +16,11 @@ pub use answers::{Decoded, decode_answer, encode_answer, encode_item};
 pub use asks::{Frame, decode_ask, encode_ask};
 pub use conversation::Conversation;
 
-/// The versions that this program speaks: (lowest, highest).
+/// The supported protocol versions: (lowest, highest).
 pub const VERSIONS: (u16, u16) = (1, 2);
-/// From this version on unknown kinds and fields are skipped.
+/// The first version in which unknown types and fields are skipped.
 const RECORDS: u16 = 2;
-/// The first word of a hello: tells a client of ours from a stranger that connected by mistake.
+/// The first field of a hello. Distinguishes SyncNet clients from other programs that connect by mistake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNC");
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The bytes of both versions.
+//! Wire format tests for both protocol versions.
 
 use super::*;
 use crate::talk::{
@@ -59,7 +59,7 @@ fn item(what: What<'static>) -> Answer {
     })
 }
 
-/// What the first release's servers say, by the golden bytes of their frames.
+/// Responses with the golden bytes that the first release's servers send.
 fn answers() -> Vec<(Answer, &'static str)> {
     let posted =
         Outcome::Posted { room: RoomId(1), seq: Seq(2), position: Position(3), lamport: Lamport(4), time_ms: 300 };
@@ -113,7 +113,7 @@ fn answers() -> Vec<(Answer, &'static str)> {
 }
 
 #[test]
-fn the_first_version_is_what_the_first_release_reads_and_writes() {
+fn version_1_responses_match_the_golden_bytes() {
     for (answer, golden) in answers() {
         let golden = golden.replace(' ', "");
         let body = body(1, &answer);
@@ -125,7 +125,7 @@ fn the_first_version_is_what_the_first_release_reads_and_writes() {
 }
 
 #[test]
-fn what_a_later_program_adds_is_skipped() {
+fn unknown_types_and_fields_are_skipped() {
     for (answer, _) in answers() {
         let body = body(2, &answer);
         assert_eq!(decode_answer(2, &body), Ok(Decoded::Answer(answer.clone())));
@@ -137,7 +137,7 @@ fn what_a_later_program_adds_is_skipped() {
 }
 
 #[test]
-fn programs_that_know_no_notices_read_their_texts() {
+fn version_1_receives_notices_as_plain_text() {
     let notice = Notice {
         title: "disk".into(),
         text: "full".into(),
@@ -157,10 +157,10 @@ fn programs_that_know_no_notices_read_their_texts() {
 }
 
 #[test]
-fn a_longer_record_in_a_list_is_read_as_far_as_it_is_known() {
+fn unknown_fields_in_list_records_are_skipped() {
     let rooms = Answer::Rooms { id: 5, rooms: vec![room(), room()], more: true };
     let body = body(2, &rooms);
-    // Kind, id and number of rooms; then each room behind its length.
+    // Type, ID and room count, then each room with its length prefix.
     let (head, records) = body.split_at(3);
     let length = usize::from(records[0]);
     let mut longer = head.to_vec();
@@ -174,10 +174,10 @@ fn a_longer_record_in_a_list_is_read_as_far_as_it_is_known() {
 }
 
 #[test]
-fn what_an_older_program_lacks_is_zero() {
+fn missing_fields_decode_as_zero() {
     let status = Answer::Status { id: 5, row: status(), servers: Vec::new(), cluster: "x".into() };
     let mut body = body(2, &status);
-    // The last four fields of the row: the levels, whether it serves, and its auth setting.
+    // Remove the row's last four fields: both feature levels, `serves` and the auth setting.
     let length = usize::from(body[2]);
     body[2] -= 4;
     body.drain(3 + length - 4..3 + length);
@@ -186,7 +186,7 @@ fn what_an_older_program_lacks_is_zero() {
 }
 
 #[test]
-fn an_item_of_an_unknown_kind_takes_its_place_and_says_nothing() {
+fn an_unknown_event_kind_decodes_as_a_gap() {
     let mut body = body(2, &item(What::Created));
     *body.last_mut().unwrap() = 99;
     body.extend_from_slice(b"what it says");
@@ -195,18 +195,18 @@ fn an_item_of_an_unknown_kind_takes_its_place_and_says_nothing() {
 }
 
 #[test]
-fn codes_that_the_first_release_lacks_are_told_as_the_nearest_that_it_has() {
+fn version_1_receives_the_closest_known_error_code() {
     let refused = Answer::Refused { id: 5, code: Code::NotYet, text: String::new() };
     assert_eq!(body(1, &refused), [15, 5, Code::Malformed.number() as u8, 0]);
     assert_eq!(body(2, &refused), [15, 5, Code::NotYet.number() as u8, 0]);
 }
 
 #[test]
-fn the_hello_and_its_answer_agree_on_a_version() {
+fn hello_and_welcome_negotiate_a_version() {
     let mut hello = Vec::new();
     encode_ask(&Ask::Hello { agent: "x".to_string() }, &mut hello);
     assert_eq!(hello, b"\x0a\0\0\0\0\xfcSYNC\x01\x02\x01x");
-    // The first release says (1, 1).
+    // The first release offers the versions (1, 1).
     let old = b"\0\xfcSYNC\x01\x01\x01x";
     assert_eq!(decode_ask(1, old), Ok(Frame::Hello { version: 1, agent: "x".to_string() }));
     assert_eq!(decode_ask(1, &hello[LENGTH_BYTES..]), Ok(Frame::Hello { version: 2, agent: "x".to_string() }));
@@ -228,7 +228,7 @@ fn the_hello_and_its_answer_agree_on_a_version() {
 }
 
 #[test]
-fn requests_are_what_the_first_release_writes() {
+fn requests_match_the_golden_bytes() {
     use crate::talk::{Begin, Until};
     let subscribe = |from, until| Ask::Subscribe { id: 4, room: RoomId(1), from, until };
     let asks = [
@@ -259,7 +259,7 @@ fn requests_are_what_the_first_release_writes() {
 }
 
 #[test]
-fn what_a_server_remembers_has_a_form_of_its_own() {
+fn cluster_history_and_leadership_transfer_need_version_2() {
     let id = server().id;
     let past = Past {
         now_ms: 300,
@@ -286,7 +286,7 @@ fn what_a_server_remembers_has_a_form_of_its_own() {
         assert_eq!(decode_ask(2, &out[LENGTH_BYTES..]), Ok(Frame::Ask(ask)));
         assert!(
             matches!(decode_ask(1, &out[LENGTH_BYTES..]), Ok(Frame::Unknown(_))),
-            "the first release doesn't know it"
+            "version 1 must not support this request"
         );
     }
 }

@@ -12,9 +12,9 @@ use crate::talk::{Answer, Ask};
 #[derive(Clone, Debug)]
 pub(super) struct Authorizing {
     pub manner: Manner,
-    /// Sent if no lookup is refused.
+    /// Sent if no lookup is rejected.
     response: Vec<u8>,
-    /// Entered after that.
+    /// The stage that follows the response.
     next: Stage,
     lookups: usize,
     /// The results so far, which are replayed to the next stage.
@@ -45,7 +45,7 @@ impl Authorizing {
         Ok((Authorizing { manner, response, next: after(manner), lookups, rooms: Vec::new() }, asks.collect()))
     }
 
-    /// Records an answer of the node. Returns true once all rooms are authorized. A missing room counts as
+    /// Records a response from the node. Returns true once all rooms are authorized. A missing room counts as
     /// authorized, and the node reports an invisible one as missing.
     pub fn record(&mut self, answer: &Answer) -> Result<bool, Refusal> {
         match answer {
@@ -57,7 +57,7 @@ impl Authorizing {
         Ok(self.rooms.len() == self.lookups)
     }
 
-    /// Writes the response. Returns the next stage and the answers to replay to it.
+    /// Writes the HTTP response. Returns the next stage and the node responses to replay to it.
     pub fn accept(self, out: &mut Vec<u8>) -> (Stage, Vec<Answer>) {
         out.extend_from_slice(&self.response);
         (self.next, self.rooms)

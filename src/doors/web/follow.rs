@@ -1,4 +1,4 @@
-//! Following rooms over HTTP: which, from where on, and what the connection still has to ask for.
+//! Room subscriptions over HTTP: parses their parameters and tracks the lookups and subscriptions still to be made.
 
 use super::publish::{self, parameter};
 use super::refusal::Refusal;
@@ -8,31 +8,32 @@ use crate::limits;
 use crate::talk::{Answer, Ask, Begin, Until};
 use crate::types::{Lamport, RoomId, Seq, Span};
 
-/// How many pulses pass between two signs of life: ntfy's clients expect one each 45 seconds.
+/// Timer ticks between keepalives. ntfy clients expect one every 45 seconds.
 const PULSES_QUIET: u8 = 9;
 
-/// A connection that follows rooms.
+/// The state of a connection that subscribes to rooms.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Follower {
     pub form: Form,
-    /// What it asked for, as it wrote that.
+    /// The comma-separated room names, as requested.
     pub rooms: Box<str>,
     from: Begin,
-    /// Whether it ends with what there is now.
+    /// Whether the response ends after the existing messages.
     is_poll: bool,
-    /// Of rooms that were asked for and aren't there yet: their places among all.
+    /// Indexes into `rooms` of the rooms that have not been found yet.
     missing: Vec<u8>,
-    /// How many of these are being looked for.
+    /// The number of lookups in flight.
     asked: u8,
-    /// Whether an answer came from a server that may not know all.
+    /// Whether a lookup was answered from possibly stale state.
     is_unsure: bool,
-    /// The rooms that are there, each once.
+    /// The rooms found so far, without duplicates.
     found: Vec<RoomId>,
-    /// How many of these aren't subscribed to: that is done when all answers are there, so that the rooms are read as one.
+    /// The number of found rooms not yet subscribed to. They are subscribed together once all lookups finish, so that
+    /// their events are merged in order.
     new: u8,
-    /// Whether the first look for its rooms is over: those that are found later are new.
+    /// Whether the initial lookups are complete. Rooms found after that are newly created.
     has_looked: bool,
-    /// Rooms that haven't come to their end.
+    /// The number of subscriptions that have not ended.
     open: u8,
     pulses: u8,
 }
@@ -40,8 +41,10 @@ pub struct Follower {
 const _: () = assert!(limits::HTTP_ROOMS_MAX <= u8::MAX as usize);
 
 impl Follower {
+    /// Parses a subscription request.
+    ///
     /// # Errors
-    /// What is wrong with the request.
+    /// Fails if a parameter is invalid or unsupported.
     pub fn new(request: &Request, form: Form, rooms: &str) -> Result<Follower, Refusal> {
         let get = |names: &[&str]| parameter(request, names).unwrap_or_default();
         let is_poll = matches!(&*get(&["x-poll", "poll", "po"]).to_lowercase(), "1" | "yes" | "true");
@@ -54,7 +57,7 @@ impl Follower {
         ] {
             let given = get(names);
             if !given.is_empty() && !given.starts_with("u=") {
-                let text = format!("rooms are sent whole here: pick by `{what}` from what comes");
+                let text = format!("filtering by `{what}` is not supported: filter on the client instead");
                 return Err(Refusal::new(400, "not_offered", &text));
             }
         }
@@ -78,13 +81,13 @@ impl Follower {
         })
     }
 
-    /// Whether it ends with what there is now.
+    /// Returns true if the response ends after the existing messages.
     #[must_use]
     pub fn is_poll(&self) -> bool {
         self.is_poll
     }
 
-    /// What to ask for next: the rooms that aren't found yet, unless they are being looked for.
+    /// Returns lookups for the missing rooms, unless lookups are already in flight.
     pub fn questions(&mut self) -> Vec<Ask> {
         if self.asked > 0 {
             return Vec::new();
@@ -99,12 +102,13 @@ impl Follower {
         questions
     }
 
-    /// An answer of the server. What follows from it, and whether all is said.
+    /// Handles a response from the node. Returns the follow-up requests and whether the stream is complete.
     pub fn hear(&mut self, answer: &Answer) -> (Vec<Ask>, bool) {
         match answer {
             Answer::Room { id, room, fresh } => {
                 self.asked = self.asked.saturating_sub(1);
-                // Without a quorum a poll is given what there is. All else waits until the server knows: it may have just begun to read its log.
+                // Without a quorum, a poll returns what is available. Everything else waits for a fresh result, because
+                // the server may have just started replaying its log.
                 self.is_unsure |= !(*fresh || (self.is_poll && room.is_some()));
                 if let Some(info) = room {
                     self.missing.retain(|&place| u64::from(place) != *id);
@@ -125,7 +129,7 @@ impl Follower {
                 self.open += new as u8;
                 let asks = self.found.iter().rev().take(new).map(|&room| self.subscribe(room)).collect();
                 self.has_looked = true;
-                // Nothing was ever said in a room that isn't there. Whoever follows waits for it.
+                // A poll of nonexistent rooms is empty. A stream waits for them to be created.
                 (asks, self.is_poll && self.open == 0)
             }
             Answer::End { .. } if self.is_poll => {
@@ -137,13 +141,13 @@ impl Follower {
     }
 
     fn subscribe(&self, room: RoomId) -> Ask {
-        // What was said in a room that was waited for was said since.
+        // A room created after the subscription started contains only new messages.
         let from = if self.has_looked { Begin::AfterSeq(Seq(0)) } else { self.from };
-        // The server had all that there was when it found the room.
+        // The lookup has already brought the server up to date.
         Ask::Subscribe { id: 0, room, from, until: if self.is_poll { Until::Here } else { Until::Forever } }
     }
 
-    /// Some seconds have passed. Whether it is time for a sign of life.
+    /// Counts a timer tick. Returns true if a keepalive is due.
     pub fn pulse(&mut self) -> bool {
         self.pulses = if self.pulses == PULSES_QUIET { 1 } else { self.pulses + 1 };
         self.pulses == PULSES_QUIET
@@ -154,18 +158,18 @@ impl Follower {
 pub(super) fn count(rooms: &str) -> Result<usize, Refusal> {
     let count = names(rooms).count();
     if count == 0 || count > limits::HTTP_ROOMS_MAX {
-        let text = format!("name 1 to {} rooms, with commas between", limits::HTTP_ROOMS_MAX);
+        let text = format!("specify 1 to {} comma-separated rooms", limits::HTTP_ROOMS_MAX);
         return Err(Refusal::new(400, "bad_rooms", &text));
     }
     Ok(count)
 }
 
-/// The rooms that a path names.
+/// Splits a comma-separated list of room names.
 pub(super) fn names(rooms: &str) -> impl Iterator<Item = &str> {
     rooms.split(',').filter(|room| !room.is_empty())
 }
 
-/// Where to begin: `all`, `latest`, `none`, a message's id, seconds since 1970, or how long ago.
+/// Parses `since`: `all`, `latest`, `none`, a message ID, a Unix timestamp in seconds, or a duration.
 fn begin(since: &str, is_poll: bool) -> Result<Begin, Refusal> {
     let is_number = !since.is_empty() && since.bytes().all(|byte| byte.is_ascii_digit());
     let number = || since.parse::<u64>().unwrap_or(u64::MAX);
@@ -174,11 +178,12 @@ fn begin(since: &str, is_poll: bool) -> Result<Begin, Refusal> {
         "" | "none" => Begin::Last(0),
         "all" => Begin::AfterSeq(Seq(0)),
         "latest" => Begin::Last(1),
-        // Ids have more digits than the seconds will have for thirty thousand years.
+        // IDs have 12 digits, which timestamps will not reach for 30,000 years.
         _ if is_number && since.len() >= 12 => Begin::After(Lamport(number())),
         _ if is_number => Begin::Time(number().saturating_mul(1000)),
         _ => Begin::Ago(Span::read(since).map(Span::as_ms).ok_or_else(|| {
-            let text = format!("\"{since}\" is no beginning: all, latest, none, an id, seconds since 1970, or 10m");
+            let text =
+                format!("invalid `since` \"{since}\": use all, latest, none, a message ID, a Unix timestamp, or 10m");
             Refusal::new(400, "bad_since", &text)
         })?),
     })
@@ -210,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn every_beginning_of_ntfy_is_understood() {
+    fn parses_all_ntfy_since_values() {
         for (since, wanted) in [
             ("", Begin::Last(0)),
             ("all", Begin::AfterSeq(Seq(0))),
@@ -229,17 +234,17 @@ mod tests {
     }
 
     #[test]
-    fn a_poll_ends_with_the_last_of_its_rooms() {
+    fn a_poll_ends_after_its_last_room() {
         let mut follower =
             Follower::new(&request(&[("poll", "1"), ("since", "latest")]), Form::Json, "a,b,c,A").unwrap();
         let nothing = (Vec::new(), false);
         assert_eq!(follower.questions().len(), 4);
         assert_eq!(follower.hear(&found(0, 7)), nothing);
         assert_eq!(follower.hear(&Answer::Room { id: 1, room: None, fresh: true }), nothing);
-        // However long it takes, what it asked for stands.
+        // Lookups in flight are not repeated, however long they take.
         assert!(!follower.pulse() && follower.questions().is_empty());
         assert_eq!(follower.hear(&found(2, 8)), nothing);
-        // The first one under another name.
+        // The first room again, in a different case.
         let (asks, over) = follower.hear(&found(3, 7));
         let wanted = |room| Ask::Subscribe { id: 0, room: RoomId(room), from: Begin::Last(1), until: Until::Here };
         assert_eq!((asks, over), (vec![wanted(8), wanted(7)], false));
@@ -248,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_room_that_is_made_later_is_read_from_its_beginning() {
+    fn a_room_created_later_is_read_from_the_start() {
         let mut follower = Follower::new(&request(&[]), Form::Json, "a").unwrap();
         assert_eq!(follower.questions().len(), 1);
         assert_eq!(follower.hear(&Answer::Room { id: 0, room: None, fresh: true }), (Vec::new(), false));
@@ -260,20 +265,20 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_reads_its_log_is_asked_again() {
+    fn stale_lookups_are_retried() {
         let since = [("since", "000000000070")];
         let mut follower = Follower::new(&request(&since), Form::Json, "a,b").unwrap();
         follower.questions();
         assert_eq!(follower.hear(&found(0, 7)), (Vec::new(), false));
         assert_eq!(follower.hear(&Answer::Room { id: 1, room: None, fresh: false }), (Vec::new(), false));
-        assert_eq!(follower.questions().len(), 2, "what is read as one begins as one");
+        assert_eq!(follower.questions().len(), 2, "merged rooms must be subscribed together");
         follower.hear(&found(0, 7));
         let (asks, _) = follower.hear(&found(1, 8));
         assert!(matches!(&asks[..], [Ask::Subscribe { from: Begin::After(Lamport(70)), .. }, _]), "{asks:?}");
     }
 
     #[test]
-    fn what_would_need_a_stream_of_its_own_is_refused() {
+    fn rejects_filters_and_too_many_rooms() {
         assert_eq!(Follower::new(&request(&[("priority", "5")]), Form::Json, "a").unwrap_err().code, "not_offered");
         let many = vec!["a"; limits::HTTP_ROOMS_MAX + 1].join(",");
         assert_eq!(Follower::new(&request(&[]), Form::Json, &many).unwrap_err().code, "bad_rooms");

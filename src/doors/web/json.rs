@@ -76,7 +76,7 @@ impl Document {
     }
 }
 
-/// A value in a [`Document`]. A missing value reads as null, and one of another type as empty.
+/// A value in a [`Document`]. A missing value reads as null, and a value of an unexpected type as empty.
 #[derive(Clone, Copy)]
 pub(super) struct Json<'a> {
     document: &'a Document,
@@ -179,7 +179,7 @@ impl Serialize for Json<'_> {
     }
 }
 
-/// Appends what the parser finds to a document. The parser limits the depth.
+/// Builds a document from parser events. The parser limits the nesting depth.
 struct Builder {
     document: Document,
     /// The nodes of the names in all open objects.
@@ -207,7 +207,7 @@ impl Builder {
         }
     }
 
-    /// Moves the names from `first` on into a new table. Of members with the same name, the last one counts.
+    /// Moves the names from `first` on into a new table. Among duplicate names, the last one wins.
     fn add_table(&mut self, first: usize) -> u32 {
         let Builder { document, names, .. } = self;
         names[first..].sort_unstable_by(|&a, &b| document.name(a).cmp(document.name(b)).then(b.cmp(&a)));

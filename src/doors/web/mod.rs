@@ -1,8 +1,8 @@
-//! The web door: HTTP/1.1 for programs, alerts and monitors. A message comes in the forms of ntfy or of a [hook](hooks), and the server's agent
-//! posts it; who follows rooms reads the same tails as everybody.
+//! The HTTP/1.1 API for scripts, alerts and monitoring. Messages arrive in ntfy's formats or as [webhooks](hooks) and
+//! are posted through a proxy session. Subscribers read the same room tails as all other clients.
 //!
-//! [`request`] takes bytes apart, [`routes`] says where a path leads, [`publish`] and [`follow`] read what is asked there, [`reply`] and
-//! [`stream`] write the answers.
+//! [`request`] parses requests and [`routes`] routes them. [`publish`] and [`follow`] interpret them, and [`reply`] and
+//! [`stream`] write the responses.
 
 mod authorizing;
 mod follow;
@@ -49,15 +49,15 @@ use routes::{METHODS, Route, route};
 use socket::Heard;
 use tokens::TokenId;
 
-/// Who may use a server over HTTP, and how much may be said there at once.
+/// Access control settings and the message size limit of the HTTP API.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Access {
     pub names: Names,
     pub tokens: Tokens,
     pub message_bytes_max: usize,
-    /// Where the servers speak HTTP: `host:port`.
+    /// The servers' HTTP addresses, as `host:port`.
     pub servers: Vec<(ServerId, String)>,
-    /// Whether the page is for other machines, too.
+    /// Whether the web UI is available to remote clients.
     pub has_remote_page: bool,
     pub trust: HttpTrust,
 }
@@ -76,7 +76,7 @@ impl Default for Access {
     }
 }
 
-/// A server's side of an HTTP connection.
+/// The server side of an HTTP connection.
 #[derive(Clone, Debug)]
 pub struct Conversation {
     access: Arc<Access>,
@@ -85,15 +85,15 @@ pub struct Conversation {
     /// The client of the current request.
     origin: Origin,
     auth: Auth,
-    /// What admitted the current request.
+    /// The credential that authorized the current request.
     credential: Credential,
     /// Whether the node holds the identity of an earlier request on this connection.
     is_known_to_node: bool,
     parser: Parser,
     stage: Stage,
-    /// What the connection asks of the server next.
+    /// Messages queued for the node.
     wishes: VecDeque<Said<'static>>,
-    /// A request that has begun was given more time once.
+    /// Whether the deadline for the incomplete request has already been extended.
     was_late: bool,
 }
 
@@ -102,35 +102,35 @@ enum Credential {
     /// The route is public, or the client is local.
     None,
     ClusterToken(TokenId),
-    /// The node checks it.
+    /// An account key, which the node verifies.
     Key,
 }
 
 #[derive(Clone, Debug, Default)]
 enum Stage {
-    /// A request may come.
+    /// Waiting for a request.
     #[default]
     Idle,
-    /// The server was asked whether the key speaks for an account; the request waits.
+    /// The request is waiting for the node to verify its key.
     Admitting(Box<Admitting>),
     Authorizing(Box<Authorizing>),
-    /// The server was asked.
+    /// Waiting for the node's response.
     Asked(Manner, Page),
     Following(Follower),
-    /// A page talks.
+    /// Upgraded to the WebSocket chat protocol.
     Talking(Box<Speaker>),
-    /// All is said.
+    /// The connection closes once its output is sent.
     Over,
 }
 
-/// A request that came with a key.
+/// A request whose account key is being verified.
 #[derive(Clone, Debug)]
 struct Admitting {
     request: Request,
     manner: Manner,
     key: KeySecret,
     now_ms: u64,
-    /// How often the server has said hello: a second time when it knows the key.
+    /// Welcome responses received so far. The second one means that the node has accepted the key.
     welcomes: u8,
 }
 
@@ -172,13 +172,13 @@ impl Conversation {
         }
     }
 
-    /// Whether [`Conversation::next`] has something without any bytes.
+    /// Returns true if [`Conversation::next`] will yield a message without further input.
     #[must_use]
     pub fn has_wishes(&self) -> bool {
         !self.wishes.is_empty()
     }
 
-    /// Whether an answer is still to come that has an end.
+    /// Returns true if a finite response, as opposed to an endless stream, is still pending.
     #[must_use]
     pub fn is_asked(&self) -> bool {
         match &self.stage {
@@ -193,13 +193,13 @@ impl Conversation {
         if let Stage::Admitting(admitting) = &self.stage { admitting.request.body.len() } else { 0 }
     }
 
-    /// Whether it waits for a request.
+    /// Returns true if the connection is waiting for a request.
     #[must_use]
     pub fn is_idle(&self) -> bool {
         matches!(self.stage, Stage::Idle)
     }
 
-    /// Whether the connection ends once its answers are sent.
+    /// Returns true if the connection should close once its responses are sent.
     #[must_use]
     pub fn is_over(&self) -> bool {
         matches!(self.stage, Stage::Over)
@@ -208,7 +208,7 @@ impl Conversation {
     pub fn late(&mut self) -> Late {
         match self.stage {
             Stage::Idle if !self.parser.has_begun() => Late::End(None),
-            Stage::Idle if self.was_late => Late::End(Some("no whole request came in time".to_string())),
+            Stage::Idle if self.was_late => Late::End(Some("timed out waiting for a complete request".to_string())),
             Stage::Idle => {
                 self.was_late = true;
                 Late::Wait
@@ -217,7 +217,7 @@ impl Conversation {
         }
     }
 
-    /// Some seconds have passed: who follows rooms is shown that the connection lives, and looks again for rooms that weren't there.
+    /// Handles a timer tick: sends keepalives to subscribers and looks up subscribed rooms that did not exist yet.
     pub fn pulse(&mut self, now_ms: u64, out: &mut Vec<u8>) {
         if let Stage::Talking(speaker) = &mut self.stage
             && speaker.pulse()
@@ -248,7 +248,7 @@ impl Conversation {
     ) -> Next<'a> {
         if let Some(said) = self.wishes.pop_front() {
             if self.wishes.is_empty() {
-                // Thousands may follow rooms for days.
+                // Free the queue's memory, because thousands of subscriptions may stay open for days.
                 self.wishes = VecDeque::new();
             }
             return Next::Complete(Some(said), 0);
@@ -275,7 +275,7 @@ impl Conversation {
                     Next::Complete(None, bytes.len())
                 }
             },
-            // The next request waits for the answer to this one.
+            // Pipelined requests wait for the current response.
             Stage::Admitting(_) | Stage::Authorizing(_) | Stage::Asked(..) => Next::Busy,
             Stage::Following(follower) if follower.form == Form::Socket => match socket::hear(bytes) {
                 Ok(Heard::Incomplete) => Next::Incomplete,
@@ -324,12 +324,12 @@ impl Conversation {
                     Next::Complete(None, bytes.len())
                 }
             },
-            // There is nothing more to say for who follows in this way.
+            // Input on a one-way stream is ignored.
             Stage::Following(_) | Stage::Over => Next::Complete(None, bytes.len()),
         }
     }
 
-    /// Does what a request wants, or has the server asked for it.
+    /// Authenticates and routes a request, then responds or forwards it to the node.
     fn take(
         &mut self,
         request: &Request,
@@ -343,17 +343,17 @@ impl Conversation {
         self.origin = source.origin;
         self.access.names.check(request)?;
         if request.header("Content-Encoding").is_some_and(|encoding| !matches!(&*encoding, "" | "identity")) {
-            return Err(Refusal::new(415, "compressed", "the body is compressed: send it as it is"));
+            return Err(Refusal::new(415, "compressed", "compressed bodies are not supported: send it uncompressed"));
         }
         let route = route(request)?;
         let is_near = source.is_local;
-        // The policy that comes with each file names all servers.
+        // The web UI is local by default because its content security policy lists all servers.
         if matches!(route, Route::Page | Route::File(_) | Route::Talk) && !is_near && !self.access.has_remote_page {
-            let text = "this page is for browsers on the server's own machine: for those of others, write `remote_page = true` below [http] in the \
-                        servers' configuration";
+            let text = "the web UI is only available on the server's own machine: to allow remote browsers, set \
+                        `remote_page = true` in the [http] section of the server configuration";
             return Err(Refusal::new(403, "local_page", text));
         }
-        // Whoever shows a key speaks with it, also where that isn't asked for.
+        // A supplied key is used even where authentication is optional.
         let is_open = route.is_for(is_near, self.auth);
         let uses_credentials = !is_open || route.is_for_members();
         let hello = Said::Hello(Codec::Web(if let Route::Follow(form, _) = route { form } else { Form::LAST }));
@@ -382,7 +382,7 @@ impl Conversation {
         Ok(stage)
     }
 
-    /// Does what a request wants that may be made with this key, which speaks for the account of this name.
+    /// Serves an authenticated request. `key` authenticates as `account`; both are empty without an account.
     fn serve(
         &mut self,
         request: &Request,
@@ -392,12 +392,12 @@ impl Conversation {
         now_ms: u64,
         out: &mut Vec<u8>,
     ) -> Result<Stage, Refusal> {
-        // A cluster token has one share, wherever it is used from.
+        // A cluster token has a single quota, regardless of the client address.
         let origin = if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin };
         match route {
             Route::Text(text) => manner.text(200, text, out),
             Route::Page => manner.file(page::files::document(), &page::files::policy(&self.access.servers), out),
-            // A worker may do what its own answer says.
+            // A service worker is governed by the policy of its own response.
             Route::File(file) => manner.file(file, &page::files::policy(&self.access.servers), out),
             Route::Talk => {
                 out.extend_from_slice(socket::accept(request)?.as_bytes());
@@ -446,7 +446,7 @@ impl Conversation {
         Stage::Authorizing(authorizing.into())
     }
 
-    /// Refuses a request for which more answers may arrive, so that the connection cannot be reused.
+    /// Rejects a request and closes the connection, because more node responses for it may still arrive.
     fn abort(&mut self, mut manner: Manner, refusal: &Refusal, out: &mut Vec<u8>) -> Stage {
         manner.stays = false;
         manner.refuse(refusal, out);
@@ -461,14 +461,14 @@ impl Conversation {
         Stage::Asked(manner, page)
     }
 
-    /// Says that the client must use TLS.
+    /// Appends the error that TLS is required.
     pub fn bar(&mut self, out: &mut Vec<u8>) {
-        let text = "this server speaks with other machines in TLS only: use https:// and wss://";
+        let text = "this server requires TLS for remote clients: use https:// or wss://";
         Manner::default().refuse(&Refusal::new(403, "tls_only", text), out);
         self.stage = Stage::Over;
     }
 
-    /// The figures that were asked for.
+    /// Appends the response to a metrics request.
     pub fn show(&mut self, figures: &str, out: &mut Vec<u8>) {
         if let Stage::Asked(manner, Page::Figures) = self.stage {
             manner.bytes(FIGURES, figures, out);
@@ -528,7 +528,7 @@ impl Conversation {
             Stage::Following(mut follower) => {
                 let (asks, is_done) = follower.hear(answer);
                 self.wishes.extend(asks.into_iter().map(Said::Ask));
-                // What was refused would be missing without a word: the client comes again.
+                // A rejected subscription would silently miss messages, so close and let the client reconnect.
                 let is_broken = matches!(answer, Answer::Fatal { .. } | Answer::Refused { .. });
                 match follower.form {
                     Form::Socket if is_done || is_broken => out.extend_from_slice(&socket::closing(socket::NORMAL)),
@@ -559,10 +559,10 @@ impl Conversation {
 }
 
 const PLAIN: &str = "text/plain; charset=utf-8";
-/// Prometheus' text format.
+/// The Prometheus text format.
 const FIGURES: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// The two bytes that Alertmanager's and Slack's clients take for success.
+/// The exact body that Alertmanager and Slack clients expect on success.
 const OK: &str = "ok";
 
 fn after(manner: Manner) -> Stage {

@@ -1,10 +1,10 @@
-//! What probes read of a server: whether it serves clients.
+//! Health and readiness reports.
 
 use serde_json::json;
 
 use crate::talk::StatusRow;
 
-/// Why clients are better served elsewhere.
+/// Returns the reason why the server is not ready, or `None` if it is.
 #[must_use]
 pub fn trouble(row: &StatusRow) -> Option<&'static str> {
     if row.serves {
@@ -14,11 +14,11 @@ pub fn trouble(row: &StatusRow) -> Option<&'static str> {
     } else if row.leader.is_none() {
         Some("no leader is known, so there may be no quorum")
     } else {
-        Some("this server hasn't applied yet what is committed")
+        Some("this server has not applied all committed entries yet")
     }
 }
 
-/// What a server says of itself, as JSON.
+/// Returns the server's health report as JSON.
 #[must_use]
 pub fn health(row: &StatusRow) -> String {
     let trouble = trouble(row);

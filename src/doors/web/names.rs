@@ -1,21 +1,21 @@
-//! By which names this server may be called. A page of another site can't read or post here through somebody's browser: neither directly, for
-//! the browser says from where the page is, nor by giving its own name this server's address.
+//! Validates the `Host` and `Origin` headers, so that other sites cannot read or post through a user's browser, either
+//! by cross-origin requests or by DNS rebinding.
 
 use core::net::IpAddr;
 
 use super::refusal::Refusal;
 use super::request::Request;
 
-/// What this cluster's servers are called.
+/// The host names and origins of this cluster's servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
-    /// In lower case.
+    /// Lowercase host names.
     names: Vec<String>,
-    /// Where each gives its page to browsers: `host:port`. When a server dies, its page goes on at another.
+    /// The `host:port` of each server's web UI. All are allowed origins, because the UI fails over to other servers.
     pages: Vec<String>,
 }
 
-/// Ends of names that nobody can buy.
+/// Domain suffixes that cannot be registered publicly.
 const PRIVATE: &[&str] =
     &[".localhost", ".local", ".lan", ".internal", ".home.arpa", ".intranet", ".corp", ".home", ".test"];
 
@@ -28,10 +28,12 @@ impl Names {
         }
     }
 
+    /// Checks the request's host and origin.
+    ///
     /// # Errors
-    /// If a browser does this for a page of somebody else, or might.
+    /// Fails if the request may have been made by a browser on behalf of another site.
     pub fn check(&self, request: &Request) -> Result<(), Refusal> {
-        // Whether a server lives is no secret: the pages of the others ask.
+        // Liveness is public, and the web UI of other servers probes it.
         if request.path == ["livez"] {
             return Ok(());
         }
@@ -39,7 +41,8 @@ impl Names {
         if !host.is_empty() && !self.is_ours(without_port(&host)) {
             let name = without_port(&host);
             let text = format!(
-                "this cluster isn't known as {name}: add it to `names` below [http] in the servers' configuration, or use an address"
+                "unknown host name {name}: use an IP address, or add it to `names` in the [http] section of the \
+                 server configuration"
             );
             return Err(Refusal::new(421, "unknown_name", &text));
         }
@@ -52,20 +55,20 @@ impl Names {
         let is_visit =
             request.header("Sec-Fetch-Mode").is_some_and(|mode| mode == "navigate") && request.method == "GET";
         if (!origin.is_empty() && !is_own) || (is_foreign && !is_visit && !is_own) {
-            return Err(Refusal::new(403, "foreign_page", "pages of other sites may not use this server"));
+            return Err(Refusal::new(403, "foreign_page", "cross-site requests are not allowed"));
         }
         Ok(())
     }
 
     fn is_ours(&self, name: &str) -> bool {
         let name = name.trim_end_matches('.').to_lowercase();
-        // Without a dot it is a name of this network, as those of containers are.
+        // A name without a dot is local to the network, such as a container name.
         let is_private = !name.contains('.') || PRIVATE.iter().any(|end| name.ends_with(end));
         is_private || name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok() || self.names.contains(&name)
     }
 }
 
-/// A host and its port, with one name for this machine.
+/// Normalizes a `host:port`, mapping all names for loopback to one.
 fn place(authority: &str) -> String {
     let authority = authority.to_lowercase();
     match authority.rsplit_once(':') {
@@ -92,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn programs_may_call_a_server_by_any_name_that_nobody_else_can_have() {
+    fn accepts_addresses_and_private_or_configured_names() {
         for host in [
             "127.0.0.1:8010",
             "[::1]:8010",
@@ -111,20 +114,20 @@ mod tests {
     }
 
     #[test]
-    fn a_page_of_another_site_gets_nothing() {
+    fn rejects_cross_site_requests() {
         let host = ("Host", "10.0.0.1:8010");
         assert_eq!(check(&[host, ("Origin", "http://10.0.0.1:8010"), ("Sec-Fetch-Site", "same-origin")]), Ok(()));
         for header in [("Origin", "http://evil.example"), ("Origin", "null"), ("Sec-Fetch-Site", "cross-site")] {
             assert_eq!(check(&[host, header]), Err(403), "{header:?}");
         }
-        // The page of a server that has died goes on here; a page of another program on that machine doesn't.
+        // Another server's web UI may fail over to this one, but another application on that machine may not connect.
         for (origin, is_ours) in
             [("http://localhost:8011", true), ("https://chat2:8010", true), ("http://localhost:3000", false)]
         {
             let found = check(&[host, ("Origin", origin), ("Sec-Fetch-Site", "same-site")]);
             assert_eq!(found.is_ok(), is_ours, "{origin}");
         }
-        // A link in another page may lead here.
+        // Links from other sites are allowed.
         assert_eq!(check(&[host, ("Sec-Fetch-Site", "cross-site"), ("Sec-Fetch-Mode", "navigate")]), Ok(()));
     }
 }

@@ -1,4 +1,5 @@
-//! Messages as clients of ntfy send them: the text in the body and the rest in headers or in the query, or all of it as JSON.
+//! Parses messages in ntfy's formats: the text in the body with parameters in headers or the query string, or
+//! everything as JSON.
 
 use std::borrow::Cow;
 
@@ -15,13 +16,13 @@ use crate::plain::Plain;
 use crate::talk::{DedupKey, KeySecret, Notice};
 use crate::types::Origin;
 
-/// Under whose name it stands in the room.
+/// The author of messages posted without an account.
 pub(crate) const AUTHOR: &str = "web";
 
-/// What a message says that has nothing to say.
+/// The text of an otherwise empty message, as in ntfy.
 const TRIGGERED: &str = "triggered";
 
-/// Under which names ntfy's clients give each thing, headers first.
+/// The names that ntfy clients use for each parameter, header names first.
 pub(super) const TITLE: &[&str] = &["x-title", "title", "t"];
 pub(super) const MESSAGE: &[&str] = &["x-message", "message", "m"];
 pub(super) const PRIORITY: &[&str] = &["x-priority", "priority", "prio", "p"];
@@ -31,9 +32,10 @@ const FILE: &[&str] = &["x-filename", "filename", "file", "f"];
 const CACHE: &[&str] = &["x-cache", "cache"];
 const SEQUENCE: &[&str] = &["x-sequence-id", "sequence-id", "sequence_id", "sid"];
 
-/// What would be lost if it were passed over: it is refused. An icon, and how a text is set, are only looks.
+/// Unsupported ntfy features. They are rejected, because ignoring them would lose something. Cosmetic ones, such as
+/// icons and formatting, are ignored.
 const UNKNOWN: &[(&[&str], &str)] = &[
-    (&["x-email", "x-e-mail", "email", "e-mail", "mail", "e"], "e-mail"),
+    (&["x-email", "x-e-mail", "email", "e-mail", "mail", "e"], "email"),
     (&["x-call", "call"], "phone calls"),
     (&["x-delay", "delay", "x-at", "at", "x-in", "in"], "delayed messages"),
     (&["x-attach", "attach", "a"], "attachments"),
@@ -43,10 +45,10 @@ const UNKNOWN: &[(&[&str], &str)] = &[
     (&["x-unifiedpush", "unifiedpush", "up"], "UnifiedPush"),
 ];
 
-/// Reads a message for a room. `key` is that of the path.
+/// Parses a message for a room. `key` is the replacement key from the path.
 ///
 /// # Errors
-/// What can't be posted.
+/// Fails if the message is invalid or uses an unsupported feature.
 pub fn read(request: &Request, room: &str, key: Option<&str>) -> Result<Posting, Refusal> {
     let get = |names: &[&str]| parameter(request, names).unwrap_or_default();
     for (names, what) in UNKNOWN {
@@ -55,11 +57,11 @@ pub fn read(request: &Request, room: &str, key: Option<&str>) -> Result<Posting,
         }
     }
     if matches!(&*get(CACHE).to_lowercase(), "0" | "no" | "false") {
-        return Err(unknown("messages that aren't kept"));
+        return Err(unknown("uncached messages"));
     }
-    // Long texts are sent as files.
+    // Clients send long texts as files.
     let body = plain(request.body.clone())
-        .map_err(|refusal| if get(FILE).is_empty() { refusal } else { unknown("attachments but texts") })?;
+        .map_err(|refusal| if get(FILE).is_empty() { refusal } else { unknown("non-text attachments") })?;
     let text = match body.trim() {
         "" => plain(get(MESSAGE).replace("\\n", "\n").into_bytes())?,
         body => body.to_string(),
@@ -76,19 +78,19 @@ pub fn read(request: &Request, room: &str, key: Option<&str>) -> Result<Posting,
     posting(request, room, notice)
 }
 
-/// Reads a message in JSON, its room included. What doesn't stand there may stand in headers, as for any other.
+/// Parses a JSON message, which includes its room. Parameters missing from the JSON may be given as headers.
 ///
 /// # Errors
-/// What can't be posted.
+/// Fails if the message is invalid or uses an unsupported feature.
 pub fn read_json(request: &Request) -> Result<Posting, Refusal> {
     let bad = |text: &str| Refusal::new(400, "bad_json", text);
     let form = r#"{"topic": "ROOM", "message": "TEXT"}"#;
     let document = Document::parse(&request.body, limits::JSON_VALUES_MAX)
-        .map_err(|error| bad(&format!("post to /ROOM, or here with a body like {form}: {error}")))?;
+        .map_err(|error| bad(&format!("post to /ROOM, or send a JSON body like {form}: {error}")))?;
     let fields = document.root();
     let (room, body) = (word(fields.get("topic")), word(fields.get("message")).into());
     if room.is_empty() {
-        return Err(bad(&format!("`topic` is missing, the name of the room: {form}")));
+        return Err(bad(&format!("`topic` is missing: set it to the room name, as in {form}")));
     }
     let parameters = fields.members().filter(|(name, _)| is_parameter(name));
     let query = parameters.map(|(name, value)| (name.to_string(), word(value))).collect();
@@ -102,7 +104,7 @@ fn is_parameter(name: &str) -> bool {
     names.any(|known| known.eq_ignore_ascii_case(name))
 }
 
-/// A value as it would stand in a header.
+/// Formats a JSON value as a header value.
 fn word(value: Json<'_>) -> String {
     let mut word = Vec::new();
     append_word(value, &mut word);
@@ -132,29 +134,29 @@ fn posting(request: &Request, room: &str, mut notice: Notice<'static>) -> Result
     let parts = [("title", &notice.title, line), ("tags", &notice.tags, line), ("click", &notice.link, link)];
     for (what, text, most) in parts.into_iter().chain([("key", &notice.key, key)]) {
         if text.len() > most {
-            let text = format!("`{what}` has {} bytes and may have {most}: make it shorter", text.len());
+            let text = format!("`{what}` is {} bytes long, which exceeds the limit of {most}", text.len());
             return Err(Refusal::new(413, "text_too_long", &text));
         }
     }
     let key = request.header("Idempotency-Key").filter(|key| !key.is_empty());
-    // With what it says: a key that is used for something else as well must not pass for a repetition.
+    // Include the content, so that a key reused for a different message is not mistaken for a retry.
     let dedup = key.map(|key| once(&["request", &key, room, &notice.key, &notice.plain()]));
     Ok(Posting { author: AUTHOR, room: self::room(room)?, notice, dedup, key: KeySecret::default(), origin: Origin(0) })
 }
 
-/// The name of a room that is posted to.
+/// Validates the name of a room to post to.
 ///
 /// # Errors
-/// If nobody could read it over HTTP.
+/// Fails if the name contains a comma, because such a room could not be read over HTTP.
 pub fn room(name: &str) -> Result<String, Refusal> {
     if name.contains(',') {
-        let text = format!("\"{name}\" would be read as several rooms: post to one after the other");
+        let text = format!("cannot post to several rooms at once (\"{name}\"): send one request per room");
         return Err(Refusal::new(400, "bad_room_name", &text));
     }
     Ok(name.to_string())
 }
 
-/// What posts only once, at whichever server: the same for the same parts.
+/// Derives an idempotency key from `parts`. The result is the same on every server.
 #[must_use]
 pub fn once(parts: &[&str]) -> DedupKey {
     let mut hash = Sha256::new_with_prefix(b"syncnet idempotency ");
@@ -167,7 +169,7 @@ pub fn once(parts: &[&str]) -> DedupKey {
 }
 
 fn unknown(what: &str) -> Refusal {
-    Refusal::new(400, "not_offered", &format!("SyncNet has no {what}; leave that out, and the message is posted"))
+    Refusal::new(400, "not_offered", &format!("SyncNet does not support {what}: remove that option and retry"))
 }
 
 fn plain(bytes: Vec<u8>) -> Result<String, Refusal> {
@@ -182,16 +184,16 @@ fn priority(text: &str) -> Result<u8, Refusal> {
         "2" | "low" => 2,
         "4" | "high" => 4,
         "5" | "max" | "urgent" => 5,
-        // The urgency of the request itself (RFC 9218), which browsers and proxies add under the same name.
+        // RFC 9218 request priority, which browsers and proxies send under the same header name.
         rfc if rfc.starts_with("u=") => 3,
         _ => {
-            let text = format!("the priority \"{text}\" isn't one: 1 to 5, or min, low, default, high, urgent");
+            let text = format!("invalid priority \"{text}\": use 1 to 5, min, low, default, high or urgent");
             return Err(Refusal::new(400, "bad_priority", &text));
         }
     })
 }
 
-/// A header by any of these names, else something in the query.
+/// Returns the first header with one of these names, falling back to the query string.
 #[must_use]
 pub fn parameter(request: &Request, names: &[&str]) -> Option<String> {
     let in_query = |name: &&str| {
@@ -202,7 +204,7 @@ pub fn parameter(request: &Request, names: &[&str]) -> Option<String> {
     in_headers.map(|value| unencoded(&value).into_owned()).or_else(|| names.iter().find_map(in_query))
 }
 
-/// A header whose words aren't ASCII, and stand there as `=?UTF-8?B?...?=` (RFC 2047).
+/// Decodes RFC 2047 encoded words (`=?UTF-8?B?...?=`) in a header value.
 fn unencoded(text: &str) -> Cow<'_, str> {
     if !text.contains("=?") {
         return text.into();
@@ -222,7 +224,7 @@ fn unencoded(text: &str) -> Cow<'_, str> {
         };
         let decoded = decoded.and_then(|(bytes, after)| Some((String::from_utf8(bytes).ok()?, after)));
         let Some((word, after)) = decoded else { return text.into() };
-        // Blanks between two encoded words separate only these.
+        // Whitespace between two encoded words is dropped.
         if plain.is_empty() || !before.trim().is_empty() {
             plain += before;
         }
@@ -246,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn every_way_of_saying_it_comes_to_the_same() {
+    fn headers_query_and_json_are_equivalent() {
         let wanted = Notice {
             title: "Füll".into(),
             text: "disk\nfull".into(),
@@ -270,20 +272,20 @@ mod tests {
         let json = r#"{"topic":"ops","title":"Füll","message":"disk\nfull","priority":5,"tags":["warning","db"],
             "click":"http://db1/","sequence_id":"k","icon":"http://x/","actions":[],"delay":""}"#;
         assert_eq!(read_json(&request(&[], &[], json)).unwrap(), posted);
-        // Apprise gives some of it in headers.
+        // Apprise sends some parameters as headers.
         let json = r#"{"topic":"ops","title":"Füll","message":"disk\nfull","click":"http://db1/"}"#;
         let headers = [("X-Priority", "5"), ("X-Tags", "warning,db"), ("X-Sequence-ID", "k")];
         assert_eq!(read_json(&request(&headers, &[], json)).unwrap(), posted);
     }
 
     #[test]
-    fn who_says_nothing_triggers_something() {
+    fn an_empty_message_becomes_triggered() {
         assert_eq!(read(&request(&[], &[], " \n"), "ops", None).unwrap().notice.text, "triggered");
         assert_eq!(read(&request(&[("Title", "x")], &[], ""), "ops", None).unwrap().notice.text, "");
     }
 
     #[test]
-    fn what_cannot_be_done_is_never_passed_over_in_silence() {
+    fn rejects_unsupported_and_invalid_parameters() {
         let code = |headers: &[(&str, &str)]| read(&request(headers, &[], "x"), "ops", None).unwrap_err().code;
         for header in ["Email", "X-Call", "In", "Attach", "Actions", "Template"] {
             assert_eq!(code(&[(header, "yes")]), "not_offered", "{header}");
@@ -291,7 +293,7 @@ mod tests {
         assert_eq!(code(&[("Cache", "no")]), "not_offered");
         let long = "x".repeat(limits::NOTICE_LINE_BYTES_MAX + 1);
         let refusal = read(&request(&[("Title", &long)], &[], "x"), "ops", None).unwrap_err();
-        assert!(refusal.status == 413 && refusal.text.starts_with("`title` has 1025 bytes"), "{refusal:?}");
+        assert!(refusal.status == 413 && refusal.text.starts_with("`title` is 1025 bytes"), "{refusal:?}");
         assert_eq!(read(&request(&[], &[], "x"), "a,b", None).unwrap_err().code, "bad_room_name");
         let picture = Request { body: vec![0xFF, 0xD8], ..request(&[("Filename", "a.jpg")], &[], "") };
         assert_eq!(read(&picture, "ops", None).unwrap_err().code, "not_offered");
@@ -305,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_stands_for_one_message_only() {
+    fn the_idempotency_key_covers_room_and_content() {
         let key = |room: &str, text: &str| {
             read(&request(&[("Idempotency-Key", "backup")], &[], text), room, None).unwrap().dedup
         };
@@ -314,14 +316,14 @@ mod tests {
     }
 
     #[test]
-    fn text_is_text_whoever_sends_it() {
+    fn bodies_are_normalized_to_plain_text() {
         let body = |body: &[u8]| read(&Request { body: body.to_vec(), ..Request::default() }, "ops", None);
         assert_eq!(body(b"\xEF\xBB\xBF\x1b[31mred\x1b[0m\r\n").unwrap().notice.text, "red");
         assert!(body(b"gr\xfc\xdfe").unwrap_err().text.contains("LATIN1"));
     }
 
     #[test]
-    fn encoded_headers_are_read_or_left_as_they_are() {
+    fn encoded_headers_are_decoded_or_left_unchanged() {
         for (given, text) in [
             ("=?UTF-8?B?w6k=?= =?utf-8?Q?_50%_=C3=A9?=!", "é 50% é!"),
             ("a =?x", "a =?x"),

@@ -1,16 +1,16 @@
-//! Why a request wasn't done, for programs and for people.
+//! HTTP error responses.
 
 use serde::Serialize;
 
 use crate::talk::Code;
 
-/// An answer that isn't what was asked for.
+/// An HTTP error with a machine-readable code and a human-readable message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
     pub status: u16,
-    /// For programs; never changes.
+    /// A stable, machine-readable error code.
     pub code: String,
-    /// For people: what is wrong, and what helps.
+    /// A description of the problem and how to fix it.
     pub text: String,
 }
 
@@ -20,7 +20,7 @@ impl Refusal {
         Refusal { status, code: code.to_string(), text: text.to_string() }
     }
 
-    /// Of something that the cluster refused. What may work a moment later is 503: those who send alerts repeat it then, and at no other status.
+    /// Converts a rejection by the cluster. Transient errors map to 503, the only status on which alert senders retry.
     #[must_use]
     pub fn of(code: Code, text: &str) -> Refusal {
         let status = match code {
@@ -51,7 +51,7 @@ impl Refusal {
             error: &'a str,
         }
         let told = Told { code: &self.code, http: self.status, error: &self.text };
-        // Texts and a number always have a JSON form.
+        // Serializing strings and a number cannot fail.
         serde_json::to_string(&told).unwrap_or_default()
     }
 }

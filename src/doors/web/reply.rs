@@ -1,18 +1,18 @@
-//! Answers with a length: text, JSON, or a small page for a browser.
+//! Writes fixed-length responses: text, JSON, or a minimal HTML page for browsers.
 
 use super::refusal::Refusal;
 use super::request::Request;
 
-/// How an answer must look for whoever asked.
+/// Writes a response in the form that the request calls for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Manner {
-    /// The head without the body: the method was `HEAD`.
+    /// Whether to omit the body because the method was `HEAD`.
     is_bare: bool,
-    /// Whether the connection goes on.
+    /// Whether the connection is kept alive.
     pub stays: bool,
-    /// The other side speaks HTTP/1.0, where a connection ends unless that is said.
+    /// Whether the client uses HTTP/1.0, where keep-alive must be explicit.
     is_old: bool,
-    /// A person looks at it in a browser.
+    /// Whether the client is a browser that accepts HTML.
     is_seen: bool,
 }
 
@@ -44,12 +44,12 @@ impl Manner {
         self.write(status, "application/json", &format!("{json}\n"), out);
     }
 
-    /// A file of the page, of this type, and what it may do.
+    /// Writes a web UI file with its content type and content security policy.
     pub fn file(self, (kind, body): (&str, &str), policy: &str, out: &mut Vec<u8>) {
         self.write_under(policy, (200, kind), body, out);
     }
 
-    /// These bytes and nothing else.
+    /// Writes a 200 response with exactly this body.
     pub fn bytes(self, kind: &str, body: &str, out: &mut Vec<u8>) {
         self.write(200, kind, body, out);
     }
@@ -76,7 +76,7 @@ impl Manner {
         match status {
             401 => header("WWW-Authenticate", "Basic realm=\"SyncNet\""),
             405 => header("Allow", super::METHODS),
-            // Soon: those who send alerts give up after some tries.
+            // Keep it short, because alert senders give up after a few attempts.
             503 => header("Retry-After", "1"),
             _ => {}
         }

@@ -1,34 +1,34 @@
-//! HTTP/1.1 requests: head and body, taken apart as their bytes come.
+//! An incremental parser for HTTP/1.1 requests.
 
 use std::ops::Range;
 
 use super::refusal::Refusal;
 use crate::limits;
 
-/// A whole request.
+/// A complete HTTP request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
     pub method: String,
-    /// Between the slashes, decoded.
+    /// The percent-decoded path segments.
     pub path: Vec<String>,
     pub query: Vec<(String, String)>,
     pub headers: Vec<(String, Vec<u8>)>,
     pub body: Vec<u8>,
-    /// Whether it is HTTP/1.1, so that the answer may have no length.
+    /// Whether the request is HTTP/1.1, which allows a chunked response.
     pub is_modern: bool,
-    /// Whether the connection may go on after the answer.
+    /// Whether the connection may be kept alive after the response.
     pub stays: bool,
 }
 
 impl Request {
-    /// The text of a header, whatever the case of its name.
+    /// Returns the value of a header. The name is case-insensitive.
     #[must_use]
     pub fn header(&self, name: &str) -> Option<String> {
         let found = self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name));
         found.map(|(_, value)| String::from_utf8_lossy(value).trim().to_string())
     }
 
-    /// Whether a header that is a list has that word.
+    /// Returns true if a comma-separated header contains `word`.
     #[must_use]
     pub fn lists(&self, name: &str, word: &str) -> bool {
         let all = self.headers.iter().filter(|(other, _)| other.eq_ignore_ascii_case(name));
@@ -39,21 +39,21 @@ impl Request {
     }
 }
 
-/// What there is of a request.
+/// The result of parsing the input so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Parsed {
     /// More bytes are needed.
     Incomplete,
-    /// More are needed, and the client waits for a word before it sends them.
+    /// More bytes are needed, and the client is waiting for `100 Continue`.
     Awaited,
-    /// So many bytes are this.
+    /// A request and the number of bytes consumed.
     Complete(Request, usize),
 }
 
-/// How far the request at the front of the input has been read: each byte is looked at once, however slowly they come.
+/// Parser state for the request at the start of the input. Each byte is scanned once, however slowly the bytes arrive.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parser {
-    /// So many bytes hold no end of a head.
+    /// The number of bytes already scanned for the end of the head.
     seen: usize,
     head: Option<Head>,
 }
@@ -67,7 +67,7 @@ struct Head {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Body {
     Sized(Range<usize>),
-    /// The pieces that are there, and where the next begins.
+    /// The chunks received so far, and the offset of the next one.
     Chunked {
         pieces: Vec<Range<usize>>,
         next: usize,
@@ -76,16 +76,16 @@ enum Body {
 }
 
 impl Parser {
-    /// Whether something of a request is there.
+    /// Returns true if part of a request has been received.
     #[must_use]
     pub fn has_begun(&self) -> bool {
         self.seen > 0 || self.head.is_some()
     }
 
-    /// Looks at all bytes that came and weren't taken yet.
+    /// Parses the unconsumed input.
     ///
     /// # Errors
-    /// What the client is told before the connection ends: where the next request begins can't be known.
+    /// The error to send before closing the connection, since the start of the next request is unknown.
     pub fn read(&mut self, bytes: &[u8]) -> Result<Parsed, Refusal> {
         if self.head.is_none() {
             let Some(head) = self.read_head(bytes)? else { return Ok(Parsed::Incomplete) };
@@ -113,7 +113,7 @@ impl Parser {
             unseen.windows(2).any(|pair| pair == b"\n\n") || unseen.windows(3).any(|three| three == b"\n\r\n");
         self.seen = bytes.len();
         if !has_end && bytes.len() > limits::HTTP_HEAD_BYTES_MAX {
-            return Err(long_head("the head of the request is too long"));
+            return Err(long_head("the request headers are too large"));
         }
         if !has_end && !is_first_look {
             return Ok(None);
@@ -122,19 +122,19 @@ impl Parser {
         let mut request = httparse::Request::new(&mut headers);
         let length = match request.parse(bytes) {
             Ok(httparse::Status::Complete(length)) if length <= limits::HTTP_HEAD_BYTES_MAX => length,
-            // Empty lines may stand before a request.
+            // Empty lines may precede a request.
             Ok(httparse::Status::Partial) if bytes.len() <= limits::HTTP_HEAD_BYTES_MAX => return Ok(None),
-            Ok(_) => return Err(long_head("the head of the request is too long")),
+            Ok(_) => return Err(long_head("the request headers are too large")),
             Err(httparse::Error::TooManyHeaders) => return Err(long_head("the request has too many headers")),
             Err(error) => return Err(Refusal::new(400, "not_http", &format!("not an HTTP request: {error}"))),
         };
         let (path, query) =
             request.path.unwrap_or_default().split_once('?').unwrap_or((request.path.unwrap_or(""), ""));
-        // Proxies may send the whole address.
+        // Proxies may send an absolute URL.
         let path = path.split_once("://").map_or(path, |(_, rest)| rest.find('/').map_or("/", |at| &rest[at..]));
         let decode = |part: &str| {
             percent_encoding::percent_decode_str(part).decode_utf8().map(String::from).map_err(|_| {
-                Refusal::new(400, "not_utf8", &format!("\"{part}\" in the path isn't UTF-8 once it is decoded"))
+                Refusal::new(400, "not_utf8", &format!("path segment \"{part}\" does not decode to valid UTF-8"))
             })
         };
         let is_modern = request.version == Some(1);
@@ -154,7 +154,7 @@ impl Parser {
     }
 }
 
-/// How long the body is. What two programs could read differently is refused: one of them would take a message's text for the next request.
+/// Determines the body's framing. Ambiguous framing is rejected to prevent request smuggling.
 fn body_of(request: &Request, head: usize) -> Result<Body, Refusal> {
     let ambiguous = |text: &str| Refusal::new(400, "bad_length", text);
     let all = |name: &str| -> Vec<&[u8]> {
@@ -172,12 +172,12 @@ fn body_of(request: &Request, head: usize) -> Result<Body, Refusal> {
             let digits = std::str::from_utf8(length).ok().filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()));
             let digits = digits.filter(|text| !text.is_empty());
             let digits = digits.ok_or_else(|| ambiguous("Content-Length must be a number"))?;
-            // More digits than a number has are too many bytes as well.
+            // A length that overflows is also too large.
             let length = digits.parse().unwrap_or(usize::MAX);
             if length > limits::HTTP_BODY_BYTES_MAX { Err(too_long()) } else { Ok(Body::Sized(head..head + length)) }
         }
         ([], _) => Err(ambiguous("the request has more than one Content-Length")),
-        (_, []) => Err(Refusal::new(501, "unknown_encoding", "the only Transfer-Encoding known here is chunked")),
+        (_, []) => Err(Refusal::new(501, "unknown_encoding", "only chunked Transfer-Encoding is supported")),
         _ => Err(ambiguous("the request has both Content-Length and Transfer-Encoding")),
     }
 }
@@ -187,7 +187,7 @@ fn long_head(text: &str) -> Refusal {
 }
 
 fn too_long() -> Refusal {
-    let text = format!("the body is longer than {} KiB", limits::HTTP_BODY_BYTES_MAX / 1024);
+    let text = format!("the body exceeds the limit of {} KiB", limits::HTTP_BODY_BYTES_MAX / 1024);
     Refusal::new(413, "body_too_long", &text)
 }
 
@@ -199,13 +199,12 @@ impl Body {
         }
     }
 
-    /// Where the request ends, once all of it is there.
+    /// Returns the end offset of the request once it is complete.
     fn read(&mut self, bytes: &[u8]) -> Result<Option<usize>, Refusal> {
         match self {
             Body::Sized(range) => Ok((bytes.len() >= range.end).then_some(range.end)),
             Body::Chunked { pieces, next, bytes: length } => loop {
-                let bad =
-                    || Refusal::new(400, "bad_chunk", "a piece of the chunked body doesn't begin with its length");
+                let bad = || Refusal::new(400, "bad_chunk", "invalid chunk size in the request body");
                 let rest = bytes.get(*next..).unwrap_or_default();
                 let (start, size) = match httparse::parse_chunk_size(rest) {
                     Ok(httparse::Status::Complete((used, size))) => {
@@ -240,7 +239,7 @@ impl Body {
     }
 }
 
-/// The end of the lines behind the last piece, which mean nothing here.
+/// Returns the end offset of the trailers, which are ignored.
 fn trailers_end(bytes: &[u8], mut at: usize) -> Result<Option<usize>, Refusal> {
     let start = at;
     while let Some(end) = bytes[at..].iter().position(|byte| *byte == b'\n') {
@@ -251,7 +250,7 @@ fn trailers_end(bytes: &[u8], mut at: usize) -> Result<Option<usize>, Refusal> {
         }
     }
     if bytes.len() - start > limits::HTTP_HEAD_BYTES_MAX {
-        return Err(Refusal::new(431, "head_too_long", "the trailers of the request are too long"));
+        return Err(Refusal::new(431, "head_too_long", "the request trailers are too large"));
     }
     Ok(None)
 }
@@ -270,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_is_taken_apart() {
+    fn parses_a_request() {
         let text = "PUT /o%20ps//x?a=1+2&b=%C3%A9 HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhelloGET / ";
         let (request, used) = whole(text).unwrap();
         assert_eq!((request.method.as_str(), used), ("PUT", text.len() - 6));
@@ -284,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chunked_body_is_put_together_however_it_comes() {
+    fn reassembles_a_chunked_body_from_arbitrary_splits() {
         let text = "POST /ops HTTP/1.1\r\ntransfer-encoding: Chunked\r\n\r\n5;x=y\r\nhello\r\n1\r\n \r\n006\r\nworld!\r\n0\r\nA: b\r\n\r\n";
         let mut rng = Rng::new(1);
         for _ in 0..200 {
@@ -303,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn where_a_request_ends_can_never_be_read_in_two_ways() {
+    fn rejects_ambiguous_framing() {
         let with = |headers: &str| whole(&format!("POST /ops HTTP/1.1\r\n{headers}\r\n0\r\n\r\n")).map(|_| ());
         for (headers, status) in [
             ("Content-Length: 5\r\nContent-Length: 5\r\n", 400),
@@ -323,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn what_goes_on_without_end_is_refused() {
+    fn rejects_oversized_requests() {
         let long = format!("GET / HTTP/1.1\r\nX: {}", "x".repeat(limits::HTTP_HEAD_BYTES_MAX));
         assert_eq!(whole(&long).unwrap_err(), 431);
         assert_eq!(whole(&format!("{long}\r\n\r\n")).unwrap_err(), 431);
@@ -335,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_that_waits_for_a_word_gets_it_once() {
+    fn sends_100_continue_once() {
         let head = "POST /ops HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n";
         let mut parser = Parser::default();
         assert_eq!(parser.read(head.as_bytes()), Ok(Parsed::Awaited));

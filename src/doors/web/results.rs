@@ -7,21 +7,21 @@ use crate::agent::resident::Posting;
 use crate::talk::{Ack, Answer, Item, Notice, Outcome, StatusRow, What};
 use crate::types::{ClientSeq, SessionId};
 
-/// ntfy's command line reads so much of an answer, and takes a longer one for a failure.
+/// The ntfy CLI reads at most this many bytes of a response and treats a longer one as a failure.
 const ANSWER_BYTES_MAX: usize = 4096;
 
-/// What is to be made of the server's answer.
+/// The kind of HTTP response to build from the node's response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Page {
     Ready,
     Health,
-    /// In the form of ntfy.
+    /// A health check in ntfy's format.
     Healthy,
-    /// The server's own figures.
+    /// Prometheus metrics.
     Figures,
-    /// Of the message that was posted, with its author's name in the room.
+    /// The posted message and its author's name.
     Message(Box<Posting>, Box<str>),
-    /// A hook's sender wants to hear these very bytes, and nothing else.
+    /// The fixed body that webhook senders expect.
     Hooked,
 }
 
@@ -39,7 +39,7 @@ impl Page {
         }
     }
 
-    /// Writes what monitoring asked for. Whether this was its answer.
+    /// Writes the response to a health check. Returns false if none was pending.
     fn monitor(&self, manner: Manner, row: &StatusRow, out: &mut Vec<u8>) -> bool {
         let trouble = monitoring::trouble(row);
         let status = if trouble.is_none() { 200 } else { 503 };
@@ -55,7 +55,7 @@ impl Page {
         true
     }
 
-    /// Writes what became of a message. Whether this was its answer.
+    /// Writes the result of posting a message. Returns false if `acks` does not answer this request.
     fn posted(&self, manner: Manner, acks: &[Ack], out: &mut Vec<u8>) -> bool {
         let Some(Ack { outcome, .. }) = acks.first() else { return false };
         match (outcome, self) {
@@ -70,7 +70,7 @@ impl Page {
                 };
                 let mut json = told(notice);
                 if json.len() >= ANSWER_BYTES_MAX {
-                    // The client knows what it said.
+                    // Truncate the echoed text, which the client already has.
                     let text: String = notice.text.chars().take(200).chain(['…']).collect();
                     json = told(&Notice { text: text.into(), ..notice.by_ref() });
                 }

@@ -1,4 +1,4 @@
-//! Where the path of a request leads, and who may go there without a key.
+//! Maps request paths to routes, and defines which routes need credentials.
 
 use super::hooks::Sender;
 use super::page::files;
@@ -8,40 +8,40 @@ use super::stream::Form;
 use super::{OK, Page};
 use crate::talk::Auth;
 
-/// All that is answered anywhere.
+/// All supported methods.
 pub const METHODS: &str = "GET, HEAD, POST, PUT, OPTIONS";
 
-/// The description of all paths for programs.
+/// The OpenAPI document.
 pub const DESCRIPTION: &str = include_str!("openapi.json");
 
 pub const HOME: &str = "\
-This is SyncNet, a chat for people and programs.
+SyncNet: fault-tolerant chat for people and scripts.
 
-curl -d 'backup done' HOST:PORT/ROOM          says something in a room
-curl HOST:PORT/ROOM/json                      follows the room; /sse, /raw and /ws do, too
-curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   what was said in the last ten minutes
-/hooks/alertmanager/ROOM                      for alerts; also grafana, github, gitlab, slack
-/livez /readyz /healthz /metrics              for monitoring
-/api/v1/chat                                  the page's protocol, for bots: man 7 syncnet-protocol
-/api/openapi.json                             all of it, for programs";
+curl -d 'backup done' HOST:PORT/ROOM          post a message to a room
+curl HOST:PORT/ROOM/json                      subscribe to a room (also /sse, /raw and /ws)
+curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   fetch the messages of the last ten minutes
+/hooks/alertmanager/ROOM                      webhooks (also grafana, github, gitlab, slack)
+/livez /readyz /healthz /metrics              health checks and metrics
+/api/v1/chat                                  WebSocket protocol for bots: man 7 syncnet-protocol
+/api/openapi.json                             OpenAPI description of all endpoints";
 
-/// Where a request leads.
+/// The endpoint that a request addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Route<'a> {
     Text(&'static str),
-    /// The document of the page.
+    /// The web UI's HTML document.
     Page,
-    /// One of its files: type and bytes.
+    /// A web UI file: content type and content.
     File((&'static str, &'static str)),
-    /// The page's own protocol.
+    /// The WebSocket chat protocol.
     Talk,
     Json(&'static str),
     Options,
     Status(Page),
     Figures,
-    /// Whether the client may read these rooms.
+    /// Checks whether the client may read these rooms.
     Login(&'a str),
-    /// A message in the path's room, with the path's key.
+    /// Posts a message to a room, with an optional replacement key.
     Publish(&'a str, Option<&'a str>),
     PublishJson,
     Hook(Sender, &'a str),
@@ -49,7 +49,7 @@ pub enum Route<'a> {
 }
 
 impl Route<'_> {
-    /// Whether it posts or reads.
+    /// Returns true if the route posts or reads messages.
     pub fn is_for_members(&self) -> bool {
         match self {
             Route::Text(_) | Route::Page | Route::File(_) | Route::Talk => false,
@@ -58,13 +58,13 @@ impl Route<'_> {
         }
     }
 
-    /// Whether it is for everybody who asks from there.
+    /// Returns true if the route needs no credentials from this client.
     pub fn is_for(&self, is_near: bool, auth: Auth) -> bool {
         match self {
             Route::Text(_) | Route::Json(_) | Route::Options | Route::Status(Page::Ready) => true,
-            // Who talks there has the rights of who talks the native protocol, and the same is asked of them.
+            // WebSocket clients authenticate inside the protocol, like native clients.
             Route::Page | Route::File(_) | Route::Talk => true,
-            // Whoever watches over servers needs no token, unless strangers are to learn nothing.
+            // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
             Route::Status(_) | Route::Figures => is_near || auth == Auth::Open,
             Route::Follow(..) => is_near && auth != Auth::Closed,
             _ => is_near && auth == Auth::Open,
@@ -72,11 +72,11 @@ impl Route<'_> {
     }
 }
 
-/// All paths, as `openapi.json` describes them. What isn't one is a room.
+/// Routes a request as described in `openapi.json`. Any path that is not reserved names a room.
 pub fn route(request: &Request) -> Result<Route<'_>, Refusal> {
     let path: Vec<&str> = request.path.iter().map(String::as_str).collect();
     let is_browser = request.header("Accept").is_some_and(|kinds| kinds.contains("text/html"));
-    let nothing = || Refusal::new(404, "no_such_path", "nothing is here; / says what is where");
+    let nothing = || Refusal::new(404, "no_such_path", "not found: see / for a list of endpoints");
     match request.method.as_str() {
         "OPTIONS" => Ok(Route::Options),
         "GET" | "HEAD" => Ok(match path[..] {
@@ -99,9 +99,9 @@ pub fn route(request: &Request) -> Result<Route<'_>, Refusal> {
             [rooms, "ws"] => Route::Follow(Form::Socket, rooms),
             [rooms, "auth"] => Route::Login(rooms),
             [room, "publish" | "send" | "trigger"] if request.method == "GET" => {
-                // A picture in any page would post through whoever looks at it.
+                // Otherwise an image on any website could post through its visitors' browsers.
                 if request.header("User-Agent").is_some_and(|agent| agent.starts_with("Mozilla/")) {
-                    return Err(Refusal::new(403, "foreign_page", "a browser may not post by a link; use POST"));
+                    return Err(Refusal::new(403, "foreign_page", "browsers cannot post with GET: use POST"));
                 }
                 Route::Publish(room, None)
             }
@@ -115,12 +115,12 @@ pub fn route(request: &Request) -> Result<Route<'_>, Refusal> {
                 let found = Sender::ALL.into_iter().find(|known| known.name() == sender);
                 let found = found.ok_or_else(|| {
                     let known = Sender::ALL.map(Sender::name).join(", ");
-                    Refusal::new(404, "no_such_hook", &format!("no hook is called \"{sender}\"; there are {known}"))
+                    Refusal::new(404, "no_such_hook", &format!("unknown webhook \"{sender}\"; supported: {known}"))
                 })?;
                 Route::Hook(found, room)
             }
             ["hooks", ..] => {
-                return Err(Refusal::new(404, "no_room", "name a sender and a room: /hooks/alertmanager/ROOM"));
+                return Err(Refusal::new(404, "no_room", "specify a sender and a room: /hooks/alertmanager/ROOM"));
             }
             ["livez" | "readyz" | "healthz" | "metrics" | "api" | "v1", ..] => return Err(nothing()),
             [room] => Route::Publish(room, None),
@@ -129,7 +129,7 @@ pub fn route(request: &Request) -> Result<Route<'_>, Refusal> {
             _ => return Err(nothing()),
         }),
         "DELETE" => Err(kept()),
-        _ => Err(Refusal::new(405, "bad_method", &format!("here is only {METHODS}"))),
+        _ => Err(Refusal::new(405, "bad_method", &format!("method not allowed: use {METHODS}"))),
     }
 }
 
@@ -137,6 +137,6 @@ fn kept() -> Refusal {
     Refusal::new(
         501,
         "not_offered",
-        "messages aren't deleted over HTTP; post another with the same key in the place of one",
+        "deleting messages over HTTP is not supported: to replace a message, post another with the same key",
     )
 }

@@ -1,4 +1,4 @@
-//! WebSockets (RFC 6455), without extensions: the handshake, and frames in both directions.
+//! WebSocket (RFC 6455) handshake and framing, without extensions.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -8,7 +8,7 @@ use super::refusal::Refusal;
 use super::request::Request;
 use crate::limits;
 
-/// Both sides append this to the key, to show that they know the protocol.
+/// The GUID that is appended to the key to compute `Sec-WebSocket-Accept`.
 const MAGIC: &str = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
 const TEXT: u8 = 1;
@@ -17,51 +17,51 @@ const PING: u8 = 9;
 const PONG: u8 = 10;
 const LAST: u8 = 0x80;
 
-/// What a client's frame says. Nobody who follows a room says more.
+/// The result of reading from a WebSocket client. Each `usize` is the number of bytes consumed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Heard {
     /// More bytes are needed.
     Incomplete,
-    /// So many bytes to be passed over.
+    /// A frame to ignore.
     Nothing(usize),
-    /// A whole text.
+    /// A complete text message.
     Text(Vec<u8>, usize),
-    /// To be answered with the same bytes.
+    /// A ping, whose payload must be echoed in a pong.
     Ping(Vec<u8>, usize),
-    /// The client has had enough.
+    /// The client is closing the connection.
     Close,
 }
 
-/// Whether a request wants to go on as a WebSocket.
+/// Returns true if the request asks for a WebSocket upgrade.
 #[must_use]
 pub fn is_wanted(request: &Request) -> bool {
     request.lists("Upgrade", "websocket")
 }
 
-/// The answer to a handshake.
+/// Returns the handshake response.
 ///
 /// # Errors
-/// What is missing in the request.
+/// Fails if the request is not a valid handshake.
 pub fn accept(request: &Request) -> Result<String, Refusal> {
     if !is_wanted(request) || !request.lists("Connection", "upgrade") {
-        let text = "this address is for WebSockets; /json, /sse and /raw need none";
+        let text = "this endpoint requires a WebSocket: for plain HTTP, use /json, /sse or /raw";
         return Err(Refusal::new(426, "no_websocket", text));
     }
     if request.header("Sec-WebSocket-Version").as_deref() != Some("13") {
-        return Err(Refusal::new(426, "websocket_version", "only version 13 of WebSockets is spoken here"));
+        return Err(Refusal::new(426, "websocket_version", "only WebSocket version 13 is supported"));
     }
     let key = request.header("Sec-WebSocket-Key").filter(|key| STANDARD.decode(key).is_ok_and(|key| key.len() == 16));
-    let key = key.ok_or_else(|| Refusal::new(400, "websocket_key", "Sec-WebSocket-Key must be 16 bytes in base 64"))?;
+    let key = key.ok_or_else(|| Refusal::new(400, "websocket_key", "Sec-WebSocket-Key must be 16 bytes in base64"))?;
     let proof = STANDARD.encode(Sha1::new().chain_update(key).chain_update(MAGIC).finalize());
     Ok(format!(
         "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {proof}\r\n\r\n"
     ))
 }
 
-/// Reads the next frame of a client.
+/// Reads the next frame from a subscriber. Data frames are ignored.
 ///
 /// # Errors
-/// The bytes of the frame with which the connection ends.
+/// The close frame to send.
 pub fn hear(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
     Ok(match read(bytes, limits::WEBSOCKET_FRAME_BYTES_MAX)? {
         None => Heard::Incomplete,
@@ -71,10 +71,10 @@ pub fn hear(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
     })
 }
 
-/// The same for a client that talks: its text may come in several frames.
+/// Reads the next message from a chat client, reassembling fragments.
 ///
 /// # Errors
-/// The bytes of the frame with which the connection ends.
+/// The close frame to send.
 pub fn hear_whole(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
     let (mut text, mut at) = (Vec::new(), 0);
     for _ in 0..limits::WEBSOCKET_FRAGMENTS_MAX {
@@ -87,7 +87,7 @@ pub fn hear_whole(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
             CLOSE => return Ok(Heard::Close),
             PING if text.is_empty() => return Ok(Heard::Ping(payload, at)),
             PONG if text.is_empty() => return Ok(Heard::Nothing(at)),
-            // Between the pieces of a text nobody waits for an answer.
+            // Pings between fragments are not answered.
             PING | PONG => {}
             _ => {
                 text.append(&mut payload);
@@ -100,16 +100,16 @@ pub fn hear_whole(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
     Err(closing(TOO_LONG))
 }
 
-/// A frame of a client.
+/// A client frame.
 struct Frame {
     kind: u8,
     is_last: bool,
     payload: Vec<u8>,
-    /// Its bytes on the wire.
+    /// The frame's length on the wire.
     used: usize,
 }
 
-/// Reads the frame at the beginning, if all of it is there.
+/// Parses the first frame. Returns `None` if it is incomplete.
 fn read(bytes: &[u8], most: usize) -> Result<Option<Frame>, Vec<u8>> {
     let end = |code| Err(closing(code));
     let [first, second, ..] = *bytes else { return Ok(None) };
@@ -127,7 +127,7 @@ fn read(bytes: &[u8], most: usize) -> Result<Option<Frame>, Vec<u8>> {
         short => (Some(u64::from(short)), 2),
     };
     let Some(length) = length else { return Ok(None) };
-    // Control frames are short and whole.
+    // Control frames must be short and unfragmented.
     if kind >= CLOSE && (length > 125 || first & LAST == 0) {
         return end(PROTOCOL_ERROR);
     }
@@ -141,12 +141,12 @@ fn read(bytes: &[u8], most: usize) -> Result<Option<Frame>, Vec<u8>> {
     Ok(Some(Frame { kind, is_last: first & LAST != 0, payload, used }))
 }
 
-/// Codes with which a connection ends.
+/// Close status codes.
 pub const NORMAL: u16 = 1000;
 const PROTOCOL_ERROR: u16 = 1002;
 const TOO_LONG: u16 = 1009;
 
-/// The last frame.
+/// Returns a close frame.
 #[must_use]
 pub fn closing(code: u16) -> Vec<u8> {
     let mut out = Vec::new();
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn the_handshake_is_that_of_the_standard() {
+    fn the_handshake_matches_the_rfc_example() {
         let headers =
             [("Upgrade", "WebSocket"), ("Connection", "keep-alive, Upgrade"), ("Sec-WebSocket-Version", "13")];
         let key = ("Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==");
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ping_is_answered_and_what_a_follower_says_is_passed_over() {
+    fn pings_are_reported_and_subscriber_data_is_ignored() {
         let ping = masked(LAST | PING, b"hello");
         for end in 0..ping.len() {
             assert_eq!(hear(&ping[..end]), Ok(Heard::Incomplete));
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn what_breaks_the_protocol_ends_the_connection() {
+    fn protocol_violations_close_the_connection() {
         let unmasked = [LAST | TEXT, 1, b'x'];
         let endless = [LAST | TEXT, 0xff, 0xff, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4];
         let bad =
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn lengths_take_as_few_bytes_as_they_can() {
+    fn lengths_use_the_shortest_encoding() {
         for (length, head) in [(125, 2), (126, 4), (65_535, 4), (65_536, 10)] {
             let mut out = Vec::new();
             text(&vec![b'x'; length], &mut out);

@@ -15,7 +15,7 @@ const HEADERS: [&str; 3] = [FORWARDED, "X-Forwarded-For", "X-Real-IP"];
 /// The client of one request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Source {
-    /// The key for limits and shares. `Origin(0)`, which is exempt from them, only if direct and trusted.
+    /// The key for rate limits and quotas. It is the exempt `Origin(0)` only for direct, trusted connections.
     pub origin: Origin,
     /// Whether the client has the rights of a local user.
     pub is_local: bool,
@@ -23,7 +23,7 @@ pub(crate) struct Source {
     pub forwarded: Vec<IpAddr>,
 }
 
-/// The server's checks of requests that need not reach the node.
+/// Server-level checks for requests, including those that never reach the node.
 pub(crate) trait Gate {
     /// Decides whether a request from this client is served.
     fn admit(&mut self, source: &Source) -> Result<(), super::Refusal>;
@@ -77,8 +77,8 @@ fn is_remote(address: &IpAddr) -> bool {
     origin != Origin(0) && !origin.is_cluster_token() && (address.is_ipv4() || origin.0 > u32::MAX.into())
 }
 
-/// Returns the rightmost hop that is not a trusted proxy, or else the leftmost. `None` if that hop is unreadable:
-/// whatever stands to its left may have been written by the client.
+/// Returns the rightmost hop that is not a trusted proxy, or else the leftmost. Returns `None` if that hop cannot be
+/// parsed, because the client may have forged anything to its left.
 fn client_in(request: &Request, header: &str, is_proxy: impl Fn(IpAddr) -> bool) -> Option<IpAddr> {
     let mut client = None;
     for (_, line) in request.headers.iter().rev().filter(|(name, _)| name.eq_ignore_ascii_case(header)) {

@@ -1,29 +1,29 @@
-//! How rooms are written for those who follow them over HTTP: in the forms of ntfy, one item a piece of the body or a frame of a WebSocket.
-//! Joins, topics and the like are left out.
+//! Encodes messages for HTTP subscribers in ntfy's formats, one per chunk or WebSocket frame. Other events, such as
+//! joins and topic changes, are omitted.
 
 use serde::Serialize;
 
 use super::socket;
 use crate::talk::{Item, Notice, What};
 
-/// In which form.
+/// The format of a subscription stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Form {
-    /// An object a line.
+    /// One JSON object per line.
     Json,
     /// Server-sent events with the same objects.
     Sse,
-    /// The texts, a line each.
+    /// One message text per line.
     Raw,
-    /// The same objects in a WebSocket.
+    /// The same objects over a WebSocket.
     Socket,
 }
 
-/// What is sent to a follower.
+/// An event in ntfy's JSON format.
 #[derive(Serialize)]
 struct Sent<'a> {
     id: &'a str,
-    /// Seconds since 1970.
+    /// Unix time in seconds.
     time: u64,
     event: &'a str,
     topic: &'a str,
@@ -31,7 +31,7 @@ struct Sent<'a> {
     title: &'a str,
     #[serde(skip_serializing_if = "str::is_empty")]
     message: &'a str,
-    /// Absent if it is ordinary.
+    /// Omitted for the default priority.
     #[serde(skip_serializing_if = "Option::is_none")]
     priority: Option<u8>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -40,16 +40,16 @@ struct Sent<'a> {
     click: &'a str,
     #[serde(skip_serializing_if = "str::is_empty")]
     sequence_id: &'a str,
-    /// Who said it.
+    /// The author.
     #[serde(skip_serializing_if = "str::is_empty")]
     user: &'a str,
-    /// It is the new text of an earlier message.
+    /// Whether this is an edit of an earlier message.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     edited: bool,
 }
 
 impl Form {
-    /// The last in the order of the type.
+    /// The largest value in the `Ord` order.
     pub const LAST: Form = Form::Socket;
 
     #[must_use]
@@ -61,7 +61,7 @@ impl Form {
         }
     }
 
-    /// Appends an item, if it is a message or its edit.
+    /// Appends an event if it is a message or an edit.
     pub fn item(self, room: &str, item: &Item<'_>, out: &mut Vec<u8>) {
         let Some(text) = item.what.text() else { return };
         if self == Form::Raw {
@@ -73,7 +73,7 @@ impl Form {
         self.frame(("id", &item.id()), &json(room, item), out);
     }
 
-    /// Appends something that isn't a message: `open` at the beginning, then `keepalive` whenever nothing came for long.
+    /// Appends a control event: `open` at the start of the stream, then a periodic `keepalive`.
     pub fn event(self, event: &str, rooms: &str, now_ms: u64, out: &mut Vec<u8>) {
         let sent = Sent {
             id: event,
@@ -92,7 +92,7 @@ impl Form {
         self.frame(("event", event), &text(&sent), out);
     }
 
-    /// Appends an object; in front of it, for those who read events, a field of the event.
+    /// Appends a JSON object. For server-sent events, `field` and `value` precede it.
     fn frame(self, (field, value): (&str, &str), json: &str, out: &mut Vec<u8>) {
         match self {
             Form::Json => piece(&[json, "\n"], out),
@@ -103,7 +103,7 @@ impl Form {
     }
 }
 
-/// A message as one object, without an end of line.
+/// Serializes a message as one JSON object, without a trailing newline.
 #[must_use]
 pub fn json(room: &str, item: &Item<'_>) -> String {
     let none = Notice::default();
@@ -115,7 +115,7 @@ pub fn json(room: &str, item: &Item<'_>) -> String {
         event: "message",
         topic: room,
         title: &notice.title,
-        // Some programs show nothing without it.
+        // Some clients show nothing if this is empty.
         message: if said.is_empty() { &notice.title } else { said },
         priority: (notice.priority != Notice::ORDINARY).then_some(notice.priority),
         tags: notice.tags.split(',').map(str::trim).filter(|tag| !tag.is_empty()).collect(),
@@ -127,7 +127,7 @@ pub fn json(room: &str, item: &Item<'_>) -> String {
 }
 
 fn text(sent: &Sent<'_>) -> String {
-    // Texts and numbers always have a JSON form.
+    // Serializing strings and numbers cannot fail.
     serde_json::to_string(sent).unwrap_or_default()
 }
 
@@ -135,7 +135,7 @@ fn raw(text: &str, out: &mut Vec<u8>) {
     piece(&[&text.replace('\n', " "), "\n"], out);
 }
 
-/// Appends a piece of a chunked body.
+/// Appends one chunk of a chunked body.
 fn piece(parts: &[&str], out: &mut Vec<u8>) {
     let length: usize = parts.iter().map(|part| part.len()).sum();
     out.extend_from_slice(format!("{length:x}\r\n").as_bytes());
@@ -143,7 +143,7 @@ fn piece(parts: &[&str], out: &mut Vec<u8>) {
     out.extend_from_slice(b"\r\n");
 }
 
-/// The last piece: the body is whole.
+/// The final chunk, which ends the body.
 pub const END: &[u8] = b"0\r\n\r\n";
 
 #[cfg(test)]
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_is_what_clients_of_ntfy_read() {
+    fn messages_use_the_ntfy_format() {
         let json =
             r#"{"id":"000000070000","time":1795179600,"event":"message","topic":"ops","message":"a\nb","user":"ann"}"#;
         let said = |form| written(form, What::Message("a\nb".into()));
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_notice_has_all_that_it_was_given() {
+    fn a_notice_includes_all_its_fields() {
         let notice = Notice {
             title: "disk".into(),
             link: "http://db1/".into(),
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_said_is_not_sent() {
+    fn other_events_are_omitted() {
         for form in [Form::Json, Form::Sse, Form::Raw, Form::Socket] {
             assert_eq!(written(form, What::Joined), "");
         }

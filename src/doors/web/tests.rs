@@ -1,4 +1,4 @@
-//! One connection from request to answer.
+//! Request and response tests for a single HTTP connection.
 
 use core::net::Ipv4Addr;
 
@@ -8,7 +8,7 @@ use crate::config::Secret;
 use crate::talk::{Ack, Code, Notice, Outcome, Role, RoomInfo, StatusRow};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, Seq, SessionId};
 
-/// A connection, and what was sent on it.
+/// A connection and its output.
 struct Talk {
     conversation: Conversation,
     out: Vec<u8>,
@@ -22,7 +22,7 @@ impl Talk {
         }
     }
 
-    /// All that is said in these bytes, and how many are left.
+    /// Feeds in `text`. Returns the decoded messages and the number of unconsumed bytes.
     fn say(&mut self, text: &str) -> (Vec<Said<'static>>, usize) {
         let (mut rest, mut said) = (text.as_bytes(), Vec::new());
         while !rest.is_empty() || self.conversation.has_wishes() {
@@ -34,7 +34,7 @@ impl Talk {
                         Said::Post(posting) => Said::Post(posting),
                         Said::Figures => Said::Figures,
                         Said::Hello(codec) => Said::Hello(codec),
-                        Said::Act(..) => panic!("an act over HTTP"),
+                        Said::Act(..) => panic!("unexpected operation over HTTP"),
                     }));
                 }
                 _ => break,
@@ -92,22 +92,22 @@ fn status(serves: bool) -> Answer {
 use crate::types::RoomId;
 
 #[test]
-fn success_is_said_only_of_what_is_stored() {
+fn success_is_reported_only_after_the_commit() {
     let mut talk = Talk::new();
     let (said, _) = talk.say(&post("/ops", "Title: disk\r\n", "full"));
     let [Said::Post(posting)] = &said[..] else { panic!("{said:?}") };
     assert_eq!((posting.author, &*posting.room, &*posting.notice.title), ("web", "ops", "disk"));
-    assert_eq!(talk.told(), "", "nobody knows yet");
+    assert_eq!(talk.told(), "", "not committed yet");
     talk.hear(&stored());
     let told = talk.told();
     assert!(told.starts_with("HTTP/1.1 200 OK\r\n"), "{told}");
     let json = r#"{"id":"000000070000","time":1795179600,"event":"message","topic":"ops","title":"disk","message":"full","user":"web"}"#;
     assert!(told.ends_with(&format!("\r\n\r\n{json}\n")), "{told}");
-    assert!(talk.conversation.is_idle(), "the connection goes on");
+    assert!(talk.conversation.is_idle(), "the connection is kept alive");
 }
 
 #[test]
-fn a_long_message_has_a_short_answer() {
+fn a_long_message_is_truncated_in_the_response() {
     let mut talk = Talk::new();
     talk.say(&post("/ops", "", &"\"".repeat(40_000)));
     talk.hear(&stored());
@@ -118,7 +118,7 @@ fn a_long_message_has_a_short_answer() {
 }
 
 #[test]
-fn what_may_work_later_is_never_the_clients_fault() {
+fn transient_errors_map_to_503() {
     for (code, status) in [(Code::Busy, 503), (Code::KeysFull, 503), (Code::TextTooLong, 413), (Code::BadText, 400)] {
         let mut talk = Talk::new();
         talk.say(&post("/ops", "", "x"));
@@ -131,12 +131,12 @@ fn what_may_work_later_is_never_the_clients_fault() {
 }
 
 #[test]
-fn requests_that_come_at_once_are_answered_in_their_order() {
+fn pipelined_requests_are_answered_in_order() {
     let mut talk = Talk::new();
     let all = format!("{}{}{}", get("/livez"), post("/ops", "", "one"), get("/livez"));
     let (said, left) = talk.say(&all);
     assert!(matches!(&said[..], [Said::Post(_)]));
-    assert_eq!(left, get("/livez").len(), "the last one waits for the answer before it");
+    assert_eq!(left, get("/livez").len(), "the last request waits for the previous response");
     assert!(talk.told().ends_with("\r\n\r\nok\n"));
     talk.hear(&stored());
     talk.say(&get("/livez"));
@@ -145,7 +145,7 @@ fn requests_that_come_at_once_are_answered_in_their_order() {
 }
 
 #[test]
-fn a_hook_is_answered_with_the_two_bytes_that_its_sender_expects() {
+fn a_webhook_is_answered_with_ok() {
     let mut talk = Talk::new();
     let (said, _) = talk.say(&post("/hooks/slack/ops", "", r#"{"text":"hi"}"#));
     let [Said::Post(posting)] = &said[..] else { panic!("{said:?}") };
@@ -153,11 +153,11 @@ fn a_hook_is_answered_with_the_two_bytes_that_its_sender_expects() {
     talk.hear(&stored());
     assert!(talk.told().ends_with("\r\n\r\nok"));
     talk.say(&post("/hooks/nagios/ops", "", "{}"));
-    assert!(talk.told().contains("there are alertmanager, grafana"));
+    assert!(talk.told().contains("supported: alertmanager, grafana"));
 }
 
 #[test]
-fn who_follows_is_sent_a_stream_that_shows_it_lives() {
+fn a_subscription_streams_with_keepalives() {
     let mut talk = Talk::new();
     let (said, _) = talk.say(&get("/ops/json?since=all"));
     assert!(matches!(&said[..], [Said::Hello(Codec::Web(Form::Json)), Said::Ask(Ask::Lookup { .. })]), "{said:?}");
@@ -184,7 +184,7 @@ fn who_follows_is_sent_a_stream_that_shows_it_lives() {
         talk.conversation.pulse(1_795_179_600_000, &mut talk.out);
     }
     assert!(talk.told().contains("keepalive"));
-    // What else it says is passed over.
+    // Further input is ignored.
     assert_eq!(talk.say(&get("/livez")).1, 0);
     assert_eq!(talk.told(), "");
 }
@@ -199,7 +199,7 @@ fn a_poll_ends_its_body_and_its_connection() {
 }
 
 #[test]
-fn monitoring_is_told_whether_clients_are_served() {
+fn health_checks_report_readiness() {
     let ask = |path: &str, serves| {
         let mut talk = Talk::new();
         assert!(matches!(&talk.say(&get(path)).0[..], [Said::Ask(Ask::Status { .. })]));
@@ -218,7 +218,7 @@ fn monitoring_is_told_whether_clients_are_served() {
 }
 
 #[test]
-fn a_head_is_asked_for_without_its_body() {
+fn head_responses_have_no_body() {
     let mut talk = Talk::new();
     talk.say("HEAD /livez HTTP/1.1\r\n\r\n");
     let told = talk.told();
@@ -228,17 +228,17 @@ fn a_head_is_asked_for_without_its_body() {
 #[test]
 fn slow_requests_get_more_time_once() {
     let mut talk = Talk::new();
-    assert_eq!(talk.conversation.late(), Late::End(None), "it only waited");
+    assert_eq!(talk.conversation.late(), Late::End(None), "the connection was only idle");
     talk.say("POST /ops HTTP/1.1\r\n");
     assert_eq!(talk.conversation.late(), Late::Wait);
     assert!(matches!(talk.conversation.late(), Late::End(Some(_))));
-    talk.hear(&Answer::Fatal { text: "no whole request came in time".to_string() });
+    talk.hear(&Answer::Fatal { text: "timed out waiting for a complete request".to_string() });
     assert!(talk.told().starts_with("HTTP/1.1 408 "));
 }
 
-/// Every path of the description leads where it says, and every route is described.
+/// Every documented path has a route, and every route is documented.
 #[test]
-fn the_description_is_that_of_the_routes() {
+fn the_openapi_document_matches_the_routes() {
     let description: serde_json::Value = serde_json::from_str(DESCRIPTION).unwrap();
     let mut found = std::collections::BTreeSet::new();
     for (path, operations) in description["paths"].as_object().unwrap() {
@@ -260,12 +260,12 @@ fn the_description_is_that_of_the_routes() {
             });
         }
     }
-    // One for each arm of `route` that isn't a refusal.
+    // One for each arm of `route` that is not an error.
     assert_eq!(found.len(), 17, "{found:?}");
 }
 
 #[test]
-fn from_elsewhere_only_members_post_and_read_and_everybody_may_probe() {
+fn remote_clients_need_a_token_except_for_monitoring() {
     let status = |from: [u8; 4], request: String| {
         let access = Access { tokens: Tokens(vec![Secret(b"0123456789abcdef".to_vec())]), ..Access::default() };
         let conversation = Conversation::new(access.into(), (from.into(), Origin(0)), Auth::Open);
@@ -275,8 +275,12 @@ fn from_elsewhere_only_members_post_and_read_and_everybody_may_probe() {
         told.split(' ').nth(1).map_or(said.to_string(), str::to_string)
     };
     let (near, far) = ([127, 0, 0, 1], [10, 0, 0, 7]);
-    assert_eq!(status(near, post("/ops", "", "x")), "1", "a wish to post it");
-    assert_eq!(status(near, post("/ops", "X-Forwarded-For: 10.0.0.7\r\n", "x")), "401", "a proxy speaks for others");
+    assert_eq!(status(near, post("/ops", "", "x")), "1", "the post is forwarded");
+    assert_eq!(
+        status(near, post("/ops", "X-Forwarded-For: 10.0.0.7\r\n", "x")),
+        "401",
+        "proxied clients are not local"
+    );
     assert_eq!(status(far, post("/ops", "Authorization: Bearer 0123456789abcdef\r\n", "x")), "1");
     for path in ["/ops/json", "/ops/ws", "/ops/auth", "/ops/publish?message=x"] {
         assert_eq!(status(far, get(path)), "401", "{path}");
@@ -288,7 +292,7 @@ fn from_elsewhere_only_members_post_and_read_and_everybody_may_probe() {
 }
 
 #[test]
-fn guests_of_this_machine_may_do_what_guests_may() {
+fn local_clients_have_guest_permissions() {
     let status = |auth, request: String| {
         let conversation = Conversation::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), auth);
         let mut talk = Talk { conversation, out: Vec::new() };
@@ -304,14 +308,14 @@ fn guests_of_this_machine_may_do_what_guests_may() {
 }
 
 #[test]
-fn a_notice_is_default_where_nothing_is_said() {
+fn omitted_notice_fields_have_defaults() {
     let mut talk = Talk::new();
     let (said, _) = talk.say(&post("/ops", "", "x"));
     let [Said::Post(posting)] = &said[..] else { panic!("{said:?}") };
     assert_eq!(posting.notice, Notice { text: "x".into(), ..Notice::default() });
 }
 
-/// A frame of a browser.
+/// Builds a masked client frame.
 fn masked(text: &str) -> Vec<u8> {
     let mut frame = vec![0x81, 0x80 | 126, (text.len() >> 8) as u8, text.len() as u8, 1, 2, 3, 4];
     frame.extend(text.bytes().enumerate().map(|(n, byte)| byte ^ (n % 4 + 1) as u8));
@@ -319,7 +323,7 @@ fn masked(text: &str) -> Vec<u8> {
 }
 
 #[test]
-fn a_page_talks_in_one_socket() {
+fn the_chat_protocol_runs_over_one_websocket() {
     let servers = vec![(ServerId::new("server1").unwrap(), "a:8010".into())];
     let access = Access { servers, has_remote_page: true, ..Access::default() };
     let far = ("10.0.0.9".parse().unwrap(), Origin(7));
@@ -342,8 +346,10 @@ fn a_page_talks_in_one_socket() {
         assert_eq!(page.next(&act[..end], 0, &mut out), Next::Incomplete);
     }
     for _ in 0..2 {
-        // Until the server has room for it, it is said again.
-        let Next::Complete(Some(Said::Act(act, _)), _) = page.next(&act, 0, &mut out) else { panic!("no act") };
+        // The same bytes are decoded again until the server has capacity for them.
+        let Next::Complete(Some(Said::Act(act, _)), _) = page.next(&act, 0, &mut out) else {
+            panic!("expected an operation")
+        };
         assert_eq!((act.head.session, &*act.user), (SessionId(17), "mara"));
     }
     out.clear();
@@ -354,7 +360,7 @@ fn a_page_talks_in_one_socket() {
 }
 
 #[test]
-fn a_browser_gets_the_page_and_a_program_the_paths() {
+fn browsers_get_the_web_ui_and_other_clients_the_endpoint_list() {
     let ask_from = |from: &str, accept: &str, path: &str| {
         let mut page = Conversation::new(Arc::default(), (from.parse().unwrap(), Origin(0)), Auth::Closed);
         let mut out = Vec::new();

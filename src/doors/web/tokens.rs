@@ -1,5 +1,5 @@
-//! Who may post and read: on this machine anybody, where guests may talk; else whoever has a token, of the cluster or of an account. Each kind
-//! of client shows it where it can.
+//! Token authentication for HTTP. Local clients need no token where guests are allowed. All others need a cluster token
+//! or an account token, which is accepted in any of the places where clients can put one.
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
@@ -31,8 +31,10 @@ impl TokenId {
 }
 
 impl Tokens {
+    /// Checks that the request has a cluster token.
+    ///
     /// # Errors
-    /// If no token is shown, or none of these.
+    /// Fails if the token is missing or unknown.
     pub fn check(&self, request: &Request) -> Result<(), Refusal> {
         self.find(request).map(|_| ()).ok_or_else(|| self.refusal())
     }
@@ -51,17 +53,17 @@ impl Tokens {
     /// Returns the response to a request without a valid token.
     pub(super) fn refusal(&self) -> Refusal {
         if self.0.is_empty() {
-            let text = "this needs a token: one of your account (`syncnet token new`), or one of the cluster, for which the servers' \
-                        configuration names a `token_file` below [http]";
+            let text = "authentication required: use an account token (`syncnet token new`), or set `token_file` in \
+                        the [http] section of the server configuration and use a cluster token";
             return Refusal::new(403, "no_tokens", text);
         }
-        let text = "this needs a token of an account or of the cluster: as password with any user name, as `Authorization: Bearer TOKEN`, \
-                    or as the secret of a webhook";
+        let text = "authentication required: send an account token or cluster token as `Authorization: Bearer \
+                    TOKEN`, as the password with any username, or as the webhook secret";
         Refusal::new(401, "no_token", text)
     }
 }
 
-/// The key of an account, if one is shown.
+/// Returns the account key in the request, if any.
 #[must_use]
 pub fn key(request: &Request) -> Option<KeySecret> {
     shown(request).iter().find_map(|token| KeySecret::of_token(token))
@@ -82,7 +84,7 @@ pub(super) fn claims_account(request: &Request) -> bool {
     shown(request).iter().chain(headers.iter().flatten()).chain(query).any(|token| KeySecret::resembles_token(token))
 }
 
-/// Whatever may be a token in a request.
+/// Returns all candidate tokens in a request.
 fn shown(request: &Request) -> Vec<String> {
     let in_query = |name: &str| request.query.iter().find(|(other, _)| other == name).map(|(_, value)| value.clone());
     let decoded = |text: &str| {
@@ -90,14 +92,14 @@ fn shown(request: &Request) -> Vec<String> {
         let bytes = STANDARD_NO_PAD.decode(text).or_else(|_| URL_SAFE_NO_PAD.decode(text)).ok()?;
         String::from_utf8(bytes).ok()
     };
-    // Where a client of ntfy can't set a header, it puts that into the query.
+    // ntfy clients that cannot set headers put the header value in the query string.
     let header = request.header("Authorization").or_else(|| decoded(&in_query("auth")?));
-    // A plus sign that nobody encoded reads as a blank.
+    // An unencoded plus sign decodes as a space.
     let token = in_query("token").map(|token| token.replace(' ', "+"));
     let mut shown: Vec<String> = request.header("X-Gitlab-Token").into_iter().chain(token).collect();
     match header.as_deref().and_then(|header| header.split_once(' ')) {
         Some((kind, text)) if kind.eq_ignore_ascii_case("basic") => {
-            // Some have only a field for a name.
+            // Some clients only have a username field.
             shown.extend(decoded(text).iter().flat_map(|pair| pair.splitn(2, ':')).map(str::to_string));
         }
         Some((_, token)) => shown.push(token.trim().to_string()),
@@ -106,7 +108,7 @@ fn shown(request: &Request) -> Vec<String> {
     shown
 }
 
-/// Whether the body is signed with a token, as GitHub does it with the secret of a webhook.
+/// Returns true if the body has a GitHub-style webhook signature made with `token`.
 fn has_signed(token: &Secret, request: &Request) -> bool {
     let signature = request.header("X-Hub-Signature-256").unwrap_or_default();
     let bytes = signature.strip_prefix("sha256=").and_then(|digits| hex(digits.as_bytes()));
@@ -133,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_found_wherever_a_client_can_put_it() {
+    fn accepts_a_token_in_every_supported_place() {
         let basic = |pair: &str| format!("Basic {}", base64::engine::general_purpose::STANDARD.encode(pair));
         for header in [format!("Bearer {TOKEN}"), basic(&format!("ann:{TOKEN}")), basic(&format!("{TOKEN}:"))] {
             assert_eq!(check(&[("Authorization", &header)], &[]), Ok(()), "{header}");
@@ -144,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_has_none_is_told_how_to_show_one() {
+    fn rejects_invalid_tokens_with_a_hint() {
         let signature = |digits: &str| format!("sha256={digits}");
         for header in [
             ("Authorization", "Bearer 0123456789abcdeF"),
@@ -160,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_may_be_signed_instead() {
+    fn accepts_a_signed_body() {
         let mac = Hmac::<Sha256>::new_from_slice(TOKEN.as_bytes()).unwrap().chain_update(b"hello").finalize();
         let digits: String = mac.into_bytes().iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(check(&[("X-Hub-Signature-256", &format!("sha256={digits}"))], &[]), Ok(()));

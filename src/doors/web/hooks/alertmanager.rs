@@ -1,5 +1,5 @@
-//! Alertmanager's webhook, and what Grafana's has in common with it. A request is about a group of alerts, and a group is one notice: it
-//! changes from firing to resolved in place.
+//! Alertmanager webhooks, and the parts that Grafana's format shares. A request describes a group of alerts. Each group
+//! is one notice, which is updated in place from firing to resolved.
 
 use std::collections::BTreeMap;
 
@@ -8,24 +8,24 @@ use super::text::{SAYING_BYTES_MAX, duration, key, line, link, priority, seconds
 use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
-/// Alerts of a group that the text tells apart. More would push out of sight what else is in the room.
+/// Maximum alerts listed individually. More would push other messages out of view.
 const ALERTS_TOLD: usize = 5;
-/// Labels told of one alert, and bytes of each.
+/// Maximum labels shown per alert, followed by the maximum length of each in bytes.
 const LABELS_TOLD: usize = 5;
 const LABEL_BYTES_MAX: usize = 80;
 
-/// Annotations that are written for people, the shortest first.
+/// Human-readable annotations, shortest first.
 const SAYINGS: [&str; 4] = ["summary", "title", "description", "message"];
-/// Labels that the notice shows in another way, or that say nothing of what is wrong.
+/// Labels that are shown elsewhere in the notice or say nothing about the problem.
 const HIDDEN: [&str; 3] = ["severity", "grafana_folder", "prometheus"];
 
-/// Reads a group of alerts. Nothing, if there are none in it.
+/// Converts an alert group into a notice. Returns `None` if the group is empty.
 ///
 /// # Errors
-/// That it isn't one.
+/// Fails if the payload is not an alert group.
 pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     if !json.get("alerts").is_array() {
-        return Err("no `alerts` in it: is this Alertmanager's webhook?".to_string());
+        return Err("missing `alerts` field: expected an Alertmanager webhook payload".to_string());
     }
     let group = Group::new(json);
     Ok((group.count > 0).then(|| group.notice()))
@@ -34,11 +34,12 @@ pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
 /// The labels or annotations that all alerts have in common. Values other than strings are empty.
 type Common<'a> = BTreeMap<&'a str, &'a str>;
 
-/// Reads them from a field of the group. Alertmanager always sends it; for other senders the alerts are compared.
+/// Reads the common labels or annotations from the group. If the sender omits that field (Alertmanager never does),
+/// compares the alerts instead.
 fn common<'a>(json: Json<'a>, of_group: &str, of_alert: &str) -> Common<'a> {
     let (given, alerts) = (json.get(of_group), list(json, "alerts").map(|alert| alert.get(of_alert)));
     let candidates = if given.is_object() { Some(given) } else { alerts.clone().next() };
-    // What isn't there reads as null, too: it would be compared with every alert of a long list.
+    // Skip nulls. Missing members also read as null, so each would be compared with every alert of a long list.
     let is_common = |(name, value): &(&str, Json<'a>)| {
         !value.is_null() && (given.is_object() || alerts.clone().all(|alert| alert.get(name) == *value))
     };
@@ -59,11 +60,11 @@ struct Group<'a> {
     json: Json<'a>,
     labels: Common<'a>,
     annotations: Common<'a>,
-    /// The alerts that the text lists. Those that fire come first.
+    /// The alerts that the text lists, firing ones first.
     listed: Vec<Json<'a>>,
     count: usize,
     firing: usize,
-    /// Alerts of the group that the sender has left out.
+    /// The number of alerts that the sender truncated.
     left_out: usize,
 }
 
@@ -93,8 +94,8 @@ impl<'a> Group<'a> {
         let priority = if is_firing { priority(severity) } else { priority(severity).min(Notice::ORDINARY) };
         let tags =
             if severity.is_empty() { state.to_string() } else { format!("{state},{}", severity.replace(',', " ")) };
-        // Without a key of the sender's there is nothing by which the next request could be known as the same group's. Grafana has
-        // organisations, whose groups may be called alike.
+        // Without a group key, later requests cannot be matched to this group. The organization is included because
+        // Grafana groups in different organizations can have the same key.
         let group = text(self.json, "groupKey");
         let key = if group.is_empty() { String::new() } else { key(&["alerts", group, &word(self.json, "orgId")]) };
         Notice {
@@ -107,11 +108,11 @@ impl<'a> Group<'a> {
         }
     }
 
-    /// `FIRING: DiskFull (3, 1 resolved)`, `RESOLVED: DiskFull (4), after 12m`.
+    /// Returns a title such as `FIRING: DiskFull (3, 1 resolved)` or `RESOLVED: DiskFull (4), after 12m`.
     fn title(&self) -> String {
         let name = self.name();
         let resolved = self.count - self.firing;
-        // What the alerts that are left out do, nobody says.
+        // The state of truncated alerts is unknown.
         let more = if self.left_out > 0 { "+" } else { "" };
         let count = match (self.firing, resolved) {
             (1, 0) | (0, 1) if more.is_empty() => String::new(),
@@ -126,14 +127,14 @@ impl<'a> Group<'a> {
         format!("RESOLVED: {name}{count}{after}")
     }
 
-    /// What the alerts of the group are called.
+    /// Returns the display name of the group.
     fn name(&self) -> String {
         let common = self.labels.get("alertname").copied().filter(|name| !name.trim().is_empty());
         let common = common.unwrap_or_else(|| first(self.json, &["groupLabels.alertname"]));
         if !common.is_empty() {
             return line(common, LABEL_BYTES_MAX);
         }
-        // Alerts of several names, gathered by where they are.
+        // The alerts have different names and are grouped by other labels.
         let place: Vec<&str> = labels(self.json.get("groupLabels")).map(|(_, value)| value).take(LABELS_TOLD).collect();
         match (place.join(" "), self.listed.first().copied().map(|alert| text(alert, "labels.alertname"))) {
             (place, _) if !place.is_empty() => line(&place, LABEL_BYTES_MAX),
@@ -142,7 +143,7 @@ impl<'a> Group<'a> {
         }
     }
 
-    /// How many seconds the longest of the alerts lasted.
+    /// Returns the duration of the longest alert, in seconds.
     fn duration(&self) -> Option<u64> {
         list(self.json, "alerts")
             .filter_map(|alert| seconds_between(alert.get("startsAt").as_str()?, alert.get("endsAt").as_str()?))
@@ -150,7 +151,7 @@ impl<'a> Group<'a> {
             .max()
     }
 
-    /// What the alerts have in common, then what tells them apart.
+    /// Returns the body: what the alerts have in common, then how they differ.
     fn text(&self) -> String {
         let mut lines: Vec<String> = Vec::new();
         for saying in SAYINGS.map(|name| self.annotation(name)) {
@@ -176,7 +177,8 @@ impl<'a> Group<'a> {
         lines.join("\n")
     }
 
-    /// Where all of the alerts are: by what they were gathered, and the machine. If nobody has written what is wrong, all that is known.
+    /// Returns the common labels that locate the problem: the grouping labels and the instance. If no alert has a
+    /// description, returns all common labels.
     fn common_place(&self, said: &str) -> Vec<String> {
         let common = self.labels.iter().map(|(name, value)| (*name, *value)).filter(is_shown);
         let mut annotations = list(self.json, "alerts").flat_map(|alert| alert.get("annotations").members());
@@ -186,7 +188,7 @@ impl<'a> Group<'a> {
         place(common.filter(|(name, _)| *name != "alertname" && tells(name)), said)
     }
 
-    /// What tells the alerts apart: a line for each that has something to say of itself, else one line for all.
+    /// Describes how the alerts differ: one line each if any has its own description, otherwise a single line.
     fn apart(&self) -> String {
         let mut is_told = false;
         let mut alerts: Vec<String> = Vec::new();
@@ -208,7 +210,7 @@ impl<'a> Group<'a> {
         alerts.join(if is_told { "\n" } else { "; " })
     }
 
-    /// The panel that shows it, the query that found it, or the sender's own page.
+    /// Returns the best link: the panel or dashboard, the generating query, or the sender's UI.
     fn link(&self) -> &'a str {
         let pages = ["panelURL", "dashboardURL", "generatorURL"];
         let of_alert = self.listed.first().copied().map(|alert| pages.map(|page| text(alert, page)));
@@ -216,7 +218,7 @@ impl<'a> Group<'a> {
     }
 }
 
-/// The labels that people are shown.
+/// Returns the labels to display.
 fn labels(labels: Json<'_>) -> impl Iterator<Item = (&str, &str)> {
     labels.members().map(|(name, value)| (name, value.as_str().unwrap_or_default())).filter(is_shown)
 }
@@ -225,10 +227,10 @@ fn is_shown((name, value): &(&str, &str)) -> bool {
     !value.is_empty() && !name.starts_with("__") && !HIDDEN.contains(name)
 }
 
-/// Labels as people say them: `db1`, `mountpoint=/var`. What stands in `said` already is left out.
+/// Formats labels, such as `db1` or `mountpoint=/var`. Omits values that already occur in `said`.
 fn place<'a>(labels: impl Iterator<Item = (&'a str, &'a str)>, said: &str) -> Vec<String> {
     let is_name = |name: &str| matches!(name, "alertname" | "instance");
-    // A value of one or two characters is found in any text.
+    // A value of one or two characters would match almost any text.
     let mut labels: Vec<(&str, &str)> = labels.filter(|(_, value)| value.len() < 3 || !said.contains(value)).collect();
     labels.sort_by_key(|(name, _)| !is_name(name));
     let told = labels.into_iter().take(LABELS_TOLD);
@@ -238,7 +240,7 @@ fn place<'a>(labels: impl Iterator<Item = (&'a str, &'a str)>, said: &str) -> Ve
     .collect()
 }
 
-/// What Grafana has measured: `B=93.25`. An expression that only says yes or no tells nothing new.
+/// Formats Grafana's measured values, such as `B=93.25`. Omits boolean expressions (0 or 1), which add nothing.
 fn values(alert: Json<'_>) -> Option<String> {
     let values = alert.get("values").members().filter_map(|(name, value)| Some((name, value.as_f64()?)));
     let told: Vec<String> = values
@@ -249,7 +251,7 @@ fn values(alert: Json<'_>) -> Option<String> {
     (!told.is_empty()).then(|| told.join(", "))
 }
 
-/// A number with the four digits that count: 0.004123, 93.25, 14151.
+/// Rounds to four significant digits, keeping the integer part: 0.004123, 93.25, 14151.
 fn rounded(value: f64) -> f64 {
     let places = (3.0 - value.abs().log10().floor()).clamp(0.0, 12.0);
     let scale = 10_f64.powf(places);
@@ -263,7 +265,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_label_that_says_nothing_is_not_looked_for_in_every_alert() {
+    fn null_labels_are_not_compared_across_alerts() {
         let alerts = [json!({"labels": {"a": null, "b": "x", "c": "y"}}), json!({"labels": {"b": "x"}}), json!(0)];
         let parse =
             |alerts: &[_]| super::super::payload::parse(json!({"alerts": alerts}).to_string().as_bytes()).unwrap();

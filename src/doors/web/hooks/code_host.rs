@@ -1,12 +1,12 @@
-//! What GitHub and GitLab both tell: what somebody did, pushes, and builds.
+//! Notices shared by GitHub and GitLab: user activity, pushes and builds.
 
 use super::text::{SAYING_BYTES_MAX, duration, line};
 use crate::talk::Notice;
 
-/// Commits of a push that are told by their first lines.
+/// Maximum commits of a push whose subject lines are shown.
 const COMMITS_TOLD: usize = 3;
 
-/// Somebody did something: `acme/shop: ann merged #12 Fix the login`.
+/// Builds a notice about a user's action, such as `acme/shop: ann merged #12 Fix the login`.
 pub fn deed(place: &str, who: &str, what: &str, text: String, link: &str) -> Notice<'static> {
     let who = if who.is_empty() { "somebody" } else { who };
     let colon = if place.is_empty() { "" } else { ": " };
@@ -18,14 +18,13 @@ pub fn deed(place: &str, who: &str, what: &str, text: String, link: &str) -> Not
     }
 }
 
-/// `#12 Fix the login`, with the sign by which the host marks such numbers.
+/// Formats a subject such as `#12 Fix the login`. `sign` is the host's prefix for the number.
 pub fn subject(sign: &str, number: &str, title: &str) -> String {
     let sign = if number.is_empty() { "" } else { sign };
     format!("{sign}{number} {title}").trim().to_string()
 }
 
-/// What a text in Markdown begins with: its first paragraph, as one line. Headings, quotations and the hints of a template aren't what
-/// somebody has to say.
+/// Returns the first paragraph of a Markdown text as one line, skipping headings, quotes and template comments.
 pub fn excerpt(markdown: &str) -> String {
     let mut pieces = markdown.split("<!--");
     let mut text = pieces.next().unwrap_or_default().to_string();
@@ -51,22 +50,22 @@ pub fn newest<'a>(messages: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     newest
 }
 
-/// Commits or a tag that somebody has pushed.
+/// A push of commits or a tag.
 pub struct Push<'a> {
     pub place: &'a str,
     pub who: &'a str,
-    /// With `refs/heads/` or `refs/tags/`.
+    /// The full ref, including `refs/heads/` or `refs/tags/`.
     pub reference: &'a str,
     pub is_deleted: bool,
     pub is_forced: bool,
     pub commits: usize,
-    /// The messages of the last of them, the newest first.
+    /// The most recent commit messages, newest first.
     pub messages: Vec<&'a str>,
     pub link: &'a str,
 }
 
 impl Push<'_> {
-    /// Nothing for a branch that was only made or deleted: every merge does that, and the merge itself is told.
+    /// Returns `None` if a branch was only created or deleted. That happens with every merge, which has its own notice.
     pub fn notice(&self) -> Option<Notice<'static>> {
         let Push { place, who, reference, commits, link, .. } = self;
         if let Some(tag) = reference.strip_prefix("refs/tags/") {
@@ -87,26 +86,26 @@ impl Push<'_> {
     }
 }
 
-/// A build, a check or a deployment: one notice, which changes from running to how it ended.
+/// A build, check or deployment. It is one notice, which is updated from running to its result.
 #[derive(Default)]
 pub struct Build<'a> {
     pub place: &'a str,
-    /// What runs: `test`, `deployment to production`.
+    /// The name of the job, such as `test` or `deployment to production`.
     pub name: &'a str,
-    /// Empty if that says nothing.
+    /// Empty if not applicable.
     pub branch: &'a str,
-    /// In the word of the host.
+    /// The state as the host names it.
     pub state: &'a str,
     pub seconds: Option<u64>,
     pub text: String,
     pub link: &'a str,
     pub key: String,
-    /// Whether others wait for it: it builds what all work with. A failure on somebody's own branch is that person's.
+    /// Whether a failure affects the whole team, as on the default branch. A failure on a personal branch does not.
     pub is_everybodys: bool,
 }
 
 impl Build<'_> {
-    /// Nothing while it waits for a machine, or if it was skipped: it has changed nothing then.
+    /// Returns `None` for a queued or skipped build.
     pub fn notice(self) -> Option<Notice<'static>> {
         let (state, tag, priority) = match self.state {
             "in_progress" | "running" => ("is running", "running", 2),
@@ -137,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_excerpt_is_what_somebody_wrote() {
+    fn an_excerpt_skips_headings_quotes_and_comments() {
         assert_eq!(
             excerpt("<!-- Say what\nit does --> \n## Summary\n\n> quoted\n\nFixes the\r\nlogin.\n\nMore."),
             "Fixes the login."

@@ -1,5 +1,5 @@
-//! GitHub's webhook, which Gitea and Forgejo send too. Its simplest setting is "send me everything", so what a team doesn't want to read in
-//! its room is left out here.
+//! GitHub webhooks, which Gitea and Forgejo also send. The simplest setting is "send me everything", so events that a
+//! team would consider noise are filtered out here.
 
 use super::code_host::{Build, Push, deed, excerpt, newest, subject};
 use super::payload::{at, first, list, text, word};
@@ -7,18 +7,18 @@ use super::text::{SAYING_BYTES_MAX, key, line, priority, seconds_between};
 use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
-/// Reads an event. Nothing, if it isn't for the room.
+/// Converts an event into a notice. Returns `None` if it is filtered out.
 ///
 /// # Errors
-/// That it isn't one.
+/// Fails if the request is not a GitHub event.
 pub fn read(event: &str, json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     if event.is_empty() {
-        return Err("no `X-GitHub-Event` header: is this GitHub's webhook?".to_string());
+        return Err("missing `X-GitHub-Event` header: expected a GitHub webhook".to_string());
     }
     if event != "ping"
         && !["repository", "organization", "sender", "action"].iter().any(|name| !json.get(name).is_null())
     {
-        return Err(format!("no `repository` in it: is this the event `{}` of GitHub?", line(event, 40)));
+        return Err(format!("missing `repository` field: expected a GitHub `{}` event", line(event, 40)));
     }
     let place = first(json, &["repository.full_name", "organization.login"]);
     Ok(Event { json, place, who: text(json, "sender.login"), action: text(json, "action") }.notice(event))
@@ -51,13 +51,14 @@ impl Event<'_> {
             "status" => self.status(),
             "deployment_status" => self.deployment(),
             "dependabot_alert" | "code_scanning_alert" | "secret_scanning_alert" => self.weakness(event),
-            // `create` and `delete` are told by a push as well, `workflow_job` by its run, `pull_request_review_comment` by its review.
-            // Stars, forks, labels, milestones and settings are for those who look after the project; and so is what is yet to come.
+            // `create` and `delete` are covered by the push, `workflow_job` by its run, and
+            // `pull_request_review_comment` by its review. Stars, forks, labels, milestones and settings only interest
+            // maintainers. Unknown events are ignored too.
             _ => None,
         }
     }
 
-    /// What somebody did to the thing that has this name in the event.
+    /// Builds a notice about an action on the payload member named `thing`.
     fn deed(&self, verb: &str, thing: &str, said: &str) -> Notice<'static> {
         let thing = self.json.get(thing);
         let subject = subject("#", &word(thing, "number"), text(thing, "title"));
@@ -90,7 +91,7 @@ impl Event<'_> {
             "reopened" => ("reopened", String::new()),
             "closed" if is("merged") => ("merged", String::new()),
             "closed" => ("closed", String::new()),
-            // Commits, labels, assignments and requests to single people: those who are meant hear of it from GitHub.
+            // Commits, labels, assignments and review requests: GitHub notifies the affected users itself.
             _ => return None,
         };
         Some(self.deed(verb, "pull_request", &said))
@@ -105,7 +106,8 @@ impl Event<'_> {
         }
     }
 
-    /// A new comment on the thing that has this name. Those of programs repeat what their builds tell.
+    /// Builds a notice about a new comment on the payload member named `thing`. Bot comments are skipped, because they
+    /// repeat build results.
     fn comment(&self, thing: &str, sign: &str) -> Option<Notice<'static>> {
         if self.action != "created" || text(self.json, "sender.type") == "Bot" {
             return None;
@@ -125,7 +127,7 @@ impl Event<'_> {
             _ if self.action != "submitted" => return None,
             "approved" => "approved",
             "changes_requested" => "asks for changes to",
-            // Without a word of its own it only holds remarks on lines, which are between its author and the reviewer.
+            // A review without a body has only line comments, which concern just the author and the reviewer.
             "commented" if !said.is_empty() => "reviewed",
             _ => return None,
         };
@@ -133,7 +135,7 @@ impl Event<'_> {
         Some(Notice { link: link.into(), ..self.deed(verb, "pull_request", &said) })
     }
 
-    /// Only `published` is news: `created`, `released` and `edited` come with it or after it.
+    /// Reports only `published`, because `created`, `released` and `edited` accompany or follow it.
     fn release(&self) -> Option<Notice<'static>> {
         let release = self.json.get("release");
         let (tag, name) = (text(release, "tag_name"), text(release, "name"));
@@ -162,7 +164,7 @@ impl Event<'_> {
         build.notice()
     }
 
-    /// A check by another service. GitHub's own builds send these as well, but tell more in `workflow_run`.
+    /// Reports a third-party check. GitHub Actions also sends these, but its `workflow_run` has more detail.
     fn check(&self, kind: &str) -> Option<Notice<'static>> {
         let check = self.json.get(kind);
         if text(check, "app.slug") == "github-actions" {
@@ -183,7 +185,7 @@ impl Event<'_> {
         build.notice()
     }
 
-    /// What older services say of a commit: one line for each of them and commit.
+    /// Reports a legacy commit status, as one notice per context and commit.
     fn status(&self) -> Option<Notice<'static>> {
         let context = text(self.json, "context");
         let branch = list(self.json, "branches").next().map(|branch| text(branch, "name")).unwrap_or_default();
@@ -223,7 +225,7 @@ impl Event<'_> {
         build.notice()
     }
 
-    /// A weak place in the code, or in what it uses.
+    /// Reports a security alert about the code or its dependencies.
     fn weakness(&self, event: &str) -> Option<Notice<'static>> {
         if !matches!(self.action, "created" | "reopened") {
             return None;
@@ -241,13 +243,13 @@ impl Event<'_> {
             .into(),
             link: first(self.json, &["alert.html_url", "repository.html_url"]).to_string().into(),
             tags: severity.replace(',', " ").into(),
-            // Urgent, but nobody is woken for it.
+            // High priority, but not enough to page anyone.
             priority: if severity.is_empty() { 4 } else { priority(severity).min(4) },
             ..Notice::default()
         })
     }
 
-    /// Everybody works with this branch.
+    /// Returns true for the default branch.
     fn is_main(&self, branch: &str) -> bool {
         !branch.is_empty() && branch == text(self.json, "repository.default_branch")
     }
@@ -257,12 +259,12 @@ impl Event<'_> {
     }
 }
 
-/// How a run ended, or that it has not.
+/// Returns the run's conclusion, or its status if it has not finished.
 fn state(run: Json<'_>) -> &str {
     if at(run, "conclusion").as_str().is_some() { text(run, "conclusion") } else { text(run, "status") }
 }
 
-/// Whether this is the hash that stands for no commit.
+/// Returns true for the all-zero hash, which means no commit.
 pub fn is_nothing(hash: &str) -> bool {
     !hash.is_empty() && hash.bytes().all(|digit| digit == b'0')
 }

@@ -1,4 +1,5 @@
-//! GitLab's webhook. Each kind of event is ticked by whoever sets it up, so all but a few are told, if only in one short line.
+//! GitLab webhooks. Each event type is enabled explicitly in GitLab, so almost all are posted, if only as one short
+//! line.
 
 use super::code_host::{Build, Push, deed, excerpt, newest, subject};
 use super::github::is_nothing;
@@ -7,17 +8,17 @@ use super::text::{SAYING_BYTES_MAX, key, line};
 use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
-/// Failed jobs of a pipeline that are named.
+/// Maximum failed jobs listed for a pipeline.
 const JOBS_TOLD: usize = 5;
 
-/// Reads an event. Nothing, if it isn't for the room.
+/// Converts an event into a notice. Returns `None` if it is filtered out.
 ///
 /// # Errors
-/// That it isn't one.
+/// Fails if the payload is not a GitLab event.
 pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     let kind = first(json, &["object_kind", "event_name"]);
     if kind.is_empty() {
-        return Err("neither `object_kind` nor `event_name` in it: is this GitLab's webhook?".to_string());
+        return Err("missing `object_kind` or `event_name` field: expected a GitLab webhook payload".to_string());
     }
     let place = first(json, &["project.path_with_namespace", "project_name", "group.full_path", "group_path"]);
     let who = first(json, &["user.username", "user_username", "user.name", "user_name"]);
@@ -43,13 +44,13 @@ impl Event<'_> {
             "build" => self.job(),
             "deployment" => self.deployment(),
             "release" => self.release(),
-            // A thumb under a comment is for its author.
+            // Reactions only interest the author.
             "emoji" => None,
             _ => Some(self.other()),
         }
     }
 
-    /// What somebody did to the merge request or issue in the event.
+    /// Builds a notice about an action on the event's merge request or issue.
     fn deed(&self, verb: &str, sign: &str, said: &str) -> Notice<'static> {
         let thing = self.json.get("object_attributes");
         let subject = subject(sign, &word(thing, "iid"), text(thing, "title"));
@@ -67,14 +68,14 @@ impl Event<'_> {
             format!("{project}/-/compare/{before}...{after}")
         };
         let commits = list(self.json, "commits");
-        // The list ends after twenty.
+        // The list is truncated at twenty commits.
         let count = self.json.get("total_commits_count").as_u64().and_then(|count| usize::try_from(count).ok());
         let push = Push {
             place: self.place,
             who: self.who,
             reference,
             is_deleted: is_nothing(after),
-            // It doesn't say.
+            // GitLab does not report this.
             is_forced: false,
             commits: count.unwrap_or(commits.clone().count()),
             messages: newest(commits.map(|commit| text(commit, "message"))),
@@ -94,7 +95,7 @@ impl Event<'_> {
             "reopen" => ("reopened", String::new()),
             "merge" => ("merged", String::new()),
             "close" => ("closed", String::new()),
-            // One of several, or the last that was needed.
+            // One of several approvals, or the final one.
             "approval" | "approved" => ("approved", String::new()),
             "unapproval" | "unapproved" => ("took back the approval of", String::new()),
             // Commits, labels and assignments.
@@ -113,7 +114,7 @@ impl Event<'_> {
         }
     }
 
-    /// A comment. Those that GitLab writes itself repeat other events.
+    /// Reports a comment. System notes are skipped, because they repeat other events.
     fn note(&self) -> Option<Notice<'static>> {
         let note = self.json.get("object_attributes");
         if self.action == "update" || note.get("system") == true {
@@ -159,7 +160,7 @@ impl Event<'_> {
         build.notice()
     }
 
-    /// A job. When it is tried again, its line changes again.
+    /// Reports a job. A retry updates the same notice.
     fn job(&self) -> Option<Notice<'static>> {
         let (name, branch) = (text(self.json, "build_name"), text(self.json, "ref"));
         let is_needed = self.json.get("build_allow_failure") != true;
@@ -200,7 +201,8 @@ impl Event<'_> {
         (self.action == "create").then(|| deed(self.place, who, &what, said, text(self.json, "url")))
     }
 
-    /// What has no form of its own: wiki pages, milestones, feature flags, tokens that expire, weak places, members.
+    /// Reports events without a dedicated format: wiki pages, milestones, feature flags, expiring tokens,
+    /// vulnerabilities and members.
     fn other(&self) -> Notice<'static> {
         let thing = match self.json.get("object_attributes") {
             thing if thing.is_null() => self.json,
@@ -219,23 +221,23 @@ impl Event<'_> {
         }
     }
 
-    /// Everybody works with this branch.
+    /// Returns true for the default branch.
     fn is_main(&self, branch: &str) -> bool {
         !branch.is_empty() && branch == text(self.json, "project.default_branch")
     }
 
-    /// GitLab counts from 1 on each machine, so the project's page is part of it.
+    /// Builds a replacement key. It includes the project URL, because IDs are only unique per GitLab instance.
     fn key(&self, kind: &str, id: &str) -> String {
         key(&["gitlab", text(self.json, "project.web_url"), kind, id])
     }
 }
 
-/// The first of these numbers or texts that is there.
+/// Returns the first of these members that is a number or a nonempty string.
 fn first_word(json: Json<'_>, names: &[&str]) -> String {
     names.iter().map(|name| word(json, name)).find(|word| !word.is_empty()).unwrap_or_default()
 }
 
-/// Whole seconds of a duration, which may have a fraction.
+/// Truncates a duration to whole seconds.
 fn seconds(duration: Json<'_>) -> Option<u64> {
     duration.as_f64().filter(|seconds| *seconds >= 0.0).map(|seconds| seconds as u64)
 }

@@ -1,4 +1,5 @@
-//! Grafana's webhook contact point. Since version 9 it sends what Alertmanager sends and more; the alerting before that sent one rule at a time.
+//! Grafana's webhook contact point. Since version 9, it sends a superset of Alertmanager's format. Legacy alerting sent
+//! one rule per request.
 
 use super::alertmanager;
 use super::payload::{list, text, word};
@@ -6,25 +7,24 @@ use super::text::{SAYING_BYTES_MAX, key, line, priority};
 use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
-/// Series of an old alert that are told.
+/// Maximum series shown for a legacy alert.
 const SERIES_TOLD: usize = 5;
 
-/// Reads a notification.
+/// Converts a notification into a notice.
 ///
 /// # Errors
-/// That it isn't one.
+/// Fails if the payload is not a Grafana notification.
 pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     if !json.get("alerts").is_array() {
         let rule = text(json, "ruleName");
         if rule.is_empty() {
-            return Err(
-                "neither `alerts` nor `ruleName` in it: is this a webhook contact point of Grafana?".to_string()
-            );
+            return Err("missing `alerts` or `ruleName` field: expected a Grafana webhook payload".to_string());
         }
         return Ok(Some(of_rule(json, rule)));
     }
     let Some(mut notice) = alertmanager::read(json)? else { return Ok(None) };
-    // What Grafana writes by itself repeats each label on a line of its own. What somebody wrote for this contact point is wanted.
+    // Use the title and message only if they are customized. Grafana's default template repeats every label on its own
+    // line.
     let (title, message) = (text(json, "title").trim(), text(json, "message").trim());
     if !title.is_empty() && !["[FIRING", "[RESOLVED"].iter().any(|usual| title.starts_with(usual)) {
         notice.title = title.to_string().into();
@@ -35,7 +35,7 @@ pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     Ok(Some(notice))
 }
 
-/// A notification of the alerting before version 9.
+/// Converts a legacy notification (before version 9).
 fn of_rule(json: Json<'_>, rule: &str) -> Notice<'static> {
     let (state, tag) = match text(json, "state") {
         "ok" => ("RESOLVED".to_string(), "resolved"),

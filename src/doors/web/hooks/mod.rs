@@ -1,7 +1,8 @@
-//! What monitoring and code hosting send by themselves, read as notices. Pure: a hook knows neither rooms nor connections.
+//! Converts webhooks from monitoring and code hosting services into notices. This module does no I/O and knows nothing
+//! about rooms or connections.
 //!
-//! A file for each sender says what a team wants to read of it. They share [`payload`], which finds texts in a stranger's JSON, [`text`],
-//! which makes them fit into a notice, and the two code hosts [`code_host`].
+//! Each sender has a file that selects what is worth posting. They share [`payload`], which reads untrusted JSON, and
+//! [`text`], which sanitizes and truncates text. GitHub and GitLab also share [`code_host`].
 
 mod alertmanager;
 mod code_host;
@@ -17,14 +18,14 @@ mod tests;
 
 use crate::talk::Notice;
 
-/// Who sends: the first part of the path behind `/hooks/`, and the name under which its notices stand in the room.
+/// The service that sends a webhook. Its name is the path segment after `/hooks/` and the author of its notices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Sender {
     Alertmanager,
     Grafana,
     Github,
     Gitlab,
-    /// Whatever sends in the form of Slack's incoming webhooks.
+    /// Any sender that uses the format of Slack's incoming webhooks.
     Slack,
 }
 
@@ -43,19 +44,19 @@ impl Sender {
     }
 }
 
-/// What a request came to.
+/// A parsed webhook request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Hooked {
-    /// Nothing, if the sender only tries whether somebody is there.
+    /// `None` if there is nothing to post, as for a ping.
     pub notice: Option<Notice<'static>>,
-    /// What is the same whenever the sender repeats this request, and never else: it is posted once.
+    /// The idempotency key, which is identical for retries of this delivery and for nothing else.
     pub once: Option<String>,
 }
 
-/// Reads a request. `header` gives a header by its name, whatever its case; a message may have `bytes_max`.
+/// Parses a webhook request. `header` looks up a header case-insensitively, and `bytes_max` is the message size limit.
 ///
 /// # Errors
-/// What is wrong with it, in a sentence for whoever set up the hook.
+/// An error message for the person who configured the webhook.
 pub fn read(
     sender: Sender,
     header: &dyn Fn(&str) -> Option<String>,
@@ -73,22 +74,23 @@ pub fn read(
     };
     let notice = notice.map(|notice| text::fit(&notice, bytes_max));
     if notice.as_ref().is_some_and(Notice::is_empty) {
-        return Err("nothing in it can be read: look at what its template writes".to_string());
+        return Err("the payload has no displayable content: check the sender's template".to_string());
     }
     Ok(Hooked { notice, once: once(sender, header, body) })
 }
 
-/// The name of a delivery.
+/// Returns the unique ID of a delivery, if the sender provides one.
 fn once(sender: Sender, header: &dyn Fn(&str) -> Option<String>, body: &[u8]) -> Option<String> {
     let named = |name: &str| header(name).filter(|value| !value.is_empty());
     match sender {
         Sender::Github => named("X-GitHub-Delivery"),
-        // Before GitLab 17.4 there is only an id that events share which one request has caused. With the same body it is the same event.
+        // Before GitLab 17.4, the only ID is shared by all events caused by one request, so combine it with the body.
         Sender::Gitlab => named("Idempotency-Key").or_else(|| {
             let event = named("X-Gitlab-Event-UUID")?;
             Some(text::key(&[&event, &String::from_utf8_lossy(body)]))
         }),
-        // They send the same bytes again to remind of an alert. That isn't a repetition, and the key keeps it to one line.
+        // These resend identical payloads as reminders, which are not retries. The replacement key keeps them to one
+        // line.
         Sender::Alertmanager | Sender::Grafana | Sender::Slack => None,
     }
 }

@@ -1,20 +1,20 @@
-//! The body of a hook as JSON, and what stands where in it. A field that is missing, null or of another type reads as empty: senders leave
-//! out what they please, and a notice with a gap is better than none.
+//! Parses webhook bodies and looks up their fields. A field that is missing, null or of the wrong type reads as empty,
+//! because senders omit fields freely and an incomplete notice is better than none.
 
 use crate::doors::web::json::{Document, Json};
 use crate::limits;
 
-/// Reads a body: JSON, or a form with JSON in its field `payload`. Its first character tells which; the content type that scripts announce
-/// is often wrong.
+/// Parses a body as JSON, or as a form with JSON in its `payload` field. The format is detected from the content,
+/// because scripts often send the wrong content type.
 ///
 /// # Errors
-/// Why there is no JSON in it.
+/// Fails if the body contains no valid JSON.
 pub fn parse(body: &[u8]) -> Result<Document, String> {
-    // A wrong byte in a name costs that name, not the notice.
+    // An invalid byte should garble one value, not lose the notice.
     let body = String::from_utf8_lossy(body);
     let body = body.trim_start_matches('\u{FEFF}').trim();
     if body.is_empty() {
-        return Err("the body is empty: send the notice as JSON in it".to_string());
+        return Err("the body is empty: send a JSON payload".to_string());
     }
     let is_field = |before: &str| before.is_empty() || before.ends_with('&');
     match body.split_once("payload=") {
@@ -23,9 +23,9 @@ pub fn parse(body: &[u8]) -> Result<Document, String> {
     }
 }
 
-/// The JSON of a field that begins here.
+/// Parses the JSON in the form field at the start of `rest`.
 fn form(rest: &str) -> Result<Document, String> {
-    // `curl -d 'payload={…}'` encodes nothing: `&`, `+` and `%` mean themselves then.
+    // `curl -d 'payload={…}'` does not encode anything, so `&`, `+` and `%` are literal.
     if rest.starts_with('{')
         && let Ok(value) = Document::parse(rest.as_bytes(), limits::JSON_VALUES_MAX)
     {
@@ -34,7 +34,7 @@ fn form(rest: &str) -> Result<Document, String> {
     json(&decoded(rest.split('&').next().unwrap_or(rest)))
 }
 
-/// A field of a form without its encoding. What isn't encoded well stays as it is.
+/// Decodes a form field. Invalid escapes are left unchanged.
 fn decoded(field: &str) -> String {
     percent_encoding::percent_decode_str(&field.replace('+', " ")).decode_utf8_lossy().into_owned()
 }
@@ -43,17 +43,17 @@ fn json(text: &str) -> Result<Document, String> {
     let parse = |text: &str| Document::parse(text.as_bytes(), limits::JSON_VALUES_MAX);
     let read = match parse(text) {
         Err(error) if error.is_data() => {
-            return Err(format!("the JSON body is too large ({error}): send less at once"));
+            return Err(format!("the JSON body is too large ({error}): send a smaller payload"));
         }
         Err(error) if text.contains("\\u") => parse(&without_halves(text)).map_err(|_| error),
         read => read,
     };
-    let hint = "if a script or template makes it, look for a quotation mark without `\\`";
-    read.map_err(|error| format!("the body isn't JSON ({error}): {hint}"))
+    let hint = "if it comes from a script or template, check for unescaped quotes";
+    read.map_err(|error| format!("the body is not valid JSON ({error}): {hint}"))
 }
 
-/// The same with a mark for each half of a character. Scripts leave one where they cut a text within an emoji, and a strict reader refuses
-/// all of the JSON for it.
+/// Replaces unpaired surrogates with U+FFFD. Scripts produce them by truncating text inside an emoji, and a strict
+/// parser then rejects the whole document.
 fn without_halves(text: &str) -> String {
     let unit = |escape: &str| u16::from_str_radix(escape.strip_prefix("\\u")?.get(..4)?, 16).ok();
     let mut whole = String::with_capacity(text.len());
@@ -65,7 +65,7 @@ fn without_halves(text: &str) -> String {
         let (kept, taken) = match unit(escape) {
             Some(0xD800..=0xDBFF) if is_pair() => (&escape[..12], 12),
             Some(0xD800..=0xDFFF) => ("\u{FFFD}", 6),
-            // A backslash and what it escapes, which may be another.
+            // A backslash and the escaped character, which may be another backslash.
             _ => escape.char_indices().nth(2).map_or((escape, escape.len()), |(end, _)| (&escape[..end], end)),
         };
         whole.push_str(kept);
@@ -74,27 +74,27 @@ fn without_halves(text: &str) -> String {
     whole + rest
 }
 
-/// The value at a path of names with dots between them.
+/// Returns the value at a dot-separated path.
 pub fn at<'a>(json: Json<'a>, path: &str) -> Json<'a> {
     path.split('.').fold(json, Json::get)
 }
 
-/// The text at a path.
+/// Returns the string at a path.
 pub fn text<'a>(json: Json<'a>, path: &str) -> &'a str {
     at(json, path).as_str().unwrap_or_default()
 }
 
-/// The first of these texts that isn't empty.
+/// Returns the first nonblank string at any of these paths.
 pub fn first<'a>(json: Json<'a>, paths: &[&str]) -> &'a str {
     paths.iter().map(|path| text(json, path)).find(|text| !text.trim().is_empty()).unwrap_or_default()
 }
 
-/// The list at a path.
+/// Returns the elements of the array at a path.
 pub fn list<'a>(json: Json<'a>, path: &str) -> impl Iterator<Item = Json<'a>> + Clone + use<'a> {
     at(json, path).elements()
 }
 
-/// A number or text at a path, as people write it. Empty for anything else.
+/// Formats the scalar at a path as text. Returns an empty string for anything else.
 pub fn word(json: Json<'_>, path: &str) -> String {
     let value = at(json, path);
     match value.as_str() {
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn json_is_found_in_a_form_whoever_encoded_it() {
+    fn parses_json_in_encoded_and_unencoded_forms() {
         let text = |body: &str| parse(body.as_bytes()).map(|json| json["text"].as_str().unwrap().to_string());
         for (body, wanted) in [
             (r#"{"text": "a payload=1 & b"}"#, "a payload=1 & b"),
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn half_an_emoji_costs_no_notice() {
+    fn tolerates_unpaired_surrogates() {
         let read = |text: &str| parse(format!(r#"{{"text": "{text}"}}"#).as_bytes()).map(|json| json["text"].clone());
         assert_eq!(read(r"cut \ud83d"), Ok(json!("cut \u{FFFD}")));
         assert_eq!(read(r"\udce4 \ud83d\ude80 \ud83d\n\\ud83d"), Ok(json!("\u{FFFD} 🚀 \u{FFFD}\n\\ud83d")));
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_json_is_said_with_its_place() {
+    fn syntax_errors_include_their_position() {
         for (body, wanted) in [("", "empty"), (" \n", "empty"), ("hello", "line 1 column 1"), ("payload=%7B", "line 1")]
         {
             let error = parse(body.as_bytes()).unwrap_err();
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_reads_as_empty() {
+    fn missing_fields_read_as_empty() {
         let document = super::parse(br#"{"a": {"b": null, "c": "text", "d": 7, "e": [1, 2]}}"#).unwrap();
         let json = document.root();
         assert_eq!(

@@ -1,5 +1,5 @@
-//! The form of Slack's incoming webhooks, in which half of all programs can send: Alertmanager's and Grafana's Slack receivers, Uptime Kuma,
-//! and any script with `{"text": "…"}`.
+//! The format of Slack's incoming webhooks, which many tools can send: the Slack receivers of Alertmanager and Grafana,
+//! Uptime Kuma, and any script that posts `{"text": "…"}`.
 
 mod markup;
 
@@ -9,13 +9,13 @@ use crate::doors::web::json::Json;
 use crate::limits;
 use crate::talk::Notice;
 
-/// Texts of a message that are looked at. Slack itself takes fifty blocks.
+/// Maximum text parts processed per message. Slack itself allows fifty blocks.
 const PARTS_MAX: usize = 100;
 
-/// Reads a message.
+/// Converts a message into a notice.
 ///
 /// # Errors
-/// That there is nothing to read in it.
+/// Fails if the message has no text.
 pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
     let attachments = list(json, "attachments").take(limits::SLACK_ATTACHMENTS_MAX);
     let mut page =
@@ -23,7 +23,7 @@ pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
     for block in list(json, "blocks") {
         page.block(block);
     }
-    // Beside blocks, Slack shows the text in notifications only: it says the same.
+    // If there are blocks, `text` is only a fallback for notifications and repeats their content.
     if page.said.is_empty() && page.title.is_empty() {
         page.say(text(json, "text"));
     }
@@ -31,9 +31,7 @@ pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
         page.attachment(attachment);
     }
     if page.said.is_empty() && page.title.is_empty() {
-        return Err(
-            "nothing to read in `text`, `blocks` or `attachments`: is this the form of Slack's webhooks?".to_string()
-        );
+        return Err("no text in `text`, `blocks` or `attachments`: expected a Slack webhook payload".to_string());
     }
     Ok(page.notice(text(json, "username")))
 }
@@ -41,7 +39,7 @@ pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
 #[derive(Default)]
 struct Page {
     title: String,
-    /// Each part is as long as a notice at most.
+    /// The parts of the body, each no longer than the largest message.
     said: Vec<String>,
     parts: usize,
     link: String,
@@ -49,14 +47,15 @@ struct Page {
 }
 
 impl Page {
-    /// A text in Slack's markup, unless it was said already: some senders write the same for each kind of reader.
+    /// Appends a text in Slack's markup, unless it is a duplicate. Some senders repeat the text for each kind of
+    /// client.
     fn say(&mut self, markup: &str) {
         if markup.trim().is_empty() || self.parts == PARTS_MAX {
             return;
         }
         self.parts += 1;
         let plain = lines(&markup::plain(markup, &mut self.link), limits::MESSAGE_BYTES_CEILING);
-        // What goes beyond that is cut anyway.
+        // Anything beyond this would be truncated anyway.
         let is_full = self.said.iter().map(String::len).sum::<usize>() >= limits::MESSAGE_BYTES_CEILING;
         let framed = format!("\n{plain}\n");
         let (first, last) = (&framed[1..], &framed[..framed.len() - 1]);
@@ -67,7 +66,7 @@ impl Page {
         }
     }
 
-    /// The first title is the notice's.
+    /// Uses the first title as the notice's title, and appends later ones to the body.
     fn head(&mut self, markup: &str) {
         if self.title.is_empty() {
             self.title = line(&markup::plain(markup, &mut self.link), 1024);
@@ -76,11 +75,11 @@ impl Page {
         }
     }
 
-    /// A name and a value.
+    /// Appends a name-value field.
     fn field(&mut self, name: &str, value: &str) {
         let parts = self.said.len();
         self.say(value);
-        // The value was news.
+        // Add the name only if the value was not dropped.
         if self.said.len() > parts && !name.trim().is_empty() {
             let name = line(name, 80);
             let value = &mut self.said[parts];
@@ -110,12 +109,12 @@ impl Page {
             }
             "markdown" => self.say(text(block, "text")),
             "actions" => list(block, "elements").for_each(|element| self.button(element)),
-            // Pictures and rulers.
+            // Images and dividers.
             _ => {}
         }
     }
 
-    /// A text whose first line is bold is a field: `*Status*` above `down`.
+    /// Appends a section. One whose first line is bold is a field, such as `*Status*` above `down`.
     fn section(&mut self, markup: &str) {
         match markup.split_once('\n') {
             Some((name, value)) if name.len() > 2 && name.starts_with('*') && name.trim_end().ends_with('*') => {
@@ -150,7 +149,7 @@ impl Page {
 
     fn notice(self, username: &str) -> Notice<'static> {
         let said = self.said.join("\n");
-        // All of these notices stand under one name in the room; a script's own tells them apart.
+        // All these notices have the same author, so the sender's username distinguishes them.
         let title = if self.title.is_empty() { line(username, 80) } else { self.title };
         let said = said.strip_prefix(&title).filter(|rest| rest.starts_with('\n')).unwrap_or(&said).to_string();
         let priority = if self.is_alarm { 4 } else { Notice::ORDINARY };
@@ -158,7 +157,7 @@ impl Page {
     }
 }
 
-/// Whether a colour means that something is wrong: `danger`, or any red.
+/// Returns true if a color indicates a problem: `danger`, or any shade of red.
 fn is_red(colour: &str) -> bool {
     let part =
         |at: usize| colour.strip_prefix('#')?.get(at..at + 2).and_then(|part| u16::from_str_radix(part, 16).ok());

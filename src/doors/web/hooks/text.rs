@@ -1,4 +1,4 @@
-//! How texts of strangers become the texts of a notice: without forbidden characters, short enough, and as people read them.
+//! Sanitizes, truncates and formats untrusted text for notices.
 
 use jiff::Timestamp;
 use sha2::{Digest, Sha256};
@@ -7,17 +7,18 @@ use crate::limits;
 use crate::plain::without_sequences;
 use crate::talk::Notice;
 
-/// Bytes of each line of a notice. A title is read at a glance.
+/// Maximum lengths of a notice's single-line fields, in bytes. A title should be readable at a glance.
 const TITLE_BYTES_MAX: usize = 256;
 const LINK_BYTES_MAX: usize = 2048;
 const TAGS_BYTES_MAX: usize = 128;
-/// Bytes of what one alert, comment or description says.
+/// Maximum length of the text of one alert, comment or description, in bytes.
 pub const SAYING_BYTES_MAX: usize = 320;
 
 const _: () =
     assert!(TITLE_BYTES_MAX <= limits::NOTICE_LINE_BYTES_MAX && LINK_BYTES_MAX <= limits::NOTICE_LINK_BYTES_MAX);
 
-/// A notice that the chat takes, whatever stood in the request. The key is one of [`key`]. An alert that is refused for its length is lost.
+/// Sanitizes and truncates a notice so that the cluster accepts it, because an alert rejected for its length would be
+/// lost. The notice's key must come from [`key`].
 pub fn fit(notice: &Notice<'_>, bytes_max: usize) -> Notice<'static> {
     let mut fit = Notice {
         title: line(&without_sequences(&notice.title), TITLE_BYTES_MAX).into(),
@@ -27,7 +28,7 @@ pub fn fit(notice: &Notice<'_>, bytes_max: usize) -> Notice<'static> {
         key: notice.key.to_string().into(),
         priority: notice.priority.clamp(1, 5),
     };
-    // An older cluster gets all of it as one text, with a colon and blanks between.
+    // Older clusters receive all fields as one text, joined by a colon and spaces.
     let others = |fit: &Notice<'_>| fit.len() + ":  ".len();
     if others(&fit) > bytes_max {
         fit.link = "".into();
@@ -36,7 +37,7 @@ pub fn fit(notice: &Notice<'_>, bytes_max: usize) -> Notice<'static> {
     fit
 }
 
-/// A text as one line of at most so many bytes.
+/// Collapses a text into one line of at most `bytes_max` bytes.
 pub fn line(text: &str, bytes_max: usize) -> String {
     let mut line = String::new();
     for c in text.trim().chars() {
@@ -51,7 +52,7 @@ pub fn line(text: &str, bytes_max: usize) -> String {
     line
 }
 
-/// A text with its line breaks, of at most so many bytes.
+/// Truncates a text to `bytes_max` bytes, preserving line breaks.
 pub fn lines(text: &str, bytes_max: usize) -> String {
     let mut lines = String::new();
     for c in text.trim().chars().filter(|c| !c.is_control() || matches!(c, '\t' | '\n')) {
@@ -62,7 +63,7 @@ pub fn lines(text: &str, bytes_max: usize) -> String {
     lines
 }
 
-/// Appends a character. If there is no room for it, the text ends with `…` instead, and it is false.
+/// Appends a character. If it does not fit, ends the text with `…` and returns false.
 fn push(text: &mut String, c: char, bytes_max: usize) -> bool {
     if text.len() + c.len_utf8() <= bytes_max {
         text.push(c);
@@ -75,7 +76,7 @@ fn push(text: &mut String, c: char, bytes_max: usize) -> bool {
     false
 }
 
-/// The first of these that is a link which people can follow. One that is too long isn't cut: it would lead elsewhere.
+/// Returns the first valid HTTP link. An overlong link is skipped, because truncating it would change its target.
 pub fn link<'a>(links: impl IntoIterator<Item = &'a str>) -> &'a str {
     let is_link = |link: &&str| {
         (link.starts_with("http://") || link.starts_with("https://"))
@@ -85,37 +86,37 @@ pub fn link<'a>(links: impl IntoIterator<Item = &'a str>) -> &'a str {
     links.into_iter().find(is_link).unwrap_or_default()
 }
 
-/// A notice's priority, by the word that people use for how bad something is.
+/// Maps a severity to a notice priority.
 pub fn priority(severity: &str) -> u8 {
     match severity.to_ascii_lowercase().as_str() {
         "critical" | "page" | "emergency" | "disaster" | "fatal" | "p1" => 5,
         "error" | "high" | "major" | "p2" => 4,
         "info" | "information" | "informational" | "notice" | "low" => 2,
         "none" | "debug" => 1,
-        // `warning` and its like, and words of their own that some teams have.
+        // `warning` and custom severities.
         _ => Notice::ORDINARY,
     }
 }
 
-/// The key of a notice about what has these names: the same for the same names, however long they are.
+/// Derives a fixed-length replacement key from `names`.
 pub fn key(names: &[&str]) -> String {
     let mut hash = Sha256::new();
     for name in names {
         hash.update(name);
-        // No byte of UTF-8, so that "a", "bc" isn't "ab", "c".
+        // 0xFF never occurs in UTF-8, so "a", "bc" differs from "ab", "c".
         hash.update([0xFF]);
     }
     let hex: String = hash.finalize().iter().take(16).map(|byte| format!("{byte:02x}")).collect();
     format!("hook-{hex}")
 }
 
-/// The seconds from one time to another, if both are times as in RFC 3339 and in this order.
+/// Returns the seconds between two RFC 3339 timestamps, or `None` if either is invalid or they are out of order.
 pub fn seconds_between(start: &str, end: &str) -> Option<u64> {
     let second = |time: &str| time.parse::<Timestamp>().ok().map(Timestamp::as_second);
     u64::try_from(second(end)?.checked_sub(second(start)?)?).ok()
 }
 
-/// A duration in the two units that matter: `45s`, `12m`, `2h 5m`, `3d 4h`.
+/// Formats a duration in at most two units: `45s`, `12m`, `2h 5m`, `3d 4h`.
 pub fn duration(seconds: u64) -> String {
     let (minutes, hours, days) = (seconds / 60, seconds / 3600, seconds / 86_400);
     let (large, small) = match (days, hours, minutes) {
@@ -132,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_that_is_too_long_is_cut_between_characters() {
+    fn truncates_at_character_boundaries() {
         assert_eq!(line("four", 4), "four");
         assert_eq!(line("fours", 4), "f…");
         assert_eq!(line("ééééé", 8), "éé…");
@@ -142,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_notice_fits_as_one_text_too() {
+    fn a_fitted_notice_also_fits_as_plain_text() {
         let long: String = "x".repeat(5000);
         let link = format!("http://db1/{}", "x".repeat(1000));
         for (text, link) in [(&*long, "http://db1/"), (&long, &link), ("", &link)] {
@@ -155,21 +156,21 @@ mod tests {
     }
 
     #[test]
-    fn a_link_leads_where_it_says_or_nowhere() {
+    fn invalid_or_overlong_links_are_dropped() {
         let long = format!("http://db1/{}", "x".repeat(LINK_BYTES_MAX));
         assert_eq!(link(["", "javascript:alert(1)", "http://a b", &long, "https://db1/"]), "https://db1/");
         assert_eq!(link([&*long]), "");
     }
 
     #[test]
-    fn a_key_is_short_and_keeps_names_apart() {
+    fn keys_are_short_and_unambiguous() {
         assert!(key(&[&"x".repeat(9999)]).len() <= limits::NOTICE_KEY_BYTES_MAX);
         assert_eq!(key(&["a", "bc"]), key(&["a", "bc"]));
         assert_ne!(key(&["a", "bc"]), key(&["ab", "c"]));
     }
 
     #[test]
-    fn durations_are_told_in_two_units() {
+    fn durations_use_at_most_two_units() {
         for (seconds, wanted) in
             [(0, "0s"), (59, "59s"), (725, "12m"), (7200, "2h"), (7500, "2h 5m"), (86_400, "1d"), (273_600, "3d 4h")]
         {

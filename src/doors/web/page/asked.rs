@@ -1,4 +1,4 @@
-//! What a page says.
+//! Decodes requests of the WebSocket protocol.
 
 use std::borrow::Cow;
 
@@ -16,7 +16,7 @@ use crate::talk::{
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 use crate::wire::command;
 
-/// A message of a page, by its `type`.
+/// A client request, tagged by `type`.
 #[derive(Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 enum Asked {
@@ -36,7 +36,7 @@ enum Asked {
     },
     Login(Credentials),
     Register(Credentials),
-    /// Which account speaks here?
+    /// Queries the account that this connection is authenticated as.
     Whoami {
         id: u64,
     },
@@ -50,18 +50,18 @@ enum Asked {
         old: Hidden,
         new: Hidden,
     },
-    /// Whoever has the code may register.
+    /// Creates an invitation. Anyone with the code can register.
     Invite {
         id: u64,
         once: u64,
         code: Hidden,
         uses: u32,
-        /// In milliseconds since 1970.
+        /// Expiry as Unix time in milliseconds.
         until: u64,
     },
     Act {
         n: ClientSeq,
-        /// The lowest number whose outcome the page doesn't know yet.
+        /// The lowest sequence number whose outcome the client has not received.
         oldest: ClientSeq,
         act: Deed,
     },
@@ -124,11 +124,11 @@ enum Asked {
 #[derive(Deserialize)]
 struct Credentials {
     id: u64,
-    /// Random: the same again is done once.
+    /// A random idempotency key.
     once: u64,
     name: String,
     password: Hidden,
-    /// The key that speaks for the account from then on.
+    /// The login key that will authenticate as the account.
     key: String,
     #[serde(default)]
     label: String,
@@ -136,7 +136,7 @@ struct Credentials {
     invitation: Hidden,
 }
 
-/// Where a room is read from.
+/// The start of a subscription.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum From {
@@ -146,7 +146,7 @@ enum From {
     Time(u64),
 }
 
-/// What is done in a session.
+/// An operation within a session.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Deed {
@@ -184,8 +184,7 @@ impl Deed {
                 Act::Gather { name: called.map(name), people: people.into_iter().map(name).collect() }
             }
             Deed::Place { room, person, standing } => {
-                let named =
-                    |text: String| Standing::named(&text).ok_or_else(|| format!("nobody can be {text:?} in a room"));
+                let named = |text: String| Standing::named(&text).ok_or_else(|| format!("unknown room role {text:?}"));
                 Act::Place { room, person: name(person), standing: standing.map(named).transpose()? }
             }
             Deed::Title { room, name: title } => Act::Change { room, change: RoomChange::Name(name(title)) },
@@ -201,10 +200,10 @@ impl Deed {
     }
 }
 
-/// Reads one message.
+/// Decodes one request.
 ///
 /// # Errors
-/// What is wrong with it.
+/// A description of why the request is invalid.
 pub fn read(bytes: &[u8], speaker: &Speaker) -> Result<Said<'static>, String> {
     // To find the `type`, serde buffers all values, including those of unknown fields.
     if nodes_at_most(bytes) > limits::WEBSOCKET_VALUES_MAX {
@@ -266,7 +265,7 @@ pub fn read(bytes: &[u8], speaker: &Speaker) -> Result<Said<'static>, String> {
     }))
 }
 
-/// So many bytes, each as two hexadecimal digits.
+/// Decodes exactly `N` bytes from hexadecimal.
 fn digits<const N: usize>(text: &str) -> Result<[u8; N], String> {
     let bytes = hex(text.as_bytes()).and_then(|bytes| bytes.try_into().ok());
     bytes.ok_or_else(|| format!("a key or secret must have {} hexadecimal digits", 2 * N))
@@ -284,22 +283,22 @@ mod tests {
     }
 
     #[test]
-    fn an_act_has_the_session_and_name_of_its_connection() {
+    fn an_operation_uses_the_session_and_name_of_its_connection() {
         let text = br#"{"type":"act","n":3,"oldest":2,"act":{"post":{"room":1,"text":"hi"}}}"#;
-        let Ok(Said::Act(act, bytes)) = read(text, &speaker()) else { panic!("no act") };
+        let Ok(Said::Act(act, bytes)) = read(text, &speaker()) else { panic!("expected an operation") };
         assert_eq!((act.head.session, act.head.seq, &*act.user), (SessionId(17), ClientSeq(3), "mara"));
         assert_eq!(command::decode_act(&bytes), Ok(act));
     }
 
     #[test]
-    fn a_new_name_counts_from_the_next_act_on_unless_it_is_refused() {
+    fn a_rename_applies_to_later_operations_unless_rejected() {
         let act = |n: u64, act: &str| format!(r#"{{"type":"act","n":{n},"oldest":1,"act":{act}}}"#);
         for (outcome, after) in [(Outcome::Done, "eve"), (Outcome::Refused(Code::NameTaken), "mara")] {
             let mut speaker = speaker();
             let say = |speaker: &mut Speaker, text: String| {
                 let said = read(text.as_bytes(), speaker).unwrap();
                 speaker.say(&said);
-                let Said::Act(act, _) = said else { panic!("no act") };
+                let Said::Act(act, _) = said else { panic!("expected an operation") };
                 act.user.into_owned()
             };
             assert_eq!(say(&mut speaker, act(3, r#"{"rename":{"name":"eve"}}"#)), "mara");
@@ -311,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_named() {
+    fn errors_name_the_invalid_input() {
         for (text, named) in [
             ("{", "EOF"),
             (r#"{"type":"dance"}"#, "dance"),

@@ -1,4 +1,4 @@
-//! The page itself: files that any server gives to a browser, which then needs no other host.
+//! The embedded files of the web UI. Every server serves them, and they load nothing from other hosts.
 
 use std::sync::LazyLock;
 
@@ -8,7 +8,8 @@ use sha2::{Digest, Sha256};
 
 use crate::types::ServerId;
 
-/// Lets a browser open the page though its server is away. It must stand above all that it serves.
+/// The service worker, which lets a browser open the web UI while its server is down. It is served from the root so
+/// that its scope covers all files.
 pub const WORKER: (&str, &str) = (SCRIPT, include_str!("files/worker.js"));
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
@@ -18,7 +19,7 @@ macro_rules! scripts {
     ($($name:literal)*) => { &[$(($name, include_str!(concat!("files/", $name)))),*] };
 }
 
-/// Each is a module with one job.
+/// The JavaScript modules.
 const SCRIPTS: &[(&str, &str)] = scripts!(
     "main.js" "base/dialog.js" "base/dom.js" "base/store.js" "base/time.js" "talk/alerts.js" "talk/chat.js" "talk/link.js" "talk/rooms.js"
     "talk/session.js" "messages/composer.js" "messages/messages.js" "messages/rows.js" "around/about.js" "around/keys.js" "around/notify.js"
@@ -26,14 +27,14 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "cluster/page.js" "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js"
 );
 
-/// The document, with all that a first look needs: its style stands in it, and the scripts are asked for at once.
+/// The HTML document. The style sheet is inlined and all scripts are preloaded, for a fast first render.
 static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
     let scripts = SCRIPTS.iter().map(|(name, _)| format!("<link rel=\"modulepreload\" href=\"/app/{name}\">\n"));
     let head = format!("<style>{STYLE}</style>\n{}", scripts.collect::<String>());
     include_str!("files/index.html").replace("<!-- style and scripts -->\n", &head)
 });
 
-/// By which a browser knows that the style in the document is ours.
+/// The hash that allows the inline style sheet in the content security policy.
 static STYLE_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(STYLE)));
 
 #[must_use]
@@ -41,7 +42,7 @@ pub fn document() -> (&'static str, &'static str) {
     ("text/html; charset=utf-8", &DOCUMENT)
 }
 
-/// A file below `/app/`: its type, and what is in it.
+/// Returns the content type and content of a file under `/app/`.
 #[must_use]
 pub fn file(name: &str) -> Option<(&'static str, &'static str)> {
     if name == "mark.svg" {
@@ -50,7 +51,8 @@ pub fn file(name: &str) -> Option<(&'static str, &'static str)> {
     SCRIPTS.iter().find(|(known, _)| *known == name).map(|(_, text)| (SCRIPT, *text))
 }
 
-/// What the document may do: run its own scripts, and talk to the servers of its cluster.
+/// Returns the content security policy, which allows only the UI's own scripts and connections to the cluster's
+/// servers.
 #[must_use]
 pub fn policy(servers: &[(ServerId, String)]) -> String {
     let hosts =

@@ -1,8 +1,9 @@
-//! The protocol of the page, which is also good for bots: JSON objects over a WebSocket, with the sessions, numbers, positions and rights of the
-//! native protocol. [`asked`] reads what a page says, [`told`] writes what it is told.
+//! The WebSocket protocol used by the web UI and by bots: JSON objects with the same sessions, sequence numbers,
+//! positions and permissions as the native protocol. [`asked`] decodes requests and [`told`] encodes responses.
 //!
-//! [`files`] are the page itself. Its `main.js` puts the parts together: `talk/` is what the page knows and has to say, without a look; `messages/`, what
-//! stands `around/` them and `cluster/` show it; `base/` has elements, times and storage for all.
+//! [`files`] embeds the web UI. Its entry point is `main.js`. `talk/` holds the client state and networking;
+//! `messages/`, `around/` (sidebar, dialogs, search) and `cluster/` are the views; `base/` has DOM, time and storage
+//! utilities.
 
 pub mod asked;
 pub mod files;
@@ -12,22 +13,22 @@ use crate::doors::Said;
 use crate::talk::{Act, Answer, Outcome};
 use crate::types::{ClientSeq, SessionId};
 
-/// How many pulses pass between two signs of life: proxies forget a connection that is silent for a minute.
+/// Timer ticks between keepalives. Proxies drop connections that are idle for a minute.
 const PULSES_QUIET: u8 = 9;
 
-/// A page's side of its connection.
+/// The state of a WebSocket protocol connection.
 #[derive(Clone, Debug, Default)]
 pub struct Speaker {
-    /// Its session, and the name in it: they stand in each of its acts.
+    /// The session, which is added to every operation together with `name`.
     session: SessionId,
     name: Box<str>,
-    /// The name that it wants instead, from the act after this one on.
+    /// A pending rename: its sequence number and the name that applies to later operations.
     wanted: Option<(ClientSeq, Box<str>)>,
     pulses: u8,
 }
 
 impl Speaker {
-    /// Remembers what an answer says of the session.
+    /// Updates the session and name from a response.
     pub fn hear(&mut self, answer: &Answer) {
         match answer {
             Answer::Opened { session, name, .. } => {
@@ -45,7 +46,7 @@ impl Speaker {
         }
     }
 
-    /// Remembers what the page wants to be called.
+    /// Records a pending rename.
     pub fn say(&mut self, said: &Said<'_>) {
         if let Said::Act(act, _) = said
             && let Act::Rename { name } = &act.act
@@ -54,13 +55,13 @@ impl Speaker {
         }
     }
 
-    /// The name under which an act is done.
+    /// Returns the username for the operation with this sequence number.
     fn name_at(&self, number: ClientSeq) -> &str {
         let wanted = self.wanted.as_ref().filter(|(renames, _)| number > *renames);
         wanted.map_or(&self.name, |(_, name)| name)
     }
 
-    /// Some seconds have passed. Whether it is time for a sign of life.
+    /// Counts a timer tick. Returns true if a keepalive is due.
     pub fn pulse(&mut self) -> bool {
         self.pulses = if self.pulses == PULSES_QUIET { 1 } else { self.pulses + 1 };
         self.pulses == PULSES_QUIET

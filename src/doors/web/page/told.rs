@@ -1,4 +1,4 @@
-//! What a page is told: each answer and each item as one JSON object, by its `type`.
+//! Encodes responses and room events of the WebSocket protocol, each as one JSON object tagged by `type`.
 
 use serde::Serialize;
 
@@ -9,7 +9,7 @@ use crate::talk::{
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
-/// The version of the protocol. A later one adds types and fields; what is there keeps its meaning.
+/// The protocol version. Later versions only add types and fields; existing ones keep their meaning.
 const VERSION: u8 = 1;
 
 #[derive(Serialize)]
@@ -19,7 +19,7 @@ enum Told<'a> {
         version: u8,
         cluster: &'a str,
         server: ServerId,
-        /// Where the servers speak HTTP.
+        /// The HTTP addresses of the servers.
         servers: Vec<Server<'a>>,
         leader: Option<ServerId>,
         quorum: bool,
@@ -76,18 +76,18 @@ enum Told<'a> {
         hits: Vec<Found<'a>>,
         more: Option<Lamport>,
     },
-    /// Of the server that is asked.
+    /// The status of the connected server.
     Status {
         id: u64,
         server: ServerId,
         role: &'a str,
         leader: Option<ServerId>,
-        /// Whether clients are well served there.
+        /// Whether the server is ready to serve clients.
         serves: bool,
         clients: u64,
         messages: u64,
         term: u64,
-        /// The last entry that it has, and the last that it knows to be stored.
+        /// The last log index. `commit` is the last index known to be committed.
         last: u64,
         commit: u64,
         uptime: u64,
@@ -151,7 +151,7 @@ struct Room<'a> {
     privacy: &'a str,
     archived: bool,
     standing: Option<&'a str>,
-    /// Messages that weren't seen, and those of them that name whoever asks.
+    /// The number of unread messages. `mentions` counts those that mention the user.
     unread: u64,
     mentions: u64,
 }
@@ -163,14 +163,14 @@ struct Found<'a> {
     line: Line<'a>,
 }
 
-/// What stands in a room. `event` says what it is, and which of the others are there.
+/// A room event. `event` is its kind and determines which optional fields are present.
 #[derive(Serialize)]
 struct Line<'a> {
     room: RoomId,
     position: Position,
     seq: Seq,
     lamport: Lamport,
-    /// In milliseconds since 1970.
+    /// Unix time in milliseconds.
     time: u64,
     session: SessionId,
     n: ClientSeq,
@@ -178,7 +178,7 @@ struct Line<'a> {
     event: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<&'a str>,
-    /// The number of the message that it is about.
+    /// The sequence number of the message that this event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     of: Option<Seq>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -200,14 +200,15 @@ struct More<'a> {
     priority: u8,
 }
 
-/// Appends a frame with an answer; `servers` are the addresses where the servers speak HTTP. Some answers are to questions that no page asks.
+/// Appends a response frame. `servers` are the servers' HTTP addresses. Responses that this protocol has no use for are
+/// dropped.
 pub fn answer(answer: &Answer, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
     let told = match answer {
         Answer::Welcome { cluster, server, servers: known, leader, quorum, message_bytes_max, auth } => Told::Welcome {
             version: VERSION,
             cluster,
             server: *server,
-            // Strangers aren't told of them.
+            // Hidden from unauthenticated clients.
             servers: servers
                 .iter()
                 .filter(|_| !known.is_empty())
@@ -265,13 +266,13 @@ pub fn answer(answer: &Answer, servers: &[(ServerId, String)], out: &mut Vec<u8>
     frame(&told, out);
 }
 
-/// Appends a frame with an item.
+/// Appends an event frame.
 pub fn item(item: &Item<'_>, out: &mut Vec<u8>) {
     frame(&Told::Item(line(item)), out);
 }
 
 fn frame(told: &Told<'_>, out: &mut Vec<u8>) {
-    // Texts, numbers and lists of ours always have a JSON form.
+    // Serializing these types cannot fail.
     socket::text(&serde_json::to_vec(told).unwrap_or_default(), out);
 }
 

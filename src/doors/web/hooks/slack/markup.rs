@@ -1,10 +1,11 @@
-//! Slack's markup as plain text.
+//! Converts Slack's markup to plain text.
 
 use crate::doors::web::hooks::payload::{first, list, text};
 use crate::doors::web::hooks::text::link;
 use crate::doors::web::json::Json;
 
-/// Writes a text without its markup. Its first link with a name becomes `page` if that is empty: then the name is enough.
+/// Strips the markup from a text. If `page` is empty, the first named link is stored there and only its name is kept in
+/// the text.
 pub fn plain(markup: &str, page: &mut String) -> String {
     let mut plain = String::with_capacity(markup.len());
     let mut rest = markup;
@@ -15,7 +16,7 @@ pub fn plain(markup: &str, page: &mut String) -> String {
             rest = behind;
             break;
         };
-        // A reference holds no `<`: what comes before the last one is text.
+        // A reference cannot contain `<`, so everything before the last one is literal text.
         let inside = match inside.rsplit_once('<') {
             Some((text, inside)) => {
                 plain.push('<');
@@ -31,7 +32,7 @@ pub fn plain(markup: &str, page: &mut String) -> String {
     unescaped(&plain)
 }
 
-/// Writes what stands between `<` and `>`.
+/// Appends the plain text of a reference, which is the part between `<` and `>`.
 fn refer(inside: &str, plain: &mut String, page: &mut String) {
     let (target, name) = inside.split_once('|').unwrap_or((inside, ""));
     let is_address = ["http://", "https://", "mailto:", "tel:"].iter().any(|scheme| target.starts_with(scheme));
@@ -58,7 +59,7 @@ fn refer(inside: &str, plain: &mut String, page: &mut String) {
             }
             plain.push_str(said);
         }
-        // No reference: a sender that escapes nothing.
+        // Not a reference: the sender did not escape its angle brackets.
         _ => plain.push_str(&format!("<{inside}>")),
     }
 }
@@ -67,7 +68,7 @@ fn unescaped(text: &str) -> String {
     text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
 }
 
-/// Appends the markup of a block `rich_text`, or of what is in it. As deep as JSON may be.
+/// Appends the markup of a `rich_text` block or element. The JSON parser's depth limit bounds the recursion.
 pub fn rich(part: Json<'_>, markup: &mut String) {
     match text(part, "type") {
         "text" => markup.push_str(text(part, "text")),

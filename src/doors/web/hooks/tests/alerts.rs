@@ -6,7 +6,7 @@ use super::{Sample, check, notice};
 use crate::doors::web::hooks::Sender;
 
 pub const ALERTMANAGER: &[Sample] = &[
-    // One alert, as most are.
+    // A single alert, the most common case.
     (
         "",
         r#"{"version": "4", "groupKey": "{}:{alertname=\"DiskFull\"}", "status": "firing", "receiver": "chat", "truncatedAlerts": 0,
@@ -20,7 +20,7 @@ pub const ALERTMANAGER: &[Sample] = &[
         "!! FIRING: DiskFull: Less than 5% left (db1)\nrunbook: https://example.org/runbooks/disk \
          <http://prometheus.example.org/graph?x=1> #firing #critical",
     ),
-    // Some of a group are over.
+    // A partly resolved group.
     (
         "",
         r#"{"version": "4", "groupKey": "g", "status": "firing", "groupLabels": {"alertname": "DiskFull", "cluster": "eu"},
@@ -32,7 +32,7 @@ pub const ALERTMANAGER: &[Sample] = &[
         "! FIRING: DiskFull (2, 1 resolved): Less than 5% left (cluster=eu)\ndb1; db2; resolved: db3 <http://alerts.example.org> \
          #firing #high",
     ),
-    // Each says something of itself.
+    // Each alert has its own description.
     (
         "",
         r#"{"version": "4", "groupKey": "g", "status": "resolved", "groupLabels": {"job": "web"},
@@ -43,7 +43,7 @@ pub const ALERTMANAGER: &[Sample] = &[
         "annotations": {"description": "no answer"}, "startsAt": "2026-03-01T10:02:00Z", "endsAt": "2026-03-01T10:05:00Z"}]}"#,
         "RESOLVED: web (2), after 12m: Slow: web1 answers after 2 s\nDown, web2: no answer #resolved #critical",
     ),
-    // Nobody has written what is wrong.
+    // No alert has a description.
     (
         "",
         r#"{"groupKey": "g", "commonLabels": {"alertname": "Watchdog", "job": "node", "severity": "none"}, "alerts": [
@@ -66,7 +66,7 @@ pub const GRAFANA: &[Sample] = &[
         "panelURL": "https://grafana.example.org/d/d1?viewPanel=2", "valueString": "[ var='B' labels={} value=93.251 ]"}]}"#,
         "FIRING: High CPU: db1, A=0.004123, B=93.25 <https://grafana.example.org/d/d1?viewPanel=2> #firing",
     ),
-    // The button "Test".
+    // Grafana's "Test" button.
     (
         "",
         r#"{"receiver": "test", "status": "firing", "orgId": 1, "state": "alerting", "groupKey": "test-57c6d9296de2ad39-1772359200",
@@ -76,7 +76,7 @@ pub const GRAFANA: &[Sample] = &[
         "TestAlert", "instance": "Grafana"}, "annotations": {"summary": "Notification test"}}]}"#,
         "FIRING: TestAlert: Notification test (Grafana) <https://grafana.example.org/> #firing",
     ),
-    // Somebody has written the texts for this room.
+    // A custom title and message.
     (
         "",
         r#"{"status": "resolved", "orgId": 1, "groupKey": "g", "title": "Shop is up", "message": "Buy again.", "alerts": [
@@ -99,7 +99,7 @@ fn a_group_of_alerts_is_one_notice() {
     check(Sender::Grafana, GRAFANA);
 }
 
-/// So many alerts that fire on machines of their own, the last of them over.
+/// Builds a group with the given numbers of firing and resolved alerts, each on its own instance.
 fn group(key: &str, firing: usize, resolved: usize) -> Value {
     let alert = |n: usize| {
         let status = if n < firing { "firing" } else { "resolved" };
@@ -111,7 +111,7 @@ fn group(key: &str, firing: usize, resolved: usize) -> Value {
 }
 
 #[test]
-fn an_alert_turns_from_firing_to_resolved_in_its_place() {
+fn a_resolved_alert_replaces_the_firing_one() {
     let notice = |json: Value| notice(Sender::Alertmanager, "", &json);
     let (firing, some, resolved) = (notice(group("a", 3, 0)), notice(group("a", 1, 2)), notice(group("a", 0, 3)));
     let told = [&firing, &some, &resolved].map(|notice| (&*notice.title, notice.priority));
@@ -124,7 +124,7 @@ fn an_alert_turns_from_firing_to_resolved_in_its_place() {
 }
 
 #[test]
-fn a_hundred_alerts_are_not_a_hundred_lines() {
+fn large_groups_are_summarized() {
     let mut json = group("a", 100, 0);
     json["truncatedAlerts"] = json!(20);
     let notice = notice(Sender::Alertmanager, "", &json);

@@ -202,13 +202,13 @@ pub const GITLAB: &[Sample] = &[
 ];
 
 #[test]
-fn a_team_reads_what_happens_to_its_code() {
+fn code_host_events_are_rendered() {
     check(Sender::Github, GITHUB);
     check(Sender::Gitlab, GITLAB);
 }
 
 #[test]
-fn a_build_is_one_line_from_its_start_to_its_end() {
+fn a_build_updates_one_notice() {
     let run = |id: u32, action: &str, status: &str, conclusion: Value| {
         let run = json!({"id": id, "name": "test", "head_branch": "fix", "status": status, "conclusion": conclusion});
         notice(

@@ -1,4 +1,5 @@
-//! What each sender's requests look like in a room, and that no request does harm. The payloads have the documented shape and are made up.
+//! Tests how each sender's payloads are rendered, and that no payload causes harm. The payloads are synthetic and
+//! follow the documented formats.
 
 mod alerts;
 mod code_hosts;
@@ -14,10 +15,10 @@ use crate::rng::Rng;
 use crate::talk::{Item, Notice, What};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 
-/// A request by its event (GitHub's header) and body, and the lines that it leaves in a terminal.
+/// The event (GitHub's header), the body, and the expected terminal output.
 type Sample = (&'static str, &'static str, &'static str);
 
-/// The smallest messages that a cluster allows, if notices are to get through.
+/// The smallest message size limit at which notices must still get through.
 const MESSAGE_BYTES_FEW: usize = 4096;
 
 fn hooked(sender: Sender, event: &str, body: &[u8]) -> Result<Hooked, String> {
@@ -30,7 +31,7 @@ fn notice(sender: Sender, event: &str, json: &Value) -> Notice<'static> {
     hooked(sender, event, json.to_string().as_bytes()).unwrap().notice.expect("a notice")
 }
 
-/// A notice as the programs show it; nothing for none.
+/// Renders the resulting notice as the CLI does. Returns an empty string if there is none.
 fn shown(sender: Sender, event: &str, body: &str) -> String {
     let Some(notice) = hooked(sender, event, body.as_bytes()).unwrap_or_else(|error| panic!("{error}: {body}")).notice
     else {
@@ -71,7 +72,7 @@ fn samples() -> Vec<(Sender, Sample)> {
 }
 
 #[test]
-fn what_was_not_announced_is_refused_with_the_next_step() {
+fn unexpected_payloads_are_rejected_with_a_hint() {
     for (sender, event, wanted) in [
         (Sender::Alertmanager, "", "Alertmanager"),
         (Sender::Grafana, "", "Grafana"),
@@ -89,7 +90,7 @@ fn what_was_not_announced_is_refused_with_the_next_step() {
 }
 
 #[test]
-fn a_delivery_is_known_again_and_a_reminder_is_not_one() {
+fn retries_share_a_delivery_id_but_reminders_have_none() {
     let once = |sender: Sender, headers: &[(&str, &str)], body: &str| {
         let header = |name: &str| {
             let found = headers.iter().find(|(header, _)| header.eq_ignore_ascii_case(name));
@@ -102,14 +103,14 @@ fn a_delivery_is_known_again_and_a_reminder_is_not_one() {
     let (push, tag) = (r#"{"object_kind": "push"}"#, r#"{"object_kind": "tag_push"}"#);
     let gitlab = [("x-gitlab-event-uuid", "e1"), ("idempotency-key", "d1")];
     assert_eq!(once(Sender::Gitlab, &gitlab, push).as_deref(), Some("d1"));
-    // Older ones give the same id to all events of a request.
+    // Older GitLab versions use one ID for all events caused by a request.
     assert!(once(Sender::Gitlab, &gitlab[..1], push).is_some());
     assert_eq!(once(Sender::Gitlab, &gitlab[..1], push), once(Sender::Gitlab, &gitlab[..1], push));
     assert_ne!(once(Sender::Gitlab, &gitlab[..1], push), once(Sender::Gitlab, &gitlab[..1], tag));
     assert_eq!(once(Sender::Alertmanager, &gitlab, r#"{"alerts": []}"#), None);
 }
 
-/// A value that a field of this payload never has, or that its reader would like least.
+/// Returns a value of an unexpected type or with awkward content.
 fn odd(rng: &mut Rng) -> Value {
     let texts = [
         "",
@@ -137,7 +138,7 @@ fn odd(rng: &mut Rng) -> Value {
     }
 }
 
-/// Changes a value somewhere within.
+/// Mutates a random nested value.
 fn twist(json: &mut Value, rng: &mut Rng) {
     let inner = match json {
         Value::Object(fields) if !fields.is_empty() => {
@@ -161,7 +162,7 @@ fn twist(json: &mut Value, rng: &mut Rng) {
 }
 
 #[test]
-fn whatever_is_sent_does_no_harm_and_every_notice_is_taken() {
+fn fuzzed_payloads_yield_only_valid_notices() {
     let samples = samples();
     let mut rng = Rng::new(0x5EED);
     let mut notices = 0;
@@ -184,7 +185,7 @@ fn whatever_is_sent_does_no_harm_and_every_notice_is_taken() {
             }
             if rng.chance(20) { [b"payload=", &bytes[..]].concat() } else { bytes }
         };
-        // Now and then another sender's.
+        // Occasionally use another sender's parser.
         let sender = if rng.chance(90) { sender } else { Sender::ALL[rng.below(5) as usize] };
         let Ok(Hooked { notice: Some(notice), .. }) = hooked(sender, event, &body) else { continue };
         notices += 1;
@@ -196,11 +197,11 @@ fn whatever_is_sent_does_no_harm_and_every_notice_is_taken() {
             String::from_utf8_lossy(&body)
         );
     }
-    assert!(notices > 5000, "{notices} notices say little");
+    assert!(notices > 5000, "only {notices} notices were produced");
 }
 
-/// What costs most to look at, as much of it as a request may have. The time is generous, for slow machines without optimisation: what grows with the square
-/// of the length takes minutes.
+/// Parses worst-case payloads of the maximum size. The time limit allows for slow, unoptimized builds; quadratic
+/// behavior would take minutes.
 #[test]
 fn the_largest_request_is_read_quickly() {
     let fill = |piece: &str| piece.repeat(limits::HTTP_BODY_BYTES_MAX / piece.len());

@@ -1,4 +1,4 @@
-//! Slack's form, as programs and scripts send it.
+//! Slack-format payloads as tools and scripts send them.
 
 use super::{Sample, check, notice, shown};
 use crate::doors::web::hooks::Sender;
@@ -38,7 +38,7 @@ pub const SLACK: &[Sample] = &[
         "url": "https://status.example.org/dashboard/3"}]}]}]}"##,
         "! Uptime Kuma Alert: [shop] [🔴 Down] timeout @channel\nTime (UTC): 2026-03-01 10:00:00 <https://status.example.org/dashboard/3>",
     ),
-    // Blocks, with a text for notifications.
+    // Blocks with a fallback text for notifications.
     (
         "",
         r##"{"text": "New version", "blocks": [{"type": "header", "text": {"type": "plain_text", "text": "Version 2"}}, {"type": "divider"},
@@ -54,18 +54,18 @@ pub const SLACK: &[Sample] = &[
 ];
 
 #[test]
-fn a_message_in_slacks_form_reads_as_plain_text() {
+fn slack_messages_are_rendered_as_plain_text() {
     check(Sender::Slack, SLACK);
 }
 
 #[test]
-fn a_form_is_the_same_as_its_json() {
+fn form_encoded_payloads_are_accepted() {
     assert_eq!(shown(Sender::Slack, "", "payload=%7B%22text%22%3A%22a+b%22%7D"), "a b");
     assert_eq!(shown(Sender::Slack, "", r#"payload={"text": "1 + 1 & more"}"#), "1 + 1 & more");
 }
 
 #[test]
-fn markup_that_is_none_stays() {
+fn references_are_resolved_and_other_brackets_preserved() {
     for (markup, wanted) in [
         ("a < b and <b>bold</b>", "a < b and <b>bold</b>"),
         ("if a < 3 see <http://db1/|db1>", "if a < 3 see db1"),
