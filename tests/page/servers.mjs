@@ -17,18 +17,18 @@ export default async function servers() {
       await mara.page.selectOption("#heir", "server1", { timeout: 500 });
       await mara.page.click("#hand", { timeout: 500 });
     });
-    await shows("Handed the lead to server1");
+    await shows("Transferred leadership to server1");
 
     running[2].kill("SIGKILL");
     await shows("is the leader, server3 is offline");
-    await shows("It only followed, so nothing changed. No other server may fail.");
+    await shows("It was a follower, so service was not affected. The cluster cannot tolerate another failure.");
     await mara.pictured("cluster");
     const newcomer = await mara.context.browser().newPage();
     await newcomer.goto(`http://127.0.0.1:${http[0]}/`);
     await until("the first visit says so, too", async () => (await newcomer.textContent(".live")).includes("server3 is offline"));
     await newcomer.close();
     again(2);
-    await shows("Came back after");
+    await shows("Reconnected after");
     await shows("Healthy");
 
     // Also without a majority, in a tab that has never had a session.
