@@ -4,8 +4,7 @@
 use std::collections::VecDeque;
 use std::io;
 
-use super::progress::{Build, ScrubProgress};
-use super::words::Wording;
+use super::progress::{Build, ScrubProgress, Wording};
 use super::{Holdings, KeepJob, Kept};
 use crate::limits;
 use crate::log::checked_file::FileError;

@@ -8,9 +8,10 @@ use crate::limits;
 use crate::log::checkpoint::CheckpointInfo;
 use crate::log::disk::Disk;
 use crate::log::index::entries::IndexedSegment;
+use crate::log::index::words::WordFileWriter;
 use crate::log::scrubber::Scrubber;
 use crate::log::segment::Segment;
-use crate::types::{LogIndex, Lsn, Span};
+use crate::types::{LogIndex, Lsn, RoomId, Span};
 
 /// Entries of a segment, and their positions.
 pub(super) type SegmentEntries = BTreeMap<LogIndex, (Lsn, Entry)>;
@@ -84,4 +85,17 @@ impl<D: Disk> ScrubProgress<D> {
     pub fn new() -> ScrubProgress<D> {
         ScrubProgress { period: limits::SCRUB_PERIOD, left: None, rest: limits::SCRUB_REST_MAX }
     }
+}
+
+/// What is left to do.
+#[derive(Debug, Default)]
+pub(super) struct Wording {
+    /// The [shape](crate::log::index::entries::EntryIndex::shape) of the index when `left` was found.
+    pub shape: Option<u64>,
+    /// Segments without a word file, ascending.
+    pub left: Vec<IndexedSegment>,
+    /// Rooms that are known to be public, ascending. A room's privacy never changes.
+    pub public: Vec<RoomId>,
+    /// The one that is being made, and its next entry.
+    pub making: Option<(IndexedSegment, LogIndex, WordFileWriter)>,
 }

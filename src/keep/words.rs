@@ -14,19 +14,6 @@ use crate::log::{ReadAnswer, ReadRequest};
 use crate::talk::Privacy;
 use crate::types::{GroupId, LogIndex, RoomId};
 
-/// What is left to do.
-#[derive(Debug, Default)]
-pub(super) struct Wording {
-    /// The [shape](crate::log::index::entries::EntryIndex::shape) of the index when `left` was found.
-    shape: Option<u64>,
-    /// Segments without a word file, ascending.
-    left: Vec<IndexedSegment>,
-    /// Rooms that are known to be public, ascending. A room's privacy never changes.
-    public: Vec<RoomId>,
-    /// The one that is being made, and its next entry.
-    making: Option<(IndexedSegment, LogIndex, WordFileWriter)>,
-}
-
 impl<D: Disk> Keeper<D> {
     /// Does a part of it. Returns whether there was anything to do. What can't be done is left until there is another segment: a search finds
     /// the same without these files.
