@@ -1,6 +1,7 @@
-//! Builds checkpoints and index files by replaying the log. A checkpoint starts from an older one, applies the entries read back
-//! from the disk, and counts only if its digest is that of the live state. So a disk fault, or a state that doesn't follow from
-//! the log, is found long before it matters. The replay sees every room item, so full segments get their index files on the way.
+//! Builds checkpoints and index files by replaying the log. A checkpoint starts from an older one, applies the entries
+//! read back from disk, and is kept only if its digest matches the live state. This detects disk faults and
+//! nondeterministic state long before they matter. The replay sees every room event, so it also writes the index files
+//! of full segments.
 
 use std::io;
 
@@ -21,13 +22,14 @@ use crate::types::{GroupId, Level, LogIndex, Lsn, Span};
 use crate::wire::checkpoint::{self, Head};
 
 impl Build {
-    /// Does one step: loads a checkpoint, replays some entries, or writes the result. Returns whether the build is over.
+    /// Runs one step: loads a checkpoint, replays some entries, or writes the result. Returns whether the build has
+    /// ended.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn step<D: Disk>(&mut self, keeper: &mut Keeper<D>) -> io::Result<bool> {
         let advanced = match self.advance(keeper) {
-            // Drop the build and its file.
+            // Abandon the build and its file.
             Err(error) if is_full(&error) => Err(error.to_string()),
             other => other?,
         };
@@ -38,7 +40,7 @@ impl Build {
                     BuildGoal::Checkpoint(index, _) => Kept::Unmade { index, why },
                     BuildGoal::Index(target) => Kept::Said {
                         level: Level::Warn,
-                        text: format!("{}: no index can be made: {why}", target.segment.file()),
+                        text: format!("{}: cannot rebuild the index file: {why}", target.segment.file()),
                     },
                 };
                 if let BuildGoal::Index(target) = self.goal {
@@ -75,7 +77,7 @@ impl Build {
             return Ok(Ok(false));
         };
         if replay.at.index < end {
-            // Stop before the segment: items from earlier entries aren't in its index file.
+            // Stop just before the segment, because events from earlier entries do not belong in its index file.
             let stop = match self.goal {
                 BuildGoal::Index(target) if replay.at.index < target.first.previous() => target.first.previous(),
                 _ => end,
@@ -110,7 +112,7 @@ impl Build {
                 keeper.write_index(replay, target.segment, range, (places, self.as_of))
             }
             BuildGoal::Checkpoint(index, live) => {
-                // After each step, so that `pending` holds less than a segment's items.
+                // Index after every step, so that `pending` holds less than one segment's events.
                 if keeper.index_segment(replay)? || replay.at.index < end {
                     return Ok(Ok(false));
                 }
@@ -126,7 +128,7 @@ impl Build {
 }
 
 impl<D: Disk> Keeper<D> {
-    /// Reads some of the wanted entries from the disk. The inner error says why it can't.
+    /// Reads a batch of the entries `from..=to` from disk. The inner error says why they are unavailable.
     fn entries(&mut self, from: LogIndex, to: LogIndex) -> io::Result<Result<Vec<Entry>, String>> {
         let request =
             ReadRequest::Entries { token: 0, group: GroupId::ROOT, from, to, bytes_max: limits::READ_BYTES_MAX };
@@ -137,18 +139,19 @@ impl<D: Disk> Keeper<D> {
                 self.say(Kept::Damaged { group, holes, what });
                 Err(why)
             }
-            _ => Err(format!("entry {from} isn't in the log")),
+            _ => Err(format!("entry {from} is not in the log")),
         })
     }
 
-    /// The last entry that nobody needs any more. Unreadable entries up to it stay holes: other servers may have removed them.
+    /// Returns the last entry that is no longer needed. Holes up to it are not filled, since other servers may have
+    /// removed those entries.
     fn unneeded(&self) -> LogIndex {
         let oldest = self.checkpoints.list().first().map(|info| info.id.at.index);
         oldest.filter(|&oldest| oldest <= self.trimmed).unwrap_or(LogIndex(0))
     }
 
-    /// Loads the newest checkpoint at or before `end` whose pending items begin at or before `indexed` (by default: where the
-    /// index files end). The inner error says why there is none.
+    /// Loads the newest checkpoint at or before `end` whose pending events start at or before `indexed` (by default,
+    /// the end of the index files). The inner error says why there is none.
     fn replay_before(&mut self, end: LogIndex, indexed: Option<LogIndex>) -> io::Result<Result<Replay, String>> {
         let (first, target) = {
             let index = self.shared.read();
@@ -164,20 +167,21 @@ impl<D: Disk> Keeper<D> {
             }
         }
         if first > LogIndex(1) {
-            return Ok(Err(format!("there is no checkpoint before entry {end}")));
+            return Ok(Err(format!("no checkpoint exists before entry {end}")));
         }
         Ok(Ok(Replay::new()))
     }
 
-    /// Writes the index file of the oldest full segment without one, if all its entries are replayed. Returns whether it did.
+    /// Writes the index file of the oldest unindexed full segment, if all its entries are replayed. Returns whether it
+    /// did.
     fn index_segment(&mut self, replay: &mut Replay) -> io::Result<bool> {
         let next = {
             let index = self.shared.read();
-            // A start looks for fills only in segments without an index file, so stale files must be renewed first.
+            // Startup looks for fills only in unindexed segments, so stale index files must be rewritten first.
             if index.stale().is_empty() { index.next_unindexed(GroupId::ROOT) } else { None }
         };
-        // Only if a later entry is durable: then the head of the next segment is too, and a power cut can't make the log go on in
-        // this one.
+        // Wait until a later entry is durable. The next segment's head record is then durable too, so a power cut
+        // cannot make this segment active again.
         let Some((segment, first, last)) = next.filter(|&(_, _, last)| last < replay.at.index) else {
             return Ok(false);
         };
@@ -185,8 +189,8 @@ impl<D: Disk> Keeper<D> {
             return Ok(false);
         }
         replay.indexed_to(first.previous());
-        // Read the number of changes first, so that fills that come meanwhile make the file stale. Look up a little at a time:
-        // the writer waits for this lock.
+        // Read the change counter first, so that concurrent fills mark the file as stale. Look up in small batches,
+        // because the lock blocks the writer.
         let (as_of, unneeded) = (self.shared.read().changes(), self.unneeded());
         let mut places = Vec::new();
         loop {
@@ -194,7 +198,7 @@ impl<D: Disk> Keeper<D> {
             let looked = self.shared.read().look(GroupId::ROOT, from, last, limits::READ_ENTRIES_MAX);
             match looked {
                 Lookup::Places(piece) if !piece.is_empty() => places.extend(piece),
-                // Nobody needs these holes: give them a position at which they won't be found.
+                // These holes are no longer needed, so give them a placeholder position.
                 Lookup::Holes(holes, near) if from <= unneeded => {
                     places.extend(holes.iter().filter(|&&hole| hole <= unneeded).map(|_| near));
                 }
@@ -202,12 +206,12 @@ impl<D: Disk> Keeper<D> {
             }
         }
         if first.0 + places.len() as u64 != last.0 + 1 {
-            return Ok(false); // some can't be read
+            return Ok(false); // some entries are unreadable
         }
         Ok(self.write_index(replay, segment, (first, last), (places, as_of))?.is_ok())
     }
 
-    /// Writes the index file of the entries `first..=last`, with their pending items.
+    /// Writes the index file for the entries `first..=last` and their pending events.
     fn write_index(
         &mut self,
         replay: &mut Replay,
@@ -235,7 +239,7 @@ impl<D: Disk> Keeper<D> {
 
     fn write_checkpoint(&mut self, replay: &Replay) -> io::Result<Result<bool, String>> {
         let Some(members) = replay.members.clone() else {
-            return Ok(Err("there is no members entry".to_owned()));
+            return Ok(Err("no membership entry found".to_owned()));
         };
         let head =
             Head { group: GroupId::ROOT, at: replay.at, chain: replay.chain, digest: replay.state.digest(), members };

@@ -1,5 +1,5 @@
-//! The housekeeper takes jobs and works in small steps, so that a request for a piece of a checkpoint doesn't wait until another
-//! checkpoint is made, and the simulator can let other things happen in between.
+//! The maintenance worker. It works in small steps, so that a request for a checkpoint chunk does not wait for a
+//! checkpoint build, and so that the simulator can interleave other events.
 
 use std::collections::VecDeque;
 use std::io;
@@ -18,12 +18,13 @@ use crate::types::{DirectoryId, Level, LogIndex, Span};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum KeeperStep {
+    /// There is more work to do.
     More,
-    /// Rest for so long, unless a job comes.
+    /// Sleep for this long, or until a job arrives.
     Rest(Span),
 }
 
-/// The housekeeper of one log.
+/// The maintenance worker for one log.
 #[derive(Debug)]
 pub struct Keeper<D: Disk> {
     pub(super) disk: D,
@@ -35,26 +36,26 @@ pub struct Keeper<D: Disk> {
     pub(super) making: Option<Build>,
     pub(super) scrubbing: ScrubProgress<D>,
     pub(super) wording: Wording,
-    /// The disk was full when an index file was to be written again: rest before the next try.
+    /// Whether rewriting an index file hit a full disk, so the worker should sleep before retrying.
     is_full: bool,
-    /// The current rest is for that reason.
+    /// Whether the current sleep is such a backoff.
     gave_up: bool,
     /// Entries up to this one may be removed.
     pub(super) trimmed: LogIndex,
-    /// Segments for which no index file could be built, with the number of index changes at that time. Tried again after a fill,
-    /// or after a while.
+    /// Segments whose index file could not be rebuilt, with the index change counter at that time. They are retried
+    /// after a fill or a delay.
     pub(super) passed: Vec<(Segment, u64)>,
-    /// The time rested since the last of these.
+    /// The time slept since the last such failure.
     pub(super) rested: Span,
     answers: VecDeque<Kept>,
-    /// The holdings that were reported last.
+    /// The last reported retention status.
     told: Option<Holdings>,
-    /// The room on the disk that was reported last.
+    /// The last reported disk space.
     space: Option<Space>,
 }
 
 impl<D: Disk> Keeper<D> {
-    /// `reader` must be one of its own, from [`LogReader::another`].
+    /// Creates a worker. `reader` must be a dedicated reader from [`LogReader::another`].
     pub fn new(
         disk: D,
         directory: DirectoryId,
@@ -87,7 +88,7 @@ impl<D: Disk> Keeper<D> {
         self.jobs.push_back(job);
     }
 
-    /// The next report.
+    /// Returns the next pending report.
     pub fn answer(&mut self) -> Option<Kept> {
         self.answers.pop_front()
     }
@@ -95,7 +96,7 @@ impl<D: Disk> Keeper<D> {
     /// Reports the free space if it has changed.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn look_at_space(&mut self) -> io::Result<()> {
         let space = self.disk.space()?;
         if self.space != Some(space) {
@@ -105,10 +106,11 @@ impl<D: Disk> Keeper<D> {
         Ok(())
     }
 
-    /// Does one step: a job if there is one, else a part of a build, else of a word file and of the scrub.
+    /// Runs one step: a queued job if there is one, otherwise part of a build, otherwise part of a search index and of
+    /// the scrub.
     ///
     /// # Errors
-    /// What the disk says. Don't call it again then.
+    /// Returns any disk error, after which the worker must not be stepped again.
     pub fn step(&mut self) -> io::Result<KeeperStep> {
         self.gave_up = false;
         if self.told.is_none() {
@@ -116,7 +118,7 @@ impl<D: Disk> Keeper<D> {
         }
         if let Some(job) = self.jobs.pop_front() {
             match self.job(job) {
-                // The job is dropped: the node asks again if no answer comes.
+                // Drop the job. The node retries if it gets no response.
                 Err(error) if is_full(&error) => self.say_full(&error),
                 other => other?,
             }
@@ -149,7 +151,7 @@ impl<D: Disk> Keeper<D> {
         }
         let is_listing = self.list_words()?;
         let rest = match self.scrub() {
-            // The next scrub finds the same again.
+            // The next scrub will find the same problem again.
             Err(error) if is_full(&error) => {
                 self.say_full(&error);
                 limits::SCRUB_REST_MAX
@@ -161,8 +163,8 @@ impl<D: Disk> Keeper<D> {
         Ok(KeeperStep::Rest(rest))
     }
 
-    /// Whether a rest should end early: a reader has found a damaged index file and waits for a new one, or old segments became
-    /// void.
+    /// Returns whether a sleep should end early, because a reader is waiting for a corrupt index file to be rebuilt or
+    /// old segments became obsolete.
     #[must_use]
     pub fn is_wanted(&self) -> bool {
         !self.gave_up && (self.shared.read().void_before().is_some() || self.wrong_index().is_some())
@@ -182,14 +184,14 @@ impl<D: Disk> Keeper<D> {
         Ok(())
     }
 
-    /// Writes an index file again if it lacks fills. Returns whether there was one.
+    /// Rewrites one index file that lacks fills. Returns whether there was one.
     fn renew_index(&mut self) -> io::Result<bool> {
         let Some(indexed) = self.shared.read().stale().first().copied() else {
             return Ok(false);
         };
         match renew(&self.disk, self.directory, &self.shared, indexed) {
             Ok(()) => Ok(true),
-            // The old file is unchanged. Try again after a rest.
+            // The old file is unchanged. Retry after sleeping.
             Err(FileError::Io { error, .. }) if is_full(&error) => {
                 self.is_full = true;
                 Ok(true)
@@ -197,7 +199,7 @@ impl<D: Disk> Keeper<D> {
             Err(FileError::Io { file, error }) if error.kind() != io::ErrorKind::NotFound => {
                 Err(io::Error::new(error.kind(), format!("{file}: {error}")))
             }
-            // The old file is damaged: build a new one from the log.
+            // The old file is corrupt, so rebuild it from the log.
             Err(_) => {
                 self.shared.lost_index(indexed.segment);
                 Ok(false)
@@ -205,7 +207,7 @@ impl<D: Disk> Keeper<D> {
         }
     }
 
-    /// A segment that needs a new index file, except those that failed without a change since.
+    /// Returns a segment whose index file must be rebuilt, skipping failed ones that have not changed since.
     fn wrong_index(&self) -> Option<IndexedSegment> {
         let (lost, changes) = (self.shared.indexes_lost(), self.shared.read().changes());
         let mut known = lost
@@ -215,13 +217,13 @@ impl<D: Disk> Keeper<D> {
         known.find(IndexedSegment::has_entries)
     }
 
-    /// Moves an unreadable checkpoint to the quarantine and reports it.
+    /// Quarantines an unreadable checkpoint and reports it.
     pub(super) fn unreadable(&mut self, info: &CheckpointInfo, error: FileError) -> io::Result<()> {
         if let FileError::Io { file, error } = error {
             return Err(io::Error::new(error.kind(), format!("{file}: {error}")));
         }
         let place = self.checkpoints.set_aside(&file_name(info.id.at.index))?;
-        self.say(Kept::Said { level: Level::Error, text: format!("damaged: {error}; the file is kept as {place}") });
+        self.say(Kept::Said { level: Level::Error, text: format!("damaged: {error}; moved the file to {place}") });
         self.tell_holdings();
         Ok(())
     }
@@ -234,7 +236,7 @@ impl<D: Disk> Keeper<D> {
         self.answers.push_back(kept);
     }
 
-    /// Reports the holdings if they have changed.
+    /// Reports the retention status if it has changed.
     pub(super) fn tell_holdings(&mut self) {
         let holdings = self.holdings();
         if self.told.as_ref() != Some(&holdings) {

@@ -1,12 +1,17 @@
-//! Housekeeping of the log, on a thread of its own. It makes checkpoints from the one before and the entries read back from the
-//! disk, and index files of full segments on the way; removes what retention gives up; exchanges checkpoints with other servers;
-//! and reads old files again to find damage while other servers can still repair it.
+//! Background maintenance of the log, on its own thread. The worker:
 //!
-//! Files in reading order: `keeper` (what the housekeeper does next), `progress` (what a step leaves for the next), `replay` (the
-//! state from a checkpoint on), `build` (checkpoints and index files), `segment_rescan` (entries of a segment whose index file is
-//! lost), `retention`, `scrub`, `transfer`, `words` (word files, for the search), [`thread`]; [`open`] opens a data directory, [`offline`] is for tools.
+//! - builds each checkpoint from the previous one and the entries on disk, indexing full segments along the way;
+//! - removes data that is past retention;
+//! - exchanges checkpoints with other servers;
+//! - scrubs old files to find corruption while other servers can still repair it.
 //!
-//! May call `log`, `wire`, `chat`, of `cluster` the messages, members and the running check, and the ground floor.
+//! Suggested reading order: `keeper` (scheduling), `progress` (state kept between steps), `replay` (the state after a
+//! checkpoint), `build` (checkpoints and index files), `segment_rescan` (segments whose index file is lost),
+//! `retention`, `scrub`, `transfer`, `words` (search indexes) and [`thread`]. [`open`] opens a data directory, and
+//! [`offline`] supports the offline tools.
+//!
+//! Depends on `log`, `wire`, `chat`, the utility modules, and on `cluster` only for messages, membership and the
+//! running checksum.
 
 mod build;
 pub mod keeper;
@@ -28,13 +33,13 @@ use crate::cluster::message::{CheckpointId, Entry, Hole};
 use crate::log::disk::Space;
 use crate::types::{Blob, GroupId, LogIndex};
 
-/// A job for the housekeeper.
+/// A job for the maintenance worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum KeepJob {
-    /// Make a checkpoint at a durable, applied entry.
+    /// Creates a checkpoint at a durable, applied entry.
     Make {
         index: LogIndex,
-        /// The digest of the live state there.
+        /// The digest of the live state at that entry.
         digest: u64,
     },
     /// Entries up to `index` may be removed.
@@ -42,31 +47,28 @@ pub enum KeepJob {
         /// The last trimmed entry at which the digests of a majority agree.
         index: LogIndex,
     },
-    /// Store a piece of another server's checkpoint. An empty piece asks which offset is missing next.
+    /// Stores a chunk of another server's checkpoint. An empty chunk queries the next missing offset.
     Store { id: CheckpointId, offset: u64, bytes: Blob },
-    /// The log restarted behind an installed checkpoint (`taken`), or goes on without it.
+    /// The log restarted after an installed checkpoint (`taken`), or continues without it.
     Begun { index: LogIndex, taken: bool },
-    /// Read a piece of one of our checkpoints, for another server.
+    /// Reads a chunk of a local checkpoint for another server.
     Read {
-        /// Identifies the answer.
+        /// Echoed in the response.
         token: u64,
-        /// `None` for the oldest from which the log goes on.
+        /// `None` selects the oldest checkpoint from which the log continues.
         id: Option<CheckpointId>,
         offset: u64,
     },
 }
 
-/// A report of the housekeeper.
+/// A report from the maintenance worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Kept {
-    Made {
-        id: CheckpointId,
-    },
-    Unmade {
-        index: LogIndex,
-        why: String,
-    },
-    /// The state replayed from the disk has another digest than the live state: one of them is wrong.
+    /// A checkpoint was created.
+    Made { id: CheckpointId },
+    /// A checkpoint could not be created, for the reason in `why`.
+    Unmade { index: LogIndex, why: String },
+    /// The state replayed from disk and the live state have different digests, so one of them is wrong.
     Differs {
         index: LogIndex,
         /// Digest of the live state.
@@ -74,55 +76,54 @@ pub enum Kept {
         /// Digest of the replayed state.
         made: u64,
     },
-    /// A piece of another server's checkpoint is stored.
+    /// A chunk of another server's checkpoint was stored.
     Stored {
         id: CheckpointId,
         /// The next missing offset.
         next: u64,
     },
+    /// Another server's checkpoint was fully received and stored.
     Installed {
         id: CheckpointId,
-        /// The members entry in force.
+        /// The membership entry in effect.
         members: Entry,
         state: Box<State>,
     },
+    /// The response to [`KeepJob::Read`].
     Piece {
         token: u64,
         /// Checkpoint, offset and bytes; `None` if there is no such checkpoint.
         piece: Option<(CheckpointId, u64, Blob)>,
     },
-    /// The first report of the kept checkpoints and entries, or a change.
+    /// The retained checkpoints and entries, reported at startup and on every change.
     Holdings(Holdings),
     /// Unreadable entries were found.
     Damaged {
         group: GroupId,
         holes: Vec<Hole>,
-        /// File, offset, and what is wrong.
+        /// The file, the offset and a description of the problem.
         what: String,
     },
-    /// The room on the disk: at the start, and when it changes.
+    /// The disk space, reported at startup and on every change.
     Space(Space),
-    /// A message for the operator.
-    Said {
-        level: crate::types::Level,
-        text: String,
-    },
+    /// A log message for the operator.
+    Said { level: crate::types::Level, text: String },
 }
 
-/// The kept checkpoints and entries.
+/// The retained checkpoints and entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Holdings {
     /// The first entry in the log.
     pub first: LogIndex,
-    /// Checkpoints, ascending.
+    /// The checkpoints, in ascending order.
     pub marks: Vec<Mark>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Mark {
     pub index: LogIndex,
-    /// The log's age at its last entry, in milliseconds.
+    /// The log age at the checkpoint's last entry, in milliseconds.
     pub age_ms: u64,
-    /// Bytes of the log from there to its end.
+    /// The size of the log after the checkpoint, in bytes.
     pub bytes_after: u64,
 }

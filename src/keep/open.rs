@@ -1,5 +1,5 @@
-//! Opens a data directory: the newest readable checkpoint, the log from there on, and the reader and housekeeper for them.
-//! Damaged files that can be done without go to the quarantine.
+//! Opens a data directory: loads the newest readable checkpoint, recovers the log after it, and creates the reader and
+//! the maintenance worker. Corrupt files that are not essential are quarantined.
 
 use std::io;
 
@@ -23,19 +23,19 @@ pub struct OpenedData<D: Disk> {
     pub reader: LogReader<D>,
     pub keeper: Keeper<D>,
     pub recovered: Recovered,
-    /// The state of the checkpoint; the node applies the log from there.
+    /// The state from the checkpoint. The node applies the log from there.
     pub state: State,
     pub report: RecoveryReport,
-    /// Messages about unreadable checkpoints.
+    /// Log messages about unreadable checkpoints.
     pub notes: Vec<String>,
 }
 
 impl<D: Disk> OpenedData<D> {
-    /// Opens a data directory, or creates its contents.
+    /// Opens a data directory, initializing it if it is empty.
     ///
     /// # Errors
-    /// [`OpenError`]. If it is `Untrusted` or `Newer`, nothing was changed, except that unreadable checkpoints are in the
-    /// quarantine.
+    /// [`OpenError`]. If it is `Untrusted` or `Newer`, the only possible change is that unreadable checkpoints were
+    /// quarantined.
     pub fn open(disk: D, directory: DirectoryId, options: LogOptions) -> Result<OpenedData<D>, OpenError> {
         let mut checkpoints = Checkpoints::open(disk.clone(), directory).map_err(failed)?;
         if let Some(file) = checkpoints.newer() {
@@ -45,9 +45,9 @@ impl<D: Disk> OpenedData<D> {
         let mut notes = Vec::new();
         for (file, offset, text) in checkpoints.bad().to_vec() {
             let place = checkpoints.set_aside(&file).map_err(failed)?;
-            notes.push(format!("damaged: {file} at offset {offset}: {text}; the file is kept as {place}"));
+            notes.push(format!("damaged: {file} at offset {offset}: {text}; moved the file to {place}"));
         }
-        // The newest that can be read as a whole.
+        // Find the newest fully readable checkpoint.
         let mut newest = None;
         while let Some(info) = checkpoints.list().last().copied() {
             match load(&checkpoints, &info) {
@@ -63,7 +63,7 @@ impl<D: Disk> OpenedData<D> {
         let shared = opened.reader.shared().clone();
         let replay = match newest {
             None => None,
-            // The process ended between installing the checkpoint and restarting the log.
+            // The process died between installing the checkpoint and restarting the log.
             Some((info, replay)) if opened.behind && info.begins => {
                 let members = replay.members.clone().ok_or_else(|| untrusted(&info, "it has no members"))?;
                 opened.begin_anew(GroupId::ROOT, info.id.at, info.id.chain, &members).map_err(failed)?;
@@ -94,7 +94,7 @@ impl<D: Disk> OpenedData<D> {
             }
         };
         let mut recovered = recovered_of(opened.groups);
-        // What a checkpoint covers was committed.
+        // Everything that a checkpoint covers is committed.
         recovered.state.commit = recovered.state.commit.max(replay.at.index);
         let ends = replay.ends.iter().map(|(&room, &(position, seq))| (room, position, seq));
         opened.reader.seed(ends, &replay.pending);
@@ -112,8 +112,8 @@ impl<D: Disk> OpenedData<D> {
     }
 }
 
-/// The newest checkpoint from which all room items after `base` are found: its pending items begin where the index files end, or
-/// before. If an index file is lost, this may be an older one.
+/// Returns the newest checkpoint from which all room events after `base` can be found, meaning that its pending events
+/// start at or before the end of the index files. If an index file is lost, this may be an older checkpoint.
 fn fitting<D: Disk>(
     checkpoints: &mut Checkpoints<D>,
     newest: (CheckpointInfo, Replay),
@@ -141,7 +141,7 @@ fn fitting<D: Disk>(
     if base == LogIndex(0) {
         return Ok(Replay::new());
     }
-    // Room items before it can't be found, and aren't shown any more.
+    // Room events before this checkpoint cannot be located and are no longer served.
     Ok(oldest.1)
 }
 
@@ -164,7 +164,7 @@ fn set_aside<D: Disk>(
         return Err(error.into());
     }
     let place = checkpoints.set_aside(&file_name(info.id.at.index)).map_err(failed)?;
-    notes.push(format!("damaged: {error}; the file is kept as {place}"));
+    notes.push(format!("damaged: {error}; moved the file to {place}"));
     Ok(())
 }
 

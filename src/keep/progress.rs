@@ -1,4 +1,4 @@
-//! What a step of the housekeeper leaves for the next one: an unfinished build, and the progress of the scrub.
+//! The state that the maintenance worker keeps between steps: an unfinished build, the scrub, and search indexing.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,15 +13,15 @@ use crate::log::scrubber::Scrubber;
 use crate::log::segment::Segment;
 use crate::types::{LogIndex, Lsn, RoomId, Span};
 
-/// Entries of a segment, and their positions.
+/// The entries of a segment with their positions.
 pub(super) type SegmentEntries = BTreeMap<LogIndex, (Lsn, Entry)>;
 
-/// What a build makes.
+/// What a build produces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum BuildGoal {
-    /// A checkpoint at this entry. The live state had this digest there.
+    /// A checkpoint at this entry, with the digest of the live state there.
     Checkpoint(LogIndex, u64),
-    /// A new index file for a segment whose file is unreadable.
+    /// A replacement for a segment's unreadable index file.
     Index(IndexedSegment),
 }
 
@@ -29,11 +29,11 @@ pub(super) enum BuildGoal {
 #[derive(Debug)]
 pub(super) struct Build {
     pub goal: BuildGoal,
-    /// The replay so far; none until an older checkpoint is loaded.
+    /// The replay so far, or `None` until an older checkpoint is loaded.
     pub replay: Option<Replay>,
     /// For an index file: the entries of its segment.
     pub standing: SegmentEntries,
-    /// For an index file: the number of index changes when `standing` was read.
+    /// For an index file: the index change counter when `standing` was read.
     pub as_of: u64,
 }
 
@@ -46,7 +46,7 @@ impl Build {
         Build { goal: BuildGoal::Index(target), replay: None, standing: SegmentEntries::new(), as_of: 0 }
     }
 
-    /// The entry of the checkpoint, if it makes one.
+    /// Returns the checkpoint's index, if this builds a checkpoint.
     pub fn checkpoint_at(&self) -> Option<LogIndex> {
         match self.goal {
             BuildGoal::Checkpoint(index, _) => Some(index),
@@ -54,7 +54,7 @@ impl Build {
         }
     }
 
-    /// The last entry to be replayed.
+    /// Returns the last entry to replay.
     pub fn end(&self) -> LogIndex {
         match self.goal {
             BuildGoal::Checkpoint(index, _) => index,
@@ -66,11 +66,11 @@ impl Build {
 /// The progress of a scrub.
 #[derive(Debug)]
 pub(super) struct ScrubProgress<D: Disk> {
-    /// How long a scrub of all files should take.
+    /// The target duration of a full scrub.
     pub period: Span,
-    /// The files left in this scrub; none between two scrubs.
+    /// The files left in this scrub, or `None` between scrubs.
     pub left: Option<ScrubRest<D>>,
-    /// The rest between two steps.
+    /// The pause between steps.
     pub rest: Span,
 }
 
@@ -87,15 +87,15 @@ impl<D: Disk> ScrubProgress<D> {
     }
 }
 
-/// What is left to do.
+/// The progress of search indexing.
 #[derive(Debug, Default)]
 pub(super) struct Wording {
-    /// The [shape](crate::log::index::entries::EntryIndex::shape) of the index when `left` was found.
+    /// The index [generation](crate::log::index::entries::EntryIndex::shape) at which `left` was computed.
     pub shape: Option<u64>,
-    /// Segments without a word file, ascending.
+    /// Segments without a search index, in ascending order.
     pub left: Vec<IndexedSegment>,
-    /// Rooms that are known to be public, ascending. A room's privacy never changes.
+    /// Rooms known to be public, in ascending order. A room's privacy never changes.
     pub public: Vec<RoomId>,
-    /// The one that is being made, and its next entry.
+    /// The segment being indexed, its next entry, and the writer.
     pub making: Option<(IndexedSegment, LogIndex, WordFileWriter)>,
 }

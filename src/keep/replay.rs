@@ -1,4 +1,4 @@
-//! Replays the log from a checkpoint: the state, and the items that its entries have made.
+//! Replays the log from a checkpoint, producing the state and the room events of its entries.
 
 use std::collections::BTreeMap;
 
@@ -13,25 +13,25 @@ use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 use crate::wire::checkpoint::{Assembly, Head};
 use crate::wire::{Error, entry};
 
-/// A state on its way from one checkpoint to the next.
+/// A state being advanced from one checkpoint to the next.
 #[derive(Debug)]
 pub(super) struct Replay {
     pub state: State,
     pub at: LogPosition,
-    /// The running check up to and including `at`.
+    /// The running checksum up to and including `at`.
     pub chain: u32,
-    /// The members entry in force.
+    /// The membership entry in effect.
     pub members: Option<Entry>,
-    /// The last entry whose items an index file holds.
+    /// The last entry covered by an index file.
     pub indexed: LogIndex,
-    /// The items of later entries, in order.
+    /// The events of later entries, in order.
     pub pending: Vec<ItemRef>,
-    /// Last position and message number of each room at `indexed`.
+    /// Each room's last position and message number at `indexed`.
     pub ends: BTreeMap<RoomId, (Position, Seq)>,
 }
 
 impl Replay {
-    /// Before the first entry.
+    /// Starts before the first entry.
     pub fn new() -> Replay {
         Replay {
             state: State::new(),
@@ -44,13 +44,13 @@ impl Replay {
         }
     }
 
-    /// Begins at a loaded checkpoint. `pending` are the items of entries after `indexed`.
+    /// Starts at a loaded checkpoint. `pending` holds the events of entries after `indexed`.
     pub fn at(head: &Head, state: State, indexed: LogIndex, pending: Vec<ItemRef>) -> Replay {
         let mut ends: BTreeMap<RoomId, (Position, Seq)> = BTreeMap::new();
         for (room, position, seq) in state.room_ends() {
             ends.insert(room, (position, seq));
         }
-        // The rooms of the state end behind the pending items: go back over these.
+        // The state's rooms end after the pending events, so rewind over those.
         for item in pending.iter().rev() {
             let before = ends.entry(item.room).or_default();
             let number = if item.seq == Seq(0) { before.1 } else { item.seq.previous() };
@@ -59,11 +59,11 @@ impl Replay {
         Replay { state, at: head.at, chain: head.chain, members: Some(head.members.clone()), indexed, pending, ends }
     }
 
-    /// Applies the next entry. The error says why it can't.
+    /// Applies the next entry, or returns the reason why it cannot be applied.
     pub fn apply(&mut self, entry: &Entry) -> Result<(), String> {
         let index = entry.index;
         if index != self.at.index.next() || entry.term < self.at.term {
-            return Err(format!("entry {index} doesn't follow entry {}", self.at.index));
+            return Err(format!("entry {index} does not follow entry {}", self.at.index));
         }
         match entry.kind {
             EntryKind::Noop => self.state.skip(index),
@@ -72,7 +72,7 @@ impl Replay {
                 self.members = Some(entry.clone());
             }
             EntryKind::Command => {
-                let unreadable = |error: Error| format!("entry {index} can't be read ({error})");
+                let unreadable = |error: Error| format!("cannot decode entry {index}: {error}");
                 self.state.begin(index);
                 for (part, opened) in (0..).zip(entry::open(&entry.payload).map_err(unreadable)?) {
                     let (stamp, command) = opened.map_err(unreadable)?;
@@ -94,7 +94,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Drops the pending items of entries up to `last`, which an index file holds.
+    /// Drops the pending events of entries up to `last`, which an index file now covers.
     pub fn indexed_to(&mut self, last: LogIndex) {
         let kept = self.pending.partition_point(|item| item.index <= last);
         for item in self.pending.drain(..kept) {
@@ -109,17 +109,13 @@ impl Replay {
 }
 
 /// Loads a checkpoint.
-///
-/// # Errors
 pub(super) fn load<D: Disk>(checkpoints: &Checkpoints<D>, info: &CheckpointInfo) -> Result<Replay, FileError> {
     let (head, state) = assemble(checkpoints.open_stream(&info.id)?, info.id.at.index)?;
     let pending = checkpoints.pending(&info.id)?;
     Ok(Replay::at(&head, state, info.indexed, pending))
 }
 
-/// Decodes the portable form of a checkpoint.
-///
-/// # Errors
+/// Decodes a checkpoint's snapshot.
 pub(super) fn assemble<F: DiskFile>(stream: CheckpointStream<F>, index: LogIndex) -> Result<(Head, State), FileError> {
     let damaged = |error: &dyn std::fmt::Display| FileError::Damaged {
         file: file_name(index),

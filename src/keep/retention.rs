@@ -1,5 +1,6 @@
-//! What is kept, and what is removed. A server that is far behind gets the oldest checkpoint and every entry after it, so both go
-//! together: first checkpoints that nobody needs, then the segments whose entries the oldest one left covers.
+//! Retention of checkpoints and segments. A server that is far behind receives the oldest checkpoint and every entry
+//! after it, so the two are removed together: first unneeded checkpoints, then the segments that the oldest remaining
+//! checkpoint covers.
 
 use std::io;
 
@@ -16,7 +17,7 @@ use crate::types::{GroupId, LogIndex, Lsn};
 
 impl<D: Disk> Keeper<D> {
     pub(super) fn holdings(&self) -> Holdings {
-        // The writer waits for this lock.
+        // Copy what is needed and release the lock, which blocks the writer.
         let (segments, indexed, open, first) = {
             let index = self.shared.read();
             let segments = index.segments();
@@ -26,7 +27,7 @@ impl<D: Disk> Keeper<D> {
             (segments, indexed, open, index.first(GroupId::ROOT))
         };
         let end = segments.last().map_or(Lsn(0), |segment| segment.end());
-        // Bytes from the segment with the entry after a checkpoint to the end of the log.
+        // Measure from the segment that holds the entry after a checkpoint to the end of the log.
         let bytes_after = |at: LogIndex| {
             let next = indexed.partition_point(|indexed| indexed.last <= at);
             let from = indexed.get(next).map(|indexed| indexed.segment.base).or(open);
@@ -41,12 +42,12 @@ impl<D: Disk> Keeper<D> {
         Holdings { marks, first }
     }
 
-    /// Entries up to `index` may go: keeps the last two checkpoints up to there, and removes everything older. Two, because one
-    /// may be damaged, and a log that doesn't begin with the first entry is useless without a checkpoint. If there aren't two so
-    /// old, because this server got its state from another, nothing is removed yet.
+    /// Keeps the last two checkpoints at or before `index` and removes everything older. Two are kept because one may
+    /// be corrupt, and a trimmed log is useless without a checkpoint. If there are not two that old, for example
+    /// because this server received its state from another, nothing is removed yet.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub(super) fn trim(&mut self, index: LogIndex) -> io::Result<()> {
         let at: Vec<LogIndex> = self.checkpoints.list().iter().map(|info| info.id.at.index).collect();
         let Some(base) = at.iter().copied().rev().filter(|&at| at <= index).nth(1) else {
@@ -61,8 +62,9 @@ impl<D: Disk> Keeper<D> {
         Ok(())
     }
 
-    /// Where the log can begin if entries up to `base` aren't needed: the last such segment whose head names the right entry as
-    /// the last before it. After a change of leaders a head may name an entry that was replaced since.
+    /// Returns where the log can start if entries up to `base` are not needed: the last eligible segment whose head
+    /// record correctly names the entry before it. After a leader change, a head record may name an entry that was
+    /// later overwritten.
     fn beginning(&self, base: LogIndex) -> io::Result<Lsn> {
         let index = self.shared.read();
         let (held, segments) = (held_from(&index, base), index.segments());
@@ -74,18 +76,18 @@ impl<D: Disk> Keeper<D> {
             match last_before(&self.disk, self.directory, segment) {
                 Ok(told) if told == Some(last) => return Ok(segment.base),
                 Err(OpenError::Io { error, .. }) => return Err(error),
-                // Keep it until its head is readable.
+                // The log cannot start here unless the head record is readable and correct.
                 _ => {}
             }
         }
         Ok(Lsn(0))
     }
 
-    /// Removes the segments from before the log was restarted, at once: they may take as much space as retention allows, and the
-    /// new log is about to take as much again. Returns whether there were any.
+    /// Removes the segments from before a log restart. This is urgent, because they may fill the whole retention budget
+    /// and the new log is about to need as much again. Returns whether any were removed.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub(super) fn remove_void(&mut self) -> io::Result<bool> {
         let before = self.shared.read().void_before();
         let Some(before) = before else {
@@ -96,10 +98,11 @@ impl<D: Disk> Keeper<D> {
         Ok(removed > 0)
     }
 
-    /// Thins out the checkpoints evenly: retention advances from one to the next, and a damaged one has another before it.
+    /// Thins out the checkpoints evenly, so that retention advances in small steps and a corrupt checkpoint has a
+    /// nearby predecessor.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub(super) fn thin(&mut self) -> io::Result<()> {
         let log_bytes = self.shared.read().segments().iter().map(|segment| segment.size).sum();
         loop {
@@ -113,7 +116,8 @@ impl<D: Disk> Keeper<D> {
     }
 }
 
-/// The checkpoint to remove if there are too many: the one whose neighbours are closest, never the oldest or the newest.
+/// Returns the checkpoint to remove if there are too many: the one whose neighbors are closest together, but never the
+/// oldest or the newest.
 fn surplus(checkpoints: &[(LogIndex, u64)], log_bytes: u64) -> Option<LogIndex> {
     let bytes: u64 = checkpoints.iter().map(|(_, bytes)| bytes).sum();
     let are_small = bytes <= log_bytes / limits::CHECKPOINTS_PART;
@@ -123,8 +127,8 @@ fn surplus(checkpoints: &[(LogIndex, u64)], log_bytes: u64) -> Option<LogIndex> 
     (checkpoints.len() > most).then_some(three[1].0)
 }
 
-/// The beginning of the first segment with an entry after `base`, or of the last segment. Segments without index files may go
-/// too: a lost one can't be built again without a checkpoint that old.
+/// Returns the base of the first segment with an entry after `base`, or else of the last segment. Segments without
+/// index files can be removed too, since a lost index file cannot be rebuilt without a checkpoint that old.
 fn held_from(index: &EntryIndex, base: LogIndex) -> Lsn {
     let segments = index.segments();
     let holds = |segment: &&Segment| index.last_in(GroupId::ROOT, **segment) > base;
@@ -138,7 +142,7 @@ fn held_from(index: &EntryIndex, base: LogIndex) -> Lsn {
 mod tests {
     use super::*;
 
-    /// The longest log that is kept, in parts of what should be, with a checkpoint after each of so many parts of that.
+    /// Returns the peak log length relative to the retention target, with `parts` checkpoints per retention period.
     fn longest(parts: u64, checkpoint_bytes: u64) -> f64 {
         let (mut kept, mut first, mut longest) = (Vec::new(), 0, 0);
         for end in 1..=6 * parts {
@@ -157,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn little_more_of_the_log_is_kept_than_should_be() {
+    fn retains_little_more_than_the_target() {
         for parts in [20, 50, 300, 1000] {
             let (small, large) = (longest(parts, 1), longest(parts, 1000));
             assert!(small <= 1.1, "{small} of {parts} parts");

@@ -1,5 +1,5 @@
-//! Reads all segments, index files and checkpoints again in the course of some days, so that damage is found while other servers
-//! can still repair it, and not at a start after a power cut.
+//! Verifies all segments, index files and checkpoints over a period of days, so that corruption is found while other
+//! servers can still repair it, rather than at startup after a power cut.
 
 use std::collections::VecDeque;
 use std::io;
@@ -18,16 +18,16 @@ use crate::log::segment::Segment;
 use crate::types::{GroupId, Level, LogIndex, Lsn, Span};
 
 impl<D: Disk> Keeper<D> {
-    /// Sets how long a scrub of all files takes.
+    /// Sets the target duration of a full scrub.
     pub fn scrub_within(&mut self, period: Span) {
         self.scrubbing.period = period;
         self.scrubbing.left = None;
     }
 
-    /// Reads a little. Returns how long to rest.
+    /// Runs one scrub step and returns how long to pause.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub(super) fn scrub(&mut self) -> io::Result<Span> {
         let Some(left) = &mut self.scrubbing.left else {
             self.begin_look();
@@ -49,7 +49,7 @@ impl<D: Disk> Keeper<D> {
             Ok(ScrubStep::More) => {}
             Ok(ScrubStep::Nothing) => self.scrubbing.left = None,
             Ok(ScrubStep::Damage { segment, offset, length, what }) => self.found(segment, offset, length, &what),
-            // Removed meanwhile.
+            // The segment was removed concurrently.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
         }
@@ -69,7 +69,7 @@ impl<D: Disk> Keeper<D> {
         let reads = |segment: &Segment| segment.size.div_ceil(limits::SCRUB_STEP_BYTES as u64);
         let reads: u64 = full.iter().map(reads).sum();
         let checkpoints: VecDeque<CheckpointInfo> = self.checkpoints.list().iter().copied().collect();
-        // Plus this step, and the last one, which finds nothing left.
+        // Add this step and the final one, which finds nothing left.
         let steps = reads + (indexes.len() + checkpoints.len()) as u64 + 2;
         self.scrubbing.rest = Span((self.scrubbing.period.0 / steps).min(limits::SCRUB_REST_MAX.0));
         self.scrubbing.left =
@@ -82,12 +82,12 @@ impl<D: Disk> Keeper<D> {
             let known = self.shared.read().has_segment(segment);
             if known {
                 self.shared.lost_index(segment);
-                self.say(Kept::Said { level: Level::Error, text: format!("damaged: {error}; it is made anew") });
+                self.say(Kept::Said { level: Level::Error, text: format!("damaged: {error}; rebuilding the file") });
             }
         }
     }
 
-    /// Turns the entries in damaged bytes into holes, if they still count.
+    /// Marks the live entries in a corrupt range as holes.
     fn found(&mut self, segment: Segment, offset: u64, length: u64, what: &str) {
         let (from, to) = (Lsn(segment.base.0 + offset), Lsn(segment.base.0 + offset + length));
         let bad: Vec<LogIndex> = self
@@ -97,7 +97,7 @@ impl<D: Disk> Keeper<D> {
             .map(|(index, _)| index)
             .collect();
         if bad.is_empty() {
-            return; // what stood there doesn't matter any more
+            return; // the range holds no live entries
         }
         bad.iter().for_each(|&index| self.shared.write().lose(GroupId::ROOT, index));
         self.say(Kept::Damaged {
@@ -107,7 +107,7 @@ impl<D: Disk> Keeper<D> {
         });
     }
 
-    /// The entries of a segment, and their positions.
+    /// Returns the live entries of a segment with their positions.
     fn standing(&self, segment: Segment) -> Vec<(LogIndex, Lsn)> {
         let indexed = self.shared.read().indexed_segment(segment);
         let (first, last) = match indexed {

@@ -1,4 +1,4 @@
-//! Reads the entries of a segment from the segment itself, when its index file can't be read any more.
+//! Recovers a segment's entries by scanning it when its index file is unreadable.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,15 +16,15 @@ use crate::log::segment::record::{Header, RecordKind};
 use crate::log::segment::visit::{Visited, visit_records};
 use crate::types::{Blob, GroupId, LogIndex, Lsn};
 
-/// The positions of entries that were filled since the segment got its index file; `None` if they were lost.
+/// Entries changed since the segment was indexed: the new position if filled, or `None` if lost.
 type Changed = BTreeMap<LogIndex, Option<Lsn>>;
 
 impl<D: Disk> Keeper<D> {
-    /// All entries of a segment that had an index file, in at most as many bytes as the segment has. Entries up to `unneeded` may
-    /// be missing. The inner error says why others can't be read.
+    /// Returns all entries of a previously indexed segment, using at most about the segment's size in memory. Entries
+    /// up to `unneeded` may be missing. The inner error says why any others are unavailable.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub(super) fn rescan(
         &mut self,
         indexed: IndexedSegment,
@@ -34,7 +34,7 @@ impl<D: Disk> Keeper<D> {
         let count = (last.0 + 1 - first.0) as usize;
         let changed = match self.shared.read().look(GroupId::ROOT, first, last, count) {
             Lookup::InFile(known, changed) if known == indexed => changed,
-            _ => return Ok(Err("it isn't needed any more".to_owned())),
+            _ => return Ok(Err("the index file is no longer needed".to_owned())),
         };
         let (mut standing, committed, (end, check)) = self.told(indexed, &changed)?;
         let after = end.next();
@@ -48,8 +48,8 @@ impl<D: Disk> Keeper<D> {
         {
             proved = self.reader.follows(GroupId::ROOT, after, Some(place), check)?;
         }
-        // The record that replaced the last of them may have been damaged, and have come back as a fill that only the lost file
-        // knew.
+        // The record that overwrote the last entries may have been corrupt and restored by a fill that only the lost
+        // index file knew about.
         if proved == Some(false) {
             standing.split_off(&committed.next());
         }
@@ -67,13 +67,14 @@ impl<D: Disk> Keeper<D> {
             (first.0..=last.0).map(LogIndex).filter(|index| *index > unneeded && !standing.contains_key(index));
         let missing: Vec<LogIndex> = missing.collect();
         if missing.is_empty() {
-            let unknown = format!("entry {after} can't be read, which tells whether those before it are void");
+            let unknown =
+                format!("cannot read entry {after}, which is needed to tell whether earlier entries were overwritten");
             return Ok(proved.map(|_| standing).ok_or(unknown));
         }
         let file = indexed.segment.file();
-        let what = format!("damaged: {file}: {} of its entries can't be found", missing.len());
+        let what = format!("damaged: {file}: {} entries are missing", missing.len());
         let mut index = self.shared.write();
-        // Some may have been filled since the look-up.
+        // Some entries may have been filled since the lookup.
         if let Lookup::InFile(_, now) = index.look(GroupId::ROOT, first, last, count) {
             let still = missing.iter().filter(|at| now.get(at) == changed.get(at));
             still.for_each(|&at| index.lose(GroupId::ROOT, at));
@@ -87,7 +88,7 @@ impl<D: Disk> Keeper<D> {
         Ok(Err(what))
     }
 
-    /// The position of an entry in another segment whose index file is lost too, read from that segment.
+    /// Finds an entry's position by scanning another segment whose index file is also lost.
     fn place(&self, index: LogIndex) -> io::Result<Option<Lsn>> {
         let Lookup::InFile(indexed, changed) = self.shared.read().look(GroupId::ROOT, index, index, 1) else {
             return Ok(None);
@@ -107,8 +108,8 @@ impl<D: Disk> Keeper<D> {
         Ok(place)
     }
 
-    /// Reads a segment. Returns its entries; the commit position, from the records before the first damage; and the last entry
-    /// that isn't in `changed`, with its running check.
+    /// Scans a segment. Returns its entries, the commit index according to the records before the first corruption, and
+    /// the last entry that is not in `changed`, with its running checksum.
     fn told(
         &self,
         indexed: IndexedSegment,
@@ -125,7 +126,7 @@ impl<D: Disk> Keeper<D> {
                 committed = committed.max(committed_in(&header, payload));
             }
             if header.kind == RecordKind::Entry && indexed.first <= header.index && header.index <= indexed.last {
-                // The last of several entries with one index counts.
+                // If several entries have the same index, the last one wins.
                 let entry = Entry {
                     index: header.index,
                     term: header.term,
@@ -140,7 +141,7 @@ impl<D: Disk> Keeper<D> {
             }
             true
         })?;
-        // An entry that doesn't follow the one before it: the record that replaced that one is damaged.
+        // If an entry does not chain from its predecessor, the record that overwrote the predecessor is corrupt.
         let is_void = |(index, (_, entry)): &(&LogIndex, &(Lsn, Entry))| {
             let checks = (checks.get(&index.previous()), checks.get(index));
             matches!(checks, (Some(&before), Some(&check))
@@ -153,7 +154,8 @@ impl<D: Disk> Keeper<D> {
     }
 }
 
-/// The positions of the entries of a segment. A missing one gets the position of another, at which it won't be found.
+/// Returns the positions of a segment's entries. A missing entry gets a neighbor's position as a placeholder, where
+/// reading it will fail.
 pub(super) fn places(standing: &SegmentEntries, indexed: IndexedSegment) -> Vec<Lsn> {
     let mut near = indexed.segment.base;
     let place = |index| {
@@ -163,7 +165,7 @@ pub(super) fn places(standing: &SegmentEntries, indexed: IndexedSegment) -> Vec<
     (indexed.first.0..=indexed.last.0).map(place).collect()
 }
 
-/// The commit position that a record names.
+/// Returns the commit index stored in a record.
 fn committed_in(header: &Header, payload: &[u8]) -> LogIndex {
     let states = match header.kind {
         RecordKind::Head => {

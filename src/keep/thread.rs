@@ -1,5 +1,6 @@
-//! The thread of the housekeeper: a thin shell around [`Keeper`]. Jobs come over a bounded channel; answers go back over another
-//! and wake the poll loop. Dropping the sender ends the thread; the next start repeats an unfinished job.
+//! The maintenance thread: a thin wrapper around [`Keeper`]. Jobs arrive on a bounded channel, and reports return on
+//! another and wake the poll loop. Dropping the sender stops the thread, and an unfinished job is repeated after the
+//! next startup.
 
 use std::io;
 use std::thread::{Builder, JoinHandle};
@@ -15,21 +16,21 @@ use crate::log::threads::Notify;
 use crate::machine;
 use crate::mailbox::{self, RecvTimeoutError, TryRecvError};
 
-/// The thread, and the channels to and from it.
+/// The maintenance thread and its channels.
 #[derive(Debug)]
 pub struct KeepWorker {
-    /// To the thread. Full at [`KEEP_JOBS_MAX`]: never wait for it.
+    /// To the thread. Holds [`KEEP_JOBS_MAX`] jobs. Never block on it.
     pub jobs: mailbox::Sender<KeepJob>,
-    /// From the thread. It waits when this is full, so empty it every turn.
+    /// From the thread. The thread blocks while it is full, so drain it every iteration.
     pub answers: channel::Receiver<Result<Kept, String>>,
-    /// Ends when the sender is dropped.
+    /// The thread exits when the sender is dropped.
     pub thread: JoinHandle<()>,
 }
 
 /// Starts the thread.
 ///
 /// # Errors
-/// When the system has no thread left.
+/// Fails if the thread cannot be spawned.
 pub fn spawn<D: Disk>(keeper: Keeper<D>, notify: Notify) -> io::Result<KeepWorker> {
     let (jobs, jobs_out) = mailbox::bounded(KEEP_JOBS_MAX);
     let (answers_in, answers) = channel::bounded(ANSWERS_MAX);
@@ -43,21 +44,21 @@ pub fn spawn<D: Disk>(keeper: Keeper<D>, notify: Notify) -> io::Result<KeepWorke
 }
 
 impl KeepWorker {
-    /// Ends the thread, after the step that it is at.
+    /// Stops the thread after its current step.
     pub fn stop(self) {
         let KeepWorker { jobs, answers, thread } = self;
         drop((jobs, answers));
-        // A thread that panicked has said so itself.
+        // A thread that panicked has already printed its message.
         let _ = thread.join();
     }
 }
 
-/// The thread's side.
+/// The state owned by the thread.
 struct KeeperThread<D: Disk> {
     keeper: Keeper<D>,
     answers: channel::Sender<Result<Kept, String>>,
     notify: Notify,
-    /// When the free space was last looked at.
+    /// When the free space was last checked.
     looked: Option<Instant>,
 }
 
@@ -65,7 +66,7 @@ impl<D: Disk> KeeperThread<D> {
     fn run(mut self, jobs: &mailbox::Receiver<KeepJob>) {
         let mut rest = Duration::ZERO;
         loop {
-            // A job that comes ends the rest at once.
+            // A new job interrupts the pause.
             let next = if rest.is_zero() {
                 jobs.try_recv().map_err(|error| match error {
                     TryRecvError::Empty => RecvTimeoutError::Timeout,
@@ -93,8 +94,8 @@ impl<D: Disk> KeeperThread<D> {
         }
     }
 
-    /// Waits for a job, or until the rest is over. Looks now and then whether reader or writer have found work: they don't send
-    /// it over the channel.
+    /// Waits for a job or the end of the pause. Also polls for work found by the reader or writer, which do not use the
+    /// channel.
     fn wait(&mut self, jobs: &mailbox::Receiver<KeepJob>, rest: Duration) -> Result<KeepJob, RecvTimeoutError> {
         let mut left = rest;
         loop {
@@ -107,7 +108,7 @@ impl<D: Disk> KeeperThread<D> {
         }
     }
 
-    /// Looks at the free space from time to time. An error is ignored: writers notice a failing disk.
+    /// Checks the free space periodically. Errors are ignored, since writers will notice a failing disk.
     fn look_at_space(&mut self) {
         let due = |at: Instant| at.elapsed() >= Duration::from_micros(DISK_LOOK.0);
         if self.looked.is_none_or(due) {
@@ -118,7 +119,7 @@ impl<D: Disk> KeeperThread<D> {
         }
     }
 
-    /// Passes on the keeper's reports. False if the receiver is gone.
+    /// Forwards the worker's reports. Returns false if the receiver was dropped.
     fn tell(&mut self) -> bool {
         while let Some(kept) = self.keeper.answer() {
             if !self.send(Ok(kept)) {

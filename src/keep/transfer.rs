@@ -1,4 +1,4 @@
-//! Exchanges checkpoints with other servers: hands out pieces of ours, and puts together those of the leader's.
+//! Exchanges checkpoints with other servers: serves chunks of local ones and assembles those received from the leader.
 
 use std::io;
 
@@ -14,7 +14,7 @@ use crate::log::disk::Disk;
 use crate::types::{Blob, GroupId, Level, LogIndex};
 
 impl<D: Disk> Keeper<D> {
-    /// Reads a piece of the checkpoint `id`, or of the oldest from which the log goes on.
+    /// Reads a chunk of checkpoint `id`, or of the oldest checkpoint from which the log continues.
     pub(super) fn hand_out(&mut self, token: u64, id: Option<CheckpointId>, offset: u64) -> io::Result<()> {
         let mut list = self.checkpoints.list().iter();
         let first = self.shared.read().first(GroupId::ROOT);
@@ -29,12 +29,12 @@ impl<D: Disk> Keeper<D> {
                 Err(error) => done = self.unreadable(&info, error),
             }
         }
-        // Answer in any case: the node waits for it.
+        // Always respond, because the node is waiting.
         self.say(Kept::Piece { token, piece });
         done
     }
 
-    /// Stores a piece of the leader's checkpoint. When it is complete, it becomes one of ours.
+    /// Stores a chunk of the leader's checkpoint, and installs the checkpoint once it is complete.
     pub(super) fn store(&mut self, id: CheckpointId, offset: u64, bytes: &[u8]) -> io::Result<()> {
         let next = self.checkpoints.store(&id, offset, bytes)?;
         if next < id.bytes {
@@ -49,9 +49,7 @@ impl<D: Disk> Keeper<D> {
             }
             Err(error) => {
                 self.checkpoints.drop_partials()?;
-                let text = format!(
-                    "a checkpoint of the leader came in pieces that don't fit together: {error}; it is asked for again"
-                );
+                let text = format!("received an invalid checkpoint from the leader: {error}; requesting it again");
                 self.say(Kept::Said { level: Level::Warn, text });
                 self.say(Kept::Stored { id, next: 0 });
             }
@@ -86,7 +84,7 @@ impl<D: Disk> Keeper<D> {
         Ok(Some(Kept::Installed { id: *id, members: head.members, state: Box::new(state) }))
     }
 
-    /// The log restarted behind the checkpoint at `index` (`taken`), or goes on without it.
+    /// Cleans up after the log restarted after the checkpoint at `index` (`taken`), or continued without it.
     pub(super) fn begun(&mut self, index: LogIndex, taken: bool) -> io::Result<()> {
         let all: Vec<LogIndex> = self.checkpoints.list().iter().map(|info| info.id.at.index).collect();
         for at in all {
@@ -94,11 +92,11 @@ impl<D: Disk> Keeper<D> {
                 self.checkpoints.remove(at)?;
             }
         }
-        // Drop an unfinished checkpoint that is older.
+        // Cancel the build of an older checkpoint.
         let making = self.making.as_ref().and_then(Build::checkpoint_at);
         if let Some(at) = making.filter(|&at| taken && at < index) {
             self.making = None;
-            self.say(Kept::Unmade { index: at, why: format!("the log begins behind entry {index} now") });
+            self.say(Kept::Unmade { index: at, why: format!("the log now starts after entry {index}") });
         }
         self.tell_holdings();
         Ok(())

@@ -1,4 +1,4 @@
-//! Makes the word files of full segments, the newest first, a little at a time.
+//! Incrementally builds the search indexes of full segments, newest first.
 
 use std::io;
 
@@ -15,8 +15,8 @@ use crate::talk::Privacy;
 use crate::types::{GroupId, LogIndex, RoomId};
 
 impl<D: Disk> Keeper<D> {
-    /// Does a part of it. Returns whether there was anything to do. What can't be done is left until there is another segment: a search finds
-    /// the same without these files.
+    /// Runs one indexing step and returns whether there was any work. A segment that fails is skipped until the set of
+    /// segments changes, since search returns the same results without an index.
     pub(super) fn list_words(&mut self) -> io::Result<bool> {
         let shape = self.shared.read().shape();
         if self.wording.shape != Some(shape) {
@@ -24,7 +24,7 @@ impl<D: Disk> Keeper<D> {
             let names = self.disk.list(FOLDER)?;
             let has = |indexed: &IndexedSegment| {
                 let name = file_name(indexed.segment.base);
-                // After a start, a file may be of an older version.
+                // After startup, a file may have an older format version.
                 let is_current = || WordFile::open(&self.disk, self.directory, indexed.segment).is_ok();
                 let is_checked = self.wording.shape.is_some() && !self.wording.left.contains(indexed);
                 names.iter().any(|other| name.ends_with(other.as_str())) && (is_checked || is_current())
@@ -59,7 +59,7 @@ impl<D: Disk> Keeper<D> {
         Ok(true)
     }
 
-    /// Returns the public rooms of the newest checkpoint. Missing some makes word files larger, but not wrong.
+    /// Returns the public rooms in the newest checkpoint. Omitting some makes search indexes larger, but not incorrect.
     fn public_rooms(&self) -> Option<Vec<RoomId>> {
         let id = self.checkpoints.list().last()?.id;
         let (_, state) = assemble(self.checkpoints.open_stream(&id).ok()?, id.at.index).ok()?;

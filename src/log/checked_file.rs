@@ -1,6 +1,6 @@
-//! What index files and checkpoint files have in common: blocks whose checks are seeded with the directory's id and their place,
-//! so that a block from another directory, file or place fails; the errors of such files; and files that appear under their name
-//! only when complete.
+//! Shared support for index and checkpoint files: block checksums, the error type, and atomic file creation. Checksums
+//! are seeded with the directory id and the block's location, so a block from another directory, file or offset fails
+//! verification.
 
 use std::fmt;
 use std::io;
@@ -8,7 +8,7 @@ use std::io;
 use super::disk::{Disk, DiskFile, is_unreadable};
 use crate::types::DirectoryId;
 
-/// Why a file can't be read.
+/// An error reading an index or checkpoint file.
 #[derive(Debug)]
 pub enum FileError {
     Damaged {
@@ -17,7 +17,7 @@ pub enum FileError {
         offset: u64,
         text: String,
     },
-    /// A later version of this program wrote it.
+    /// The file was written by a newer version of this program.
     Newer {
         /// The file, relative to the data directory.
         file: String,
@@ -34,7 +34,7 @@ impl FileError {
         FileError::Damaged { file: file.to_owned(), offset, text: text.into() }
     }
 
-    /// Turns an error of reading a file into a [`FileError`]. A file that is too short or unreadable is damaged.
+    /// Returns a converter from read errors to [`FileError`]. Truncated and unreadable files count as corrupt.
     pub(super) fn io(file: &str, offset: u64) -> impl FnOnce(io::Error) -> FileError + use<> {
         let file = file.to_owned();
         move |error| match error.kind() {
@@ -64,21 +64,21 @@ impl fmt::Display for FileError {
 
 impl std::error::Error for FileError {}
 
-/// The check of a block: over the directory's id, the position or index that the file is named after, the number of the block,
-/// and its bytes.
+/// Computes a block's checksum from the directory id, the LSN or log index that the file is named after, the block
+/// number and the block's bytes.
 pub(super) fn check(directory: DirectoryId, of: u64, number: u64, bytes: &[u8]) -> u32 {
     let seed = [directory.0, of, number];
     let seed = seed.iter().fold(0, |check, part| crc32c::crc32c_append(check, &part.to_le_bytes()));
     crc32c::crc32c_append(seed, bytes)
 }
 
-/// A little-endian number of 8 bytes; 0 where there are none.
+/// Reads a little-endian `u64`, or returns 0 if it is out of bounds.
 pub(super) fn u64_at(bytes: &[u8], at: usize) -> u64 {
     let part = bytes.get(at..at + 8).unwrap_or(&[]);
     part.iter().rev().fold(0, |value, &byte| value << 8 | u64::from(byte))
 }
 
-/// A little-endian number of 4 bytes; 0 where there are none.
+/// Reads a little-endian `u32`, or returns 0 if it is out of bounds.
 pub(super) fn u32_at(bytes: &[u8], at: usize) -> u32 {
     let part = bytes.get(at..at + 4).unwrap_or(&[]);
     part.iter().rev().fold(0, |value, &byte| value << 8 | u32::from(byte))
@@ -92,7 +92,7 @@ pub(super) fn put_u32(bytes: &mut [u8], at: usize, value: u32) {
     bytes[at..at + 4].copy_from_slice(&value.to_le_bytes());
 }
 
-/// Creates an empty file, and replaces one that was left under its name.
+/// Creates an empty file, replacing any leftover file of the same name.
 pub(super) fn create_anew<D: Disk>(disk: &D, name: &str) -> io::Result<D::File> {
     match disk.remove(name) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -101,20 +101,21 @@ pub(super) fn create_anew<D: Disk>(disk: &D, name: &str) -> io::Result<D::File> 
     disk.create(name)
 }
 
-/// Syncs a file and gives it its final name, durably.
+/// Syncs a file and durably renames it to its final name.
 pub(super) fn put_in_place<D: Disk>(disk: &D, file: &D::File, from: &str, to: &str) -> io::Result<()> {
     file.sync_data()?;
     disk.rename(from, to)?;
     disk.sync_dir(to.rsplit_once('/').map_or("", |(folder, _)| folder))
 }
 
-/// The folder for files and logs that can't be trusted.
+/// The directory that untrusted files and logs are moved to.
 pub const QUARANTINE: &str = "quarantine";
 
-/// Moves a file (relative to the data directory) durably into [`QUARANTINE`], under a free name. Returns that name.
+/// Durably moves a file (relative to the data directory) into [`QUARANTINE`] under an unused name, and returns its new
+/// path.
 ///
 /// # Errors
-/// What the disk says.
+/// Returns any disk error.
 pub fn set_aside<D: Disk>(disk: &D, file: &str) -> io::Result<String> {
     disk.create_folder(QUARANTINE)?;
     let (folder, bare) = file.rsplit_once('/').unwrap_or(("", file));

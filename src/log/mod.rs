@@ -1,24 +1,24 @@
-//! The append-only log of one server. It stores payloads that it doesn't understand. It may call `wire` (for the encoding of its
-//! own records) and the ground floor, and knows of `cluster` only entries and their running check.
+//! A server's append-only log. Entry payloads are opaque to it. It depends on `wire` (to encode its own records), on
+//! the utility modules, and on `cluster` only for entries and their running checksum.
 //!
-//! All file operations go through [`disk::Disk`], so that the simulator runs this code on simulated disks. The threads of
-//! [`threads`] are thin shells around [`Log`](writer::Log) and [`LogReader`](reader::LogReader).
+//! All file operations go through [`disk::Disk`], so the simulator can run this code on simulated disks. The
+//! [`threads`] are thin wrappers around [`Log`](writer::Log) and [`LogReader`](reader::LogReader).
 //!
-//! Read the folders in this order:
+//! Suggested reading order:
 //!
-//! | place | what it holds |
+//! | module | contents |
 //! |---|---|
-//! | [`disk`] | file operations behind one trait: the real disk, a simulated one, a read-only one |
-//! | [`segment`] | the files of the log, and the records in them |
-//! | [`writer`] | appending: one write and one sync for a batch; segments are made ahead |
-//! | [`recovery`] | opening the log after any end: what counts, what is cut off, what is damaged |
-//! | [`index`] | where entries and items of rooms stand: new ones in memory, those of full segments in index files |
-//! | [`reader`] | reads entries, and pages of a room's history |
-//! | [`threads`] | the threads that write, read, and make segments ahead |
-//! | [`checkpoint`] | the files that hold a replicated state |
-//! | [`checked_file`] | checks and errors that index files and checkpoint files have in common |
-//! | [`scrubber`], [`segment_removal`] | reads old segments again; removes old segments |
-//! | [`data_directory`] | the lock, the identity, and the quarantine of a directory that can't be trusted |
+//! | [`disk`] | the file system trait, with real, simulated and read-only implementations |
+//! | [`segment`] | segment files and the record format |
+//! | [`writer`] | appending, with one write and one sync per batch; segment preallocation |
+//! | [`recovery`] | opening the log after a shutdown or crash: torn writes and corruption |
+//! | [`index`] | positions of entries and room events: in memory, or in index files for full segments |
+//! | [`reader`] | reading entries and pages of room history |
+//! | [`threads`] | the writer, reader and preallocation threads |
+//! | [`checkpoint`] | files that hold a snapshot of the replicated state |
+//! | [`checked_file`] | checksums and errors shared by index and checkpoint files |
+//! | [`scrubber`], [`segment_removal`] | verifying and removing old segments |
+//! | [`data_directory`] | locking, identity, and quarantine of an untrusted directory |
 
 pub mod checked_file;
 pub mod checkpoint;
@@ -43,85 +43,85 @@ use crate::cluster::message::{Entry, Hole};
 use crate::types::{AppendId, GroupId, Lamport, LogIndex, Part, Position, RoomId, Seq};
 use crate::wire::search::Sought;
 
-/// The records that one turn of the node hands to the log writer.
+/// The records that the node passes to the log writer in one iteration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Append {
-    /// The writer confirms an append by its id. Ids count up by one.
+    /// The id by which the writer acknowledges this append. Ids are consecutive.
     pub id: AppendId,
     pub records: Vec<Record>,
-    /// The commit position of each group. It is written with the records, or in the next seal.
+    /// Each group's commit index. It is written with the records or in the next seal.
     pub commits: Vec<(GroupId, LogIndex)>,
-    /// Whether an answer waits for this append to be durable.
+    /// Whether a response is waiting for this append to become durable.
     pub sync: bool,
-    /// The number of room items that were applied since the append before. It counts because the index file of a segment holds a
-    /// limited number.
+    /// The number of room events applied since the previous append. The writer tracks this because a segment's index
+    /// file holds a limited number of events.
     pub items: usize,
 }
 
-/// Where in a room reading begins.
+/// Where to start reading a room's history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ReadFrom {
-    /// At the item of this position.
+    /// At the event with this position.
     Position(Position),
-    /// At the item after the message with this number; 0 is the first item.
+    /// At the event after the message with this number. 0 starts at the first event.
     AfterSeq(Seq),
-    /// At the first item that was made after this Lamport time and not before this time, in milliseconds since 1970.
+    /// At the first event after this Lamport time and not before this Unix time in milliseconds.
     Since(Lamport, u64),
 }
 
-/// A question to the reader.
+/// A request to the log reader.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ReadRequest {
-    /// Entries from `from` on, at most up to `to`, and about `bytes_max` of payload (at least one entry).
+    /// Reads entries in `from..=to`, up to about `bytes_max` of payload but at least one entry.
     Entries {
-        /// Identifies the answer.
+        /// Echoed in the response.
         token: u64,
         group: GroupId,
         from: LogIndex,
         to: LogIndex,
         bytes_max: usize,
     },
-    /// A room's items from a place on, about `bytes_max` of payload (at least one item if there is any).
+    /// Reads a room's events, up to about `bytes_max` of payload but at least one event if there is any.
     Items {
-        /// Identifies the answer.
+        /// Echoed in the response.
         token: u64,
         room: RoomId,
         from: ReadFrom,
         bytes_max: usize,
     },
-    /// Messages with certain words, from before an entry on, the newest first.
+    /// Searches the entries before `end` for matching messages, newest first.
     Search {
-        /// Identifies the answer.
+        /// Echoed in the response.
         token: u64,
         sought: Arc<Sought>,
         end: LogIndex,
     },
 }
 
-/// The reader's answer.
+/// The log reader's response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ReadAnswer {
-    /// Consecutive entries; none if the first isn't in the log.
+    /// Consecutive entries. Empty if the first is not in the log.
     Entries { token: u64, group: GroupId, from: LogIndex, entries: Vec<Entry> },
-    /// Consecutive items of a room; none if the room has no item there yet.
+    /// Consecutive events of a room. Empty if the room has no event at that position yet.
     Items {
         token: u64,
         room: RoomId,
-        /// The position of the first item; if there is none, that of the next item to come. Later than the one asked for if older
-        /// items are trimmed.
+        /// The position of the first event, or of the next event if there is none. This is later than requested if
+        /// older events were trimmed.
         start: Position,
-        /// How many messages the room has before `start`.
+        /// The number of messages in the room before `start`.
         before: Seq,
         items: Vec<FoundItem>,
     },
-    /// Some of what was looked for, with its rooms, the newest first. There may be more before `next`.
+    /// A batch of search results with their rooms, newest first. There may be more before `next`.
     Found { token: u64, found: Vec<(RoomId, FoundItem)>, next: Option<LogIndex> },
-    /// The first entry or item can't be read. Ask again when the holes are filled.
+    /// The first entry or event is unreadable. Retry once the holes are filled.
     Damaged {
         token: u64,
         group: GroupId,
         holes: Vec<Hole>,
-        /// File, offset, and what is wrong.
+        /// The file, the offset and a description of the problem.
         what: String,
     },
 }
@@ -138,27 +138,28 @@ impl ReadAnswer {
     }
 }
 
-/// An item of a room, and the entry that it is made from.
+/// A room event and the entry that produced it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct FoundItem {
     pub position: Position,
-    /// The message number, 0 if it is no message.
+    /// The message number, or 0 if the event is not a message.
     pub seq: Seq,
-    /// Neighbouring items may come from the same entry.
+    /// Adjacent events may share an entry.
     pub entry: Entry,
-    /// The command in the entry that made it.
+    /// The command within the entry that produced the event.
     pub part: Part,
 }
 
-/// Where an applied item of a room comes from. Within a room `index` never goes down, and one command makes at most one item.
+/// Identifies the command that produced a room event. Within a room, `index` never decreases and each command produces
+/// at most one event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ItemRef {
     pub room: RoomId,
     pub position: Position,
-    /// The message number, 0 if it is no message.
+    /// The message number, or 0 if the event is not a message.
     pub seq: Seq,
     pub group: GroupId,
     pub index: LogIndex,
-    /// The command in the entry that made it.
+    /// The command within the entry that produced the event.
     pub part: Part,
 }

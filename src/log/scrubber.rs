@@ -1,4 +1,4 @@
-//! Reads old segments again, a little at a time, so that damage is found while other servers still hold the same entries.
+//! Incrementally verifies old segments, so that corruption is found while other servers still have the same entries.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -14,18 +14,15 @@ use crate::types::{DirectoryId, GroupId, LogIndex, Lsn};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ScrubStep {
+    /// All segments have been verified.
     Nothing,
+    /// There is more to verify.
     More,
-    /// Damaged bytes. There may be more to read.
-    Damage {
-        segment: Segment,
-        offset: u64,
-        length: u64,
-        what: String,
-    },
+    /// A corrupt range was found. There may be more to read.
+    Damage { segment: Segment, offset: u64, length: u64, what: String },
 }
 
-/// Reads full segments. Everything in them is synced, so any bad record is damage.
+/// Verifies full segments. They are completely synced, so any invalid record is corruption.
 #[derive(Debug)]
 pub struct Scrubber<D: Disk> {
     disk: D,
@@ -39,23 +36,24 @@ struct ScrubbedSegment<F> {
     segment: Segment,
     file: F,
     offset: u64,
-    /// The end of its records, from the head of the next segment; `None` if that is unreadable.
+    /// The end of the records according to the next segment's head record, or `None` if that is unreadable.
     end: Option<u64>,
-    /// The last entry of each group, and its running check.
+    /// Each group's last entry and its running checksum.
     chains: BTreeMap<GroupId, (LogIndex, u32)>,
 }
 
 impl<D: Disk> Scrubber<D> {
-    /// Begins with these segments, which must be full.
+    /// Creates a scrubber for these segments, which must be full.
     #[must_use]
     pub fn new(disk: D, directory: DirectoryId, segments: Vec<Segment>) -> Scrubber<D> {
         Scrubber { disk, directory, segments: segments.into(), current: None }
     }
 
-    /// Reads about `bytes_max` (a record at least).
+    /// Verifies about `bytes_max` bytes, and at least one record.
     ///
     /// # Errors
-    /// What the disk says. `NotFound` if a segment was removed meanwhile: call it again, it goes on with the next segment.
+    /// Returns any disk error. `NotFound` means that a segment was removed; the next call continues with the next
+    /// segment.
     pub fn step(&mut self, bytes_max: usize) -> io::Result<ScrubStep> {
         let mut reading = match self.current.take() {
             Some(reading) => reading,
@@ -106,7 +104,7 @@ impl<F: DiskFile> ScrubbedSegment<F> {
         loop {
             let lsn = Lsn(self.segment.base.0 + self.offset);
             if self.end == Some(self.offset) {
-                // Nothing was ever written behind the last record.
+                // Nothing is ever written after the last record.
                 self.offset = self.segment.size;
                 return Ok(ScrubStep::More);
             }
@@ -125,9 +123,9 @@ impl<F: DiskFile> ScrubbedSegment<F> {
                 }
                 ParsedRecord::BadBody(header, size) => {
                     self.chains.remove(&header.group);
-                    return Ok(self.damage(size as u64, "the payload of a record doesn't match its check"));
+                    return Ok(self.damage(size as u64, "record payload checksum mismatch"));
                 }
-                // Too few bytes for a header: the rest comes with the next step.
+                // Too few bytes remain for a header. The next step reads the rest.
                 ParsedRecord::Nothing | ParsedRecord::BadHeader
                     if at > 0 && bytes.len() - at < RECORD_HEADER_BYTES && self.offset + 64 <= self.segment.size =>
                 {
@@ -138,12 +136,12 @@ impl<F: DiskFile> ScrubbedSegment<F> {
                     let next = next_header(directory, self.segment, &self.file, self.offset + ALIGNMENT)?;
                     let end = next.or(self.end).unwrap_or(self.segment.size);
                     if next.is_none() && self.end.is_none() && parsed == ParsedRecord::Nothing {
-                        // The end of the records is unknown, so these zeros may be right. Recovery decides that.
+                        // The end of the records is unknown, so these zeros may be legitimate. Recovery decides that.
                         self.offset = self.segment.size;
                         return Ok(ScrubStep::More);
                     }
                     let length = end.saturating_sub(self.offset).max(ALIGNMENT);
-                    return Ok(self.damage(length, "no record can be read here"));
+                    return Ok(self.damage(length, "no valid record"));
                 }
             }
             if at >= bytes.len() {
@@ -165,10 +163,10 @@ impl<F: DiskFile> ScrubbedSegment<F> {
         ScrubStep::Damage { segment: self.segment, offset, length, what: what.to_owned() }
     }
 
-    /// Checks the place of a good record, and the running check of an entry.
+    /// Checks that a valid record is correctly placed and, for an entry, that its running checksum matches.
     fn wrong(&mut self, header: &Header, payload: &[u8]) -> Option<&'static str> {
         if (self.offset == 0) != (header.kind == RecordKind::Head) {
-            return Some("a segment has its head at its beginning and nowhere else");
+            return Some("missing or misplaced segment head record");
         }
         if header.kind != RecordKind::Entry {
             return None;
@@ -177,7 +175,7 @@ impl<F: DiskFile> ScrubbedSegment<F> {
         let (index, before) = before?;
         let follows = index.next() == header.index && before != 0 && header.chain != 0;
         let wrong = follows && chain(before, header.term, header.index, header.entry_kind, payload) != header.chain;
-        wrong.then_some("the entry isn't the one that followed the entry before it")
+        wrong.then_some("running checksum does not chain from the previous entry")
     }
 }
 
@@ -210,11 +208,11 @@ mod tests {
                 ScrubStep::Damage { segment, offset, length, .. } => found.push((segment, offset, length)),
             }
         }
-        panic!("it doesn't end");
+        panic!("the scrub did not finish");
     }
 
     #[test]
-    fn good_segments_are_good_however_small_the_steps() {
+    fn intact_segments_pass_at_any_step_size() {
         let (bench, segments) = full();
         assert_eq!(segments.len(), 3);
         for bytes_max in [1, 64, 100, 1000, 5000, 1 << 20] {
@@ -223,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn every_damaged_entry_lies_within_a_range_that_is_reported() {
+    fn reports_a_range_covering_every_corrupt_entry() {
         let (bench, segments) = full();
         let mut rng = Rng::new(8);
         for round in 0..300 {

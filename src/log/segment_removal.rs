@@ -1,4 +1,4 @@
-//! Removes old segments, their index files and word files.
+//! Removes old segments with their index files and search indexes.
 
 use std::io;
 
@@ -8,15 +8,15 @@ use super::index::{file, words};
 use super::segment::{FOLDER, base_of, file_name};
 use crate::types::Lsn;
 
-/// Removes the segments that end at or before a position, with the files beside them, but never the one that is being filled. Returns
-/// their number.
+/// Removes the segments that end at or before `before`, with their index files, but never the active segment. Returns
+/// how many were removed.
 ///
-/// The oldest goes first, and durably before the next, so that the segments left never have a gap. A segment goes before its
-/// index file: the next start would have to read a whole segment that lacks one. An index file without a segment is removed the
-/// next time.
+/// Segments are removed oldest first, each durably before the next, so the remaining ones never have a gap. A segment
+/// is removed before its index file, because startup would have to scan a segment that lacks one. An orphaned index
+/// file is removed by the next call.
 ///
 /// # Errors
-/// What the disk says; it can be tried again.
+/// Returns any disk error. The call can be retried.
 pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> io::Result<usize> {
     let current = index.read().segments().last().map_or(Lsn(0), |segment| segment.base);
     let mut removed = 0;
@@ -34,7 +34,7 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
         if base >= current || end > before {
             break;
         }
-        // From now on no look-up leads there.
+        // Update the index first, so that no lookup leads to the segment.
         index.write().remove_before(end);
         disk.remove(&name)?;
         disk.sync_dir(FOLDER)?;
@@ -70,7 +70,7 @@ mod tests {
         }
     }
 
-    /// A log with so many full segments, and a little in the next.
+    /// Returns a log with this many full segments and a partly filled one.
     fn full(segments: u64) -> TestLog<SimDisk> {
         let mut bench = TestLog::new();
         let members = bench.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members");
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn whole_segments_go_and_the_log_begins_behind_them() {
+    fn removes_whole_segments_and_log_starts_after_them() {
         let mut bench = full(4);
         let last = bench.model.last();
         bench.append(Vec::new(), last);
@@ -96,7 +96,7 @@ mod tests {
         let model = bench.model.clone();
         assert_eq!(index.read().segments().len(), 3);
 
-        // Only with a checkpoint that covers what is gone.
+        // The log opens only with a checkpoint that covers the removed entries.
         match Log::open(bench.disk.clone(), DIRECTORY, &options(0)) {
             Err(OpenError::Untrusted { .. }) => {}
             other => panic!("{other:?}"),
@@ -113,18 +113,18 @@ mod tests {
         assert!(read_from(&mut opened.reader, found.base.index).is_empty());
         assert!(Log::open(bench.disk.clone(), DIRECTORY, &options(found.base.index.0 - 1)).is_err());
 
-        // The one that is being filled stays, whatever is asked for, and so does the one after it that is made already.
+        // The active segment and the preallocated one after it are never removed.
         while opened.log.prewriter().step().unwrap() != crate::log::writer::prewriter::PrewriteStep::Idle {}
         assert_eq!(remove_segments(&bench.disk, &opened.log.index(), Lsn(u64::MAX)).unwrap(), 2);
         let opened = Log::open(bench.disk.clone(), DIRECTORY, &options(last)).unwrap();
         assert_eq!(opened.groups[0].1.last, found.last);
-        // A checkpoint that goes beyond the log: it is the log's no more.
+        // With a checkpoint past its end, the log is reported as behind.
         let opened = Log::open(bench.disk, DIRECTORY, &options(last + 1)).unwrap();
         assert!(opened.behind);
     }
 
     #[test]
-    fn no_segment_outlives_its_index_file_wherever_the_process_ends() {
+    fn segment_never_outlives_its_index_file_after_a_crash() {
         let mut bench = full(4);
         bench.log.close().unwrap();
         for base in 0..4 {
@@ -141,7 +141,7 @@ mod tests {
             let names = disk.list(FOLDER).unwrap();
             for base in names.iter().filter_map(|name| base_of(name)).filter(|base| base.0 < 4 * SEGMENT) {
                 let file = format!("{:020}.idx", base.0);
-                assert!(names.contains(&file), "{file} is gone after {changes} changes, and its segment isn't");
+                assert!(names.contains(&file), "{file} was removed before its segment after {changes} changes");
             }
             remove_segments(&disk, &index, Lsn(3 * SEGMENT)).unwrap();
             remove_segments(&disk, &index, Lsn(3 * SEGMENT)).unwrap();
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fill_may_stay_when_the_entry_that_it_mended_is_gone() {
+    fn fill_may_outlive_the_entry_it_repaired() {
         let mut bench = full(2);
         let fill = bench.model.fill(LogIndex(3));
         let last = bench.model.last();
@@ -168,10 +168,10 @@ mod tests {
     }
 
     #[test]
-    fn a_log_behind_its_checkpoint_begins_anew_and_keeps_its_vote() {
+    fn log_behind_its_checkpoint_restarts_and_keeps_its_vote() {
         let mut bench = TestLog::new();
         let members = bench.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members");
-        let Record::Entry { entry: members_entry, .. } = members.clone() else { panic!("an entry was made") };
+        let Record::Entry { entry: members_entry, .. } = members.clone() else { panic!("expected an entry record") };
         bench.append(vec![members], 0);
         bench.say(&["one", "two"]);
         let state = crate::log::HardState {

@@ -1,5 +1,5 @@
-//! The threads of the log: thin shells around [`Log`], [`LogReader`] and [`Prewriter`]. Requests come over bounded channels;
-//! answers go back over one, and wake the poll loop. Dropping the senders ends the threads in good order.
+//! The log's threads: thin wrappers around [`Log`], [`LogReader`] and [`Prewriter`]. Requests arrive on bounded
+//! channels. Responses share one channel and wake the poll loop. Dropping the senders shuts the threads down cleanly.
 
 use std::io;
 use std::sync::Arc;
@@ -22,46 +22,46 @@ use crate::machine;
 use crate::mailbox::{self, RecvTimeoutError};
 use crate::types::{AppendId, Span};
 
-/// Wakes the poll loop after an answer was sent.
+/// Wakes the poll loop after a response is sent.
 pub type Notify = Arc<dyn Fn() + Send + Sync>;
 
-/// An answer of the writing or reading thread.
+/// A response from the writer or reader thread.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum LogAnswer {
     /// All appends up to this one are durable.
     Persisted(AppendId),
     Read(ReadAnswer),
-    /// The disk is full, and the writer waits for space. Nothing is lost, but nothing more becomes durable.
+    /// The disk is full and the writer is waiting for space. Nothing is lost, but nothing new becomes durable.
     Full {
         what: String,
     },
-    /// There is space again, and the writer goes on.
+    /// Space is available again and the writer has resumed.
     FullNoMore,
-    /// The disk failed, or the log is damaged (the text then begins with `damaged:`). The process must end.
+    /// The disk failed, or the log is corrupt (the text then starts with `damaged:`). The process must exit.
     Failed {
         what: String,
     },
 }
 
-/// The threads, and the channels to and from them.
+/// The log's threads and their channels.
 #[derive(Debug)]
 pub struct LogThreads {
-    /// To the writing thread. It holds [`UNPERSISTED_APPENDS_MAX`] appends, and some more for votes. Never block on it.
+    /// To the writer thread. Holds [`UNPERSISTED_APPENDS_MAX`] appends, plus spare slots for votes. Never block on it.
     pub appends: mailbox::Sender<Append>,
-    /// To the reading thread. Full at [`READ_JOBS_MAX`].
+    /// To the reader thread. Holds [`READ_JOBS_MAX`] jobs.
     pub reads: mailbox::Sender<ReaderJob>,
-    /// From both threads. They block while it is full, so empty it every turn.
+    /// From both threads. They block while it is full, so drain it every iteration.
     pub answers: channel::Receiver<LogAnswer>,
-    /// Dropping it ends a writer that waits for space.
+    /// Dropping this stops a writer that is waiting for space.
     pub quit: channel::Sender<()>,
-    /// They end when the senders are dropped.
+    /// The threads exit when the senders are dropped.
     pub threads: Vec<JoinHandle<()>>,
 }
 
 /// Starts the threads.
 ///
 /// # Errors
-/// When the system has no thread left.
+/// Fails if a thread cannot be spawned.
 pub fn spawn<D: Disk>(log: Log<D>, reader: LogReader<D>, notify: Notify) -> io::Result<LogThreads> {
     let (appends, appends_out) = mailbox::bounded(UNPERSISTED_APPENDS_MAX + APPEND_PLACES_FOR_VOTES);
     let (reads, reads_out) = mailbox::bounded(READ_JOBS_MAX);
@@ -88,16 +88,16 @@ pub fn spawn<D: Disk>(log: Log<D>, reader: LogReader<D>, notify: Notify) -> io::
 }
 
 impl LogThreads {
-    /// Ends the threads in good order: appends in the channel are written and synced, unless the disk is full. Returns the
-    /// answers that are left.
+    /// Shuts the threads down cleanly and returns the remaining responses. Queued appends are written and synced,
+    /// unless the disk is full.
     #[must_use]
     pub fn stop(self) -> Vec<LogAnswer> {
         let LogThreads { appends, reads, answers, quit, threads } = self;
         drop((appends, reads, quit));
-        // Both senders are gone when both threads are done, so this ends.
+        // This terminates because each thread drops its sender on exit.
         let left = answers.iter().collect();
         for thread in threads {
-            // A thread that panicked has said so itself.
+            // A thread that panicked has already printed its message.
             let _ = thread.join();
         }
         left
@@ -111,7 +111,7 @@ struct Answers {
 }
 
 impl Answers {
-    /// False if the receiver is gone.
+    /// Returns false if the receiver was dropped.
     fn send(&self, answer: LogAnswer) -> bool {
         let sent = self.sender.send(answer).is_ok();
         (self.notify)();
@@ -127,7 +127,7 @@ fn duration(span: Span) -> Duration {
     Duration::from_micros(span.0)
 }
 
-/// Ends the pre-writing thread when the writing thread ends, even by a panic.
+/// Stops the preallocation thread when the writer thread exits, even on a panic.
 struct StopAhead<D: Disk>(Prewriter<D>);
 
 impl<D: Disk> Drop for StopAhead<D> {
@@ -136,19 +136,19 @@ impl<D: Disk> Drop for StopAhead<D> {
     }
 }
 
-/// The writing thread.
+/// The state of the writer thread.
 struct WritingThread<D: Disk> {
     log: Log<D>,
     answers: Answers,
     quit: channel::Receiver<()>,
-    /// Whether [`LogAnswer::Full`] was sent last.
+    /// Whether the disk is currently reported as [`LogAnswer::Full`].
     is_full: bool,
 }
 
-/// How a piece of the writer's work ended.
+/// The outcome of a write operation.
 enum WriteOutcome {
     Done,
-    /// The disk was full until the thread was told to end.
+    /// The thread was told to stop while the disk was full.
     GivenUp,
 }
 
@@ -156,7 +156,7 @@ impl<D: Disk> WritingThread<D> {
     fn run(mut self, appends: &mailbox::Receiver<Append>) {
         let _ahead = StopAhead(self.log.prewriter());
         loop {
-            // An append ends the wait for a seal at once.
+            // A new append interrupts the wait before sealing.
             let next = if self.log.wants_seal() {
                 appends.recv_timeout(duration(SEAL_AFTER))
             } else {
@@ -205,7 +205,7 @@ impl<D: Disk> WritingThread<D> {
         Ok(())
     }
 
-    /// On a full disk the seal is left out: the next one makes up for it, and recovery does without.
+    /// Writes a seal, or skips it if the disk is full: the next seal covers it, and recovery does not require one.
     fn seal(&mut self) -> io::Result<WriteOutcome> {
         match self.log.seal() {
             Err(error) if !is_full(&error) => Err(error),
@@ -213,8 +213,8 @@ impl<D: Disk> WritingThread<D> {
         }
     }
 
-    /// Repeats `act` until there is space for it. To the poll loop the disk looks like one that hangs, but appends that were
-    /// written before are confirmed.
+    /// Retries `act` until there is space for it. To the poll loop this looks like a stalled disk, but earlier appends
+    /// are still acknowledged.
     fn patiently(&mut self, mut act: impl FnMut(&mut Log<D>) -> io::Result<()>) -> io::Result<WriteOutcome> {
         loop {
             match act(&mut self.log) {
@@ -278,7 +278,7 @@ fn prewrite<D: Disk>(prewriter: &Prewriter<D>) {
         match prewriter.step() {
             Ok(PrewriteStep::Idle | PrewriteStep::More { behind: true }) => {}
             Ok(PrewriteStep::More { behind: false }) => prewriter.rest(duration(PREWRITE_PAUSE)),
-            // Leave the report to the writer: if the disk is still full or failing when it needs the segment, it says so.
+            // Leave reporting to the writer, which hits the same error if it persists until the segment is needed.
             Err(_) => prewriter.rest(duration(PREWRITE_RETRY)),
         }
     }
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn an_orderly_end_writes_seals_and_syncs_what_was_handed_over() {
+    fn clean_shutdown_writes_seals_and_syncs_queued_appends() {
         let disk = SimDisk::new();
         let (workers, _) = start(&disk);
         let mut model = LogModel::default();
@@ -373,20 +373,20 @@ mod tests {
     }
 
     #[test]
-    fn a_writer_without_work_seals() {
+    fn idle_writer_seals() {
         let disk = SimDisk::new();
         let (workers, _) = start(&disk);
         workers.appends.try_send(append(1, &mut LogModel::default(), 1)).unwrap();
         assert_eq!(workers.answers.recv().unwrap(), LogAnswer::Persisted(AppendId(1)));
-        // Nothing is handed over any more. The seal comes, whenever that is.
+        // With no more appends, a seal must eventually be written.
         while kinds(&disk)[2..] != [RecordKind::Entry, RecordKind::Seal] {
             std::thread::sleep(Duration::from_millis(1));
         }
         assert!(workers.stop().is_empty());
-        assert_eq!(kinds(&disk).len(), 4, "one seal is enough");
+        assert_eq!(kinds(&disk).len(), 4, "only one seal must be written");
     }
 
-    /// The kinds of the records of the first segment.
+    /// Returns the kinds of the records in the first segment.
     fn kinds(disk: &SimDisk) -> Vec<RecordKind> {
         let bytes = disk.contents(&file_name(Lsn(0))).unwrap();
         let (mut kinds, mut at) = (Vec::new(), 0);
@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_that_fails_is_reported_once_and_nothing_is_taken_after() {
+    fn disk_failure_is_reported_once_and_stops_the_writer() {
         let disk = SimDisk::new();
         let (workers, _) = start(&disk);
         disk.fail_syncs(u32::MAX);
@@ -408,7 +408,7 @@ mod tests {
             LogAnswer::Failed { what } => assert!(what.contains("input/output error"), "{what}"),
             other => panic!("{other:?}"),
         }
-        // The thread is gone, and says so by its channel.
+        // The thread exits, which disconnects its channel.
         let gone = |sent| matches!(sent, Err(mailbox::TrySendError::Disconnected(_)));
         while !gone(workers.appends.try_send(append(2, &mut model, 1))) {
             std::thread::yield_now();
@@ -417,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_is_waited_for_and_nothing_is_acknowledged_until_there_is_space() {
+    fn full_disk_delays_acknowledgments_until_space_is_available() {
         let disk = SimDisk::new();
         let (workers, _) = start(&disk);
         let mut model = LogModel::default();
@@ -427,7 +427,7 @@ mod tests {
             workers.appends.try_send(append(id, model, 20)).unwrap();
             id
         };
-        // As much as there is, up to the end of a segment.
+        // Allow no growth, so that writes succeed only until the segment is full.
         disk.set_space(Some(disk.used()));
         let mut last = hand_over(&mut model);
         let what = loop {
@@ -442,11 +442,11 @@ mod tests {
         };
         assert!(what.contains("no space"), "{what}");
         assert!(persisted > 0 && persisted < last);
-        // What is there can be read.
+        // Existing entries are still readable.
         workers.reads.try_send(entries(1)).unwrap();
         loop {
             match workers.answers.recv().unwrap() {
-                LogAnswer::Persisted(id) => assert!(id.0 < last, "what has no place was acknowledged"),
+                LogAnswer::Persisted(id) => assert!(id.0 < last, "an unwritten append was acknowledged"),
                 LogAnswer::Read(ReadAnswer::Entries { entries, .. }) => break assert_eq!(entries[0], model.entries[0]),
                 other => panic!("{other:?}"),
             }
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn a_writer_that_waits_for_space_ends_when_it_is_told_to_and_what_was_acknowledged_is_there() {
+    fn writer_waiting_for_space_stops_on_request_and_keeps_acknowledged_data() {
         let disk = SimDisk::new();
         let (workers, _) = start(&disk);
         let mut model = LogModel::default();
@@ -485,7 +485,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_that_cannot_be_read_is_reported() {
+    fn reports_unreadable_record() {
         let disk = SimDisk::new();
         let (workers, _) = start(&disk);
         workers.appends.try_send(append(1, &mut LogModel::default(), 1)).unwrap();

@@ -1,4 +1,4 @@
-//! Every record of a log in words, in the order in which they stand.
+//! Prints every record of a log in readable form, in file order.
 
 use super::Offline;
 use super::fields::{FieldValue, Fields};
@@ -16,17 +16,17 @@ use crate::talk::{Act, Amendment, Head, Notice, Numbered, RoomChange, Standing};
 use crate::types::{AccountId, LogIndex, Lsn, RoomId, Seq};
 use crate::wire::{Error, entry as wire_entry};
 
-/// Which entries are wanted; all records if neither is given.
+/// The range of entries to dump. With neither bound, all records are dumped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct DumpRange {
-    /// The first.
+    /// The first index, inclusive.
     pub from: Option<LogIndex>,
-    /// The last.
+    /// The last index, inclusive.
     pub to: Option<LogIndex>,
 }
 
 impl DumpRange {
-    /// Whether a record is wanted. With a range these are entries alone: nothing else has an index of its own.
+    /// Returns whether to dump a record. A range selects only entries, since other records have no index of their own.
     fn holds(&self, header: &Header) -> bool {
         let all = self.from.is_none() && self.to.is_none();
         let after = self.from.is_none_or(|from| header.index >= from);
@@ -35,11 +35,11 @@ impl DumpRange {
     }
 }
 
-/// Shows what stands in the log, in order, until `show` says no. Places that hold no good record are shown whatever the range, as what is
-/// wanted may stand there.
+/// Calls `show` for each record in order, until it returns false. Invalid ranges are always included, because they may
+/// have held requested entries.
 ///
 /// # Errors
-/// If the folder of the log can't be read. A file that can't be read is shown in its place.
+/// Fails if the log directory is unreadable. An unreadable file is reported as a row instead.
 pub fn dump<D: Disk>(
     offline: &Offline<D>,
     range: &DumpRange,
@@ -99,7 +99,7 @@ fn missing(from: Lsn, to: Lsn) -> Fields {
 fn damaged(segment: Segment, offset: u64, bytes: u64, header: Option<&Header>) -> Fields {
     let fields = place(segment, offset, "damaged").number("bytes", bytes);
     match header {
-        // The header has a check of its own: what it says can be trusted.
+        // The header has its own checksum, so it can be trusted.
         Some(header) => fields.text("was", kind_name(header.kind)).and(placed(header)),
         None => fields,
     }
@@ -115,7 +115,7 @@ fn kind_name(kind: RecordKind) -> &'static str {
     }
 }
 
-/// What the header says, but for the kind.
+/// Returns the header's fields, except for the kind.
 fn placed(header: &Header) -> Fields {
     let fields = match header.kind {
         RecordKind::Head | RecordKind::Seal => Fields::new(),
@@ -165,7 +165,7 @@ fn group_fields(group: u64, state: &HardState, last: LogPosition, chain: u32) ->
     hard_state(fields, state)
 }
 
-/// `state_term`, as a record of a state has also the term of the last entry.
+/// Adds the hard state. Its term is named `state_term`, because a state record also has the term of the last entry.
 pub(super) fn hard_state(fields: Fields, state: &HardState) -> Fields {
     let fields = fields.number("state_term", state.term.0);
     let fields = match &state.vote {
@@ -215,7 +215,7 @@ fn entry(kind: EntryKind, payload: &[u8]) -> Fields {
     }
 }
 
-/// A command in words. The hash of a session's secret isn't shown: it is nobody's business.
+/// Describes a command. The hash of a session's secret is deliberately omitted.
 fn command(command: &Command) -> Fields {
     let of = |name: &str| Fields::new().text("entry", name);
     let from = |name: &str, head: &Head| of(name).number("session", head.session.0).number("seq", head.seq.0);
@@ -278,7 +278,7 @@ fn command(command: &Command) -> Fields {
             }
         }
         Command::Open(open) => of("open").text("name", &*open.name.shown).hex("key", &open.key.0),
-        // In words, for hashes are nobody's business.
+        // Show only a summary, to avoid exposing hashes.
         Command::Account(command) => {
             of("account").text("by", &*command.author).text("name", &*command.name).text("what", command.words())
         }

@@ -1,89 +1,87 @@
-//! Names and values in a fixed order, as a line of text for people or as JSON for programs.
+//! An ordered list of named values, formatted as a line of text or as JSON.
 
 use std::fmt::Write;
 
 use serde::{Serialize, Serializer};
 
-/// A value.
+/// The value of a field.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(untagged)]
 pub enum FieldValue {
-    /// A number.
     Number(u64),
-    /// Yes or no.
     Flag(bool),
-    /// A text, perhaps a stranger's.
+    /// A string, which may be untrusted.
     Text(String),
-    /// Several of the same sort.
+    /// A list of nested rows.
     Rows(Vec<Fields>),
 }
 
-/// Names and their values.
+/// An ordered list of named values.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Fields(Vec<(&'static str, FieldValue)>);
 
 impl Fields {
-    /// None yet.
+    /// Creates an empty list.
     #[must_use]
     pub fn new() -> Fields {
         Fields::default()
     }
 
-    /// With a number more.
+    /// Appends a number.
     #[must_use]
     pub fn number(self, name: &'static str, value: u64) -> Fields {
         self.with(name, FieldValue::Number(value))
     }
 
-    /// With a text more.
+    /// Appends a string.
     #[must_use]
     pub fn text(self, name: &'static str, value: impl Into<String>) -> Fields {
         self.with(name, FieldValue::Text(value.into()))
     }
 
-    /// With a check or digest more, in hexadecimal: as a number, programs would round it.
+    /// Appends a checksum or digest in hexadecimal, since JSON parsers might round it as a number.
     #[must_use]
     pub fn hex(self, name: &'static str, bytes: &[u8]) -> Fields {
         let mut text = String::new();
         for byte in bytes {
-            // Writing to a text can't fail.
+            // Writing to a `String` cannot fail.
             let _ = write!(text, "{byte:02x}");
         }
         self.text(name, text)
     }
 
-    /// With any value more.
+    /// Appends a value of any type.
     #[must_use]
     pub fn with(mut self, name: &'static str, value: FieldValue) -> Fields {
         self.0.push((name, value));
         self
     }
 
-    /// Those of another behind these.
+    /// Appends all fields of `others`.
     #[must_use]
     pub fn and(mut self, others: Fields) -> Fields {
         self.0.extend(others.0);
         self
     }
 
-    /// The value of that name.
+    /// Returns the value with this name.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<&FieldValue> {
         self.0.iter().find(|(other, _)| *other == name).map(|(_, value)| value)
     }
 
-    /// `name=value` after `name=value`. A text that isn't a plain word is quoted, and nothing in it can move the cursor or pass for
-    /// another field.
+    /// Formats the fields as space-separated `name=value` pairs. Strings that are not plain words are quoted and
+    /// escaped, so they cannot control the terminal or spoof another field.
     #[must_use]
     pub fn line(&self) -> String {
         let parts: Vec<String> = self.0.iter().map(|(name, value)| format!("{name}={}", shown(value))).collect();
         parts.join(" ")
     }
 
-    /// One JSON object.
+    /// Formats the fields as one JSON object.
     #[must_use]
     pub fn json(&self) -> String {
-        // Numbers and strings of ours always have a JSON form.
+        // Serializing numbers and strings cannot fail.
         serde_json::to_string(self).unwrap_or_default()
     }
 }
@@ -94,7 +92,7 @@ fn shown(value: &FieldValue) -> String {
         FieldValue::Flag(true) => "yes".to_owned(),
         FieldValue::Flag(false) => "no".to_owned(),
         FieldValue::Text(text) if is_plain(text) => text.clone(),
-        // The form of the language's own texts: quotes, backslashes, control characters and those that turn the direction are escaped.
+        // Rust's debug format escapes quotes, backslashes, control characters and bidirectional overrides.
         FieldValue::Text(text) => format!("{text:?}"),
         FieldValue::Rows(rows) => {
             let rows: Vec<String> = rows.iter().map(|row| format!("{{{}}}", row.line())).collect();
@@ -119,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_is_harmless_and_json_keeps_the_order() {
+    fn line_is_escaped_and_json_preserves_order() {
         let inner = Fields::new().number("term", 2);
         let fields = Fields::new()
             .text("user", "ann")

@@ -1,6 +1,5 @@
-//! Looks at the data directory of a server from outside: [`dump`] shows the records of the log, [`verify`] checks all files.
-//! Nothing is ever written. If a server is running on the directory, its latest writes may look torn, and files that it removes
-//! are missing.
+//! Read-only inspection of a data directory: [`dump`] prints the log's records and [`verify`] checks all files. If a
+//! server is running on the directory, its latest writes may look torn and files it removes may be reported missing.
 
 pub mod dump;
 pub mod fields;
@@ -24,12 +23,12 @@ pub struct Offline<D> {
     pub identity: DirectoryIdentity,
 }
 
-/// Why a data directory can't be read.
+/// An error opening a data directory for inspection.
 #[derive(Debug)]
 pub enum Closed {
-    /// It is missing, or we may not read it: with its name.
+    /// The directory is missing or inaccessible. The message includes its path.
     Unreadable(String),
-    /// The identity is damaged, and without it no record can be checked: with file and offset.
+    /// The identity is corrupt, so no record can be verified. The message includes the file and offset.
     Damaged(String),
 }
 
@@ -58,18 +57,18 @@ impl From<DirError> for Closed {
 /// [`Closed`].
 pub fn open(path: &Path) -> Result<(Offline<ReadOnly>, bool), Closed> {
     let unreadable = |error: io::Error| Closed::Unreadable(format!("{}: {error}", path.display()));
-    // Also says that it isn't there, or that it is a file.
+    // This also detects a missing path or a regular file.
     std::fs::read_dir(path).map_err(unreadable)?;
     let disk = ReadOnly::new(path);
     let Some(identity) = look_at_identity(&disk, path)? else {
-        let text = format!("{}: this is no data directory of syncnetd: it has no identity and no log", path.display());
+        let text = format!("{}: not a syncnetd data directory: no identity file or log found", path.display());
         return Err(Closed::Unreadable(text));
     };
     Ok((Offline { disk, identity }, is_in_use(path)?))
 }
 
 impl<D: Disk> Offline<D> {
-    /// The segments of the log, ascending; none without a folder for them.
+    /// Lists the log's segments in ascending order. Returns none if the log directory does not exist.
     fn segments(&self) -> Result<Vec<Segment>, OpenError> {
         match dry_run::segments(&self.disk) {
             Err(OpenError::Io { error, file }) if error.kind() == io::ErrorKind::NotFound && !file.contains('/') => {

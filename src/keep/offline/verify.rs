@@ -1,7 +1,10 @@
-//! Checks whether a data directory is whole: every record, index file and checkpoint, and whether they fit together.
+//! Verifies a data directory: every record, index file and checkpoint, and their consistency with each other.
 //!
-//! Bad places are judged as recovery judges them: damage if they were synced once, a torn write if they stand behind the end of
-//! the log. A [dry run](crate::log::recovery::dry_run) of recovery says what a start would make of the log as a whole.
+//! Invalid ranges are classified as in recovery: as corruption if they were once synced, and as a torn write if they
+//! are past the end of the log. A [dry run](crate::log::recovery::dry_run) of recovery shows how startup would treat
+//! the log as a whole.
+//!
+//! The text of each finding is part of the JSON output, including texts that come from recovery and from file errors.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -23,16 +26,16 @@ use crate::log::segment::visit::{Visited, visit_records};
 use crate::log::segment::{FOLDER, Segment, file_name};
 use crate::types::{GroupId, LogIndex, Lsn, Term};
 
-/// How bad a finding is.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Weight {
-    /// Nothing is wrong.
+    /// Informational only.
     Note,
-    /// A write was cut short, which is what a crash does: a start cuts it off.
+    /// A write was interrupted by a crash. Startup truncates it.
     Torn,
-    /// It couldn't be looked at.
+    /// The data could not be inspected.
     Unreadable,
-    /// It isn't what was written.
+    /// The data is corrupt.
     Damage,
 }
 
@@ -47,28 +50,28 @@ impl Weight {
     }
 }
 
-/// Something that was found.
+/// A problem or note found during verification.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Finding {
-    /// How bad it is.
+    /// The severity.
     pub weight: Weight,
     /// The file, relative to the data directory.
     pub file: String,
-    /// Where in the file.
+    /// The byte offset in the file.
     pub offset: u64,
-    /// What it means.
+    /// A description.
     pub text: String,
 }
 
 impl Finding {
-    /// One line for people.
+    /// Formats the finding as a human-readable line.
     #[must_use]
     pub fn line(&self) -> String {
         let Finding { weight, file, offset, text } = self;
         format!("{}: {file} at offset {offset}: {text}", weight.name())
     }
 
-    /// For programs.
+    /// Returns the finding as fields for JSON output.
     #[must_use]
     pub fn fields(&self) -> Fields {
         Fields::new()
@@ -79,31 +82,31 @@ impl Finding {
     }
 }
 
-/// What was looked at, and what came of it.
+/// The overall result of a verification.
 #[derive(Clone, Debug)]
 pub struct Summary {
-    /// Whose directory it is.
+    /// The directory's identity.
     pub identity: DirectoryIdentity,
-    /// Segments of the log.
+    /// The number of log segments.
     pub segments: usize,
-    /// Good records in them.
+    /// The number of valid records.
     pub records: u64,
-    /// Entries among them, void ones too.
+    /// The number of entries among the records, including overwritten ones.
     pub entries: u64,
-    /// Index files that are good.
+    /// The number of valid index files.
     pub indexes: usize,
-    /// Checkpoints that are good, ascending: the last entry in each.
+    /// The last entry of each valid checkpoint, in ascending order.
     pub checkpoints: Vec<LogIndex>,
-    /// What a start would find; `None` if it would trust nothing of the log, or there is none.
+    /// What startup would find, or `None` if the log is untrusted or missing.
     pub log: Option<DryRun>,
-    /// How many findings are damage.
+    /// The number of corruption findings.
     pub damaged: u64,
-    /// How many say that something can't be looked at.
+    /// The number of findings about data that could not be inspected.
     pub unreadable: u64,
 }
 
 impl Summary {
-    /// The worst of what was found, in a word.
+    /// Returns a one-word verdict that reflects the worst finding.
     #[must_use]
     pub fn verdict(&self) -> &'static str {
         match (self.damaged, self.unreadable) {
@@ -113,7 +116,7 @@ impl Summary {
         }
     }
 
-    /// With what code a program ends that says so.
+    /// Returns the process exit code for this result.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
         match (self.damaged, self.unreadable) {
@@ -123,13 +126,13 @@ impl Summary {
         }
     }
 
-    /// For people: some lines, the verdict first.
+    /// Formats the summary as human-readable lines, starting with the verdict.
     #[must_use]
     pub fn text(&self) -> String {
         let DirectoryIdentity { server, boot, .. } = self.identity;
         let mut text = format!("{}: data directory of {server}, started {boot} times", self.verdict());
         if self.damaged + self.unreadable > 0 {
-            text += &format!(", {} places damaged, {} not to be read", self.damaged, self.unreadable);
+            text += &format!(", {} corrupt locations, {} unreadable", self.damaged, self.unreadable);
         }
         text += &format!(
             "\nlog: {} segments, {} records, {} entries, {} index files\n",
@@ -138,13 +141,13 @@ impl Summary {
         for (group, found) in self.log.iter().flat_map(|log| &log.groups) {
             let state = hard_state(Fields::new(), &found.state).line();
             text += &format!(
-                "group {group}: entries {} to {}, the last of term {}; {state}",
+                "group {group}: entries {} to {}, last term {}; {state}",
                 found.base.index.next(),
                 found.last.index,
                 found.last.term
             );
             if !found.holes.is_empty() {
-                text += &format!("; {} of them can't be read", found.holes.len());
+                text += &format!("; {} unreadable entries", found.holes.len());
             }
             text += "\n";
         }
@@ -156,7 +159,7 @@ impl Summary {
         text
     }
 
-    /// All of it.
+    /// Returns the summary as fields for JSON output.
     #[must_use]
     pub fn fields(&self) -> Fields {
         let groups = self.log.iter().flat_map(|log| &log.groups).map(|(group, found)| {
@@ -185,14 +188,14 @@ impl Summary {
     }
 }
 
-/// Bytes that hold no good record.
+/// A byte range that holds no valid record.
 #[derive(Clone, Debug)]
 struct RecordPlace {
     segment: Segment,
     offset: u64,
     bytes: u64,
     header: Option<Header>,
-    /// Without a header: which entries stood here, if entries stood before and after.
+    /// For a range without a valid header, the entries it must have held, if there are entries on both sides.
     hidden: Option<(LogIndex, LogIndex)>,
 }
 
@@ -202,7 +205,7 @@ impl RecordPlace {
     }
 }
 
-/// What was found while reading.
+/// The results accumulated while scanning.
 #[derive(Debug, Default)]
 struct Findings {
     findings: Vec<Finding>,
@@ -211,15 +214,15 @@ struct Findings {
     records: u64,
     entries: u64,
     places: Vec<RecordPlace>,
-    /// How many there are beyond those.
+    /// The number of invalid ranges that did not fit in `places`.
     more_places: u64,
     /// The highest position that any header says was synced.
     synced: Lsn,
-    /// Entries that were written in the place of ones that can't be read.
+    /// The entries that were repaired by a fill.
     filled: BTreeSet<LogIndex>,
-    /// Term and running check of the entries that checkpoints end with.
+    /// The term and running checksum of each checkpoint's last entry.
     marks: BTreeMap<LogIndex, (Term, u32)>,
-    /// The last entry that was seen.
+    /// The last entry seen.
     last: LogIndex,
 }
 
@@ -241,10 +244,10 @@ impl Findings {
         self.findings.iter().any(same)
     }
 
-    /// A file that the system doesn't give.
+    /// Records an I/O error for a file.
     fn refused(&mut self, file: &str, offset: u64, error: &io::Error) {
         let weight = match error.kind() {
-            // A server that runs removes what isn't needed any more; another look tells more.
+            // A running server removes files that it no longer needs, so a second run may succeed.
             io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied => Weight::Unreadable,
             _ => Weight::Damage,
         };
@@ -298,7 +301,7 @@ impl Findings {
         }
     }
 
-    /// An entry follows the last place: what stood there were those before it.
+    /// Records that the last invalid range held the entries before `index`.
     fn hidden_until(&mut self, index: LogIndex) {
         let last = self.last;
         if let Some(place) = self.places.last_mut()
@@ -324,7 +327,7 @@ impl Findings {
         self.places.push(RecordPlace { segment, offset, bytes, header, hidden: None });
     }
 
-    /// The entries that a place held, if that is known, were written again elsewhere.
+    /// Returns whether the entries of an invalid range are known and have all been filled.
     fn is_filled(&self, place: &RecordPlace) -> bool {
         let (from, to) = match (&place.header, place.hidden) {
             (Some(header), _) if header.kind == RecordKind::Entry => (header.index, header.index),
@@ -337,7 +340,8 @@ impl Findings {
 
 const NEWER: &str = "written by a later version of this program: look at it with that one";
 
-/// Looks at everything. The findings come in the order of the files, with those of the log as a whole behind its places.
+/// Verifies everything and passes each finding to `tell`. Findings come in file order, and those about the log as a
+/// whole follow those about its invalid ranges.
 pub fn verify<D: Disk>(offline: &Offline<D>, tell: &mut dyn FnMut(&Finding)) -> Summary {
     let mut found = Findings::default();
     let mut told = 0;
@@ -377,7 +381,7 @@ pub fn verify<D: Disk>(offline: &Offline<D>, tell: &mut dyn FnMut(&Finding)) -> 
     }
 }
 
-/// The checkpoints that are whole: each is read to its end, and what it holds has the digest that its head names.
+/// Returns the intact checkpoints. Each is read in full, and its state must match the digest in its header.
 fn verify_checkpoints<D: Disk>(offline: &Offline<D>, found: &mut Findings) -> Vec<CheckpointInfo> {
     let checkpoints = match Checkpoints::look(offline.disk.clone(), offline.identity.directory) {
         Ok(checkpoints) => checkpoints,
@@ -420,7 +424,7 @@ fn scan<D: Disk>(offline: &Offline<D>, segment: Segment, found: &mut Findings) {
     }
 }
 
-/// The log as a whole, and what its damaged places mean for it.
+/// Verifies the log as a whole and classifies its invalid ranges.
 fn verify_log<D: Disk>(
     offline: &Offline<D>,
     segments: &[Segment],
@@ -440,7 +444,7 @@ fn verify_log<D: Disk>(
     let examined = dry_run(disk, identity.directory, identity.log_end, newest.map(|info| info.id.at));
     let (begin, end) = match &examined {
         Ok(examined) => (examined.begin, examined.end),
-        // Nobody knows where it would end; what a good header calls synced was whole once.
+        // The end of the log is unknown, but anything that a valid header reports as synced was once complete.
         Err(_) => (Lsn(0), found.synced.max(identity.log_end)),
     };
     for place in std::mem::take(&mut found.places) {
@@ -475,7 +479,7 @@ fn verify_log<D: Disk>(
     }
 }
 
-/// What a place that holds no good record means. Without a weight it is told of in another way.
+/// Classifies an invalid range. Returns no severity if the range is reported elsewhere.
 fn meaning(found: &Findings, place: &RecordPlace, begin: Lsn, end: Lsn, walked: bool) -> (Option<Weight>, String) {
     let bytes = place.bytes;
     let what = match &place.header {
@@ -496,7 +500,7 @@ fn meaning(found: &Findings, place: &RecordPlace, begin: Lsn, end: Lsn, walked: 
         return (Some(Weight::Note), text);
     }
     if place.lsn() >= end {
-        // Of all that is behind the end the walk tells at once.
+        // The dry run reports everything past the end as a single finding.
         let text = format!("{what}; it may never have been whole");
         return ((!walked).then_some(Weight::Torn), text);
     }
@@ -506,7 +510,7 @@ fn meaning(found: &Findings, place: &RecordPlace, begin: Lsn, end: Lsn, walked: 
     (Some(Weight::Damage), what)
 }
 
-/// Whether the log and its newest checkpoint tell of the same.
+/// Checks that the log is consistent with its newest checkpoint.
 fn verify_mark(info: &CheckpointInfo, examined: &DryRun, found: &mut Findings) {
     let (file, index) = (checkpoint::file_name(info.id.at.index), info.id.at.index);
     if examined.behind {
@@ -529,7 +533,7 @@ fn verify_mark(info: &CheckpointInfo, examined: &DryRun, found: &mut Findings) {
     }
 }
 
-/// How many index files are good.
+/// Verifies the index files and returns how many are valid.
 fn verify_indexes<D: Disk>(offline: &Offline<D>, segments: &[Segment], found: &mut Findings) -> usize {
     let names = match offline.disk.list(FOLDER) {
         Ok(names) => names,

@@ -1,10 +1,10 @@
-//! What is damaged is found, said, set aside or made anew.
+//! Tests that corruption is detected and reported, and that corrupt files are quarantined or rebuilt.
 
 use super::*;
 use crate::types::Span;
 
 #[test]
-fn a_damaged_newest_checkpoint_is_set_aside_and_the_one_before_is_used() {
+fn startup_quarantines_corrupt_checkpoint_and_uses_the_previous_one() {
     let house = House::with_checkpoints(3);
     let marks = house.marks();
     let newest = file_name(LogIndex(marks[2]));
@@ -30,7 +30,7 @@ fn a_damaged_newest_checkpoint_is_set_aside_and_the_one_before_is_used() {
 }
 
 #[test]
-fn a_checkpoint_that_is_damaged_while_it_is_needed_is_set_aside_and_the_one_before_is_used() {
+fn build_quarantines_corrupt_checkpoint_and_uses_the_previous_one() {
     let mut house = House::with_checkpoints(3);
     let marks = house.marks();
     assert!(house.disk.flip_bit(&file_name(LogIndex(marks[2])), 150, 0));
@@ -42,7 +42,7 @@ fn a_checkpoint_that_is_damaged_while_it_is_needed_is_set_aside_and_the_one_befo
 }
 
 #[test]
-fn an_index_file_that_is_lost_or_damaged_is_made_anew_from_the_segment() {
+fn lost_or_corrupt_index_file_is_rebuilt_from_the_segment() {
     let mut house = House::with_checkpoints(4);
     let (history, live) = (house.history(), house.live.clone());
     let indexes = house.log_files(".idx");
@@ -62,7 +62,7 @@ fn an_index_file_that_is_lost_or_damaged_is_made_anew_from_the_segment() {
             let what = format!("{file} {damage:?}");
             let mut other = House::open(&disk, HERE);
             assert_eq!(other.live, live, "{what}");
-            // Read before: what is found to be lost is made anew; either way it is found in the end.
+            // A read may trigger the rebuild. Otherwise the scrub finds the problem.
             let _ = other.history_from(1);
             for _ in 0..indexes.len() + other.marks().len() + 3 {
                 other.work();
@@ -87,7 +87,7 @@ fn an_index_file_that_is_lost_or_damaged_is_made_anew_from_the_segment() {
 }
 
 #[test]
-fn a_start_reads_hardly_more_because_old_index_files_are_lost() {
+fn lost_old_index_files_do_not_lengthen_the_recovery_walk() {
     let house = House::with_checkpoints(6);
     let indexes = house.log_files(".idx");
     house.disk.kill();
@@ -114,7 +114,7 @@ fn segment(base: Lsn) -> crate::log::segment::Segment {
     crate::log::segment::Segment { base, size: SEGMENT }
 }
 
-/// What others send for these entries, of which `entries` has all from the first on.
+/// Returns the fills that peers would send for `lost`. `entries` is the whole log.
 fn fills(entries: &[Entry], lost: &[LogIndex]) -> Vec<Record> {
     let mut chains = vec![0];
     for e in entries {
@@ -128,13 +128,13 @@ fn fills(entries: &[Entry], lost: &[LogIndex]) -> Vec<Record> {
     lost.iter().map(fill).collect()
 }
 
-/// Lets the housekeeper look at everything once.
+/// Runs the worker long enough for a full scrub.
 fn look(house: &mut House) -> Vec<Kept> {
     (0..200).flat_map(|_| house.work()).collect()
 }
 
 #[test]
-fn a_flipped_bit_in_an_old_segment_is_found_and_its_entry_named() {
+fn scrub_reports_the_entry_hit_by_a_bit_flip() {
     for indexed in [false, true] {
         let mut house = House::new(HERE);
         house.fill_segments(3);
@@ -156,7 +156,7 @@ fn a_flipped_bit_in_an_old_segment_is_found_and_its_entry_named() {
         let said = look(&mut house);
         assert_eq!(said_damaged(&said), [index], "indexed: {indexed}, {said:?}");
         assert!(house.history_from(1).is_err());
-        // Another server has it: all is as before, and stays so.
+        // A fill from another server restores the history permanently.
         let entry = entries[index.0 as usize - 1].clone();
         let chain = chains[index.0 as usize - 1];
         house.append(vec![Record::Fill { group: ROOT, entry, chain }]);
@@ -171,7 +171,7 @@ fn a_flipped_bit_in_an_old_segment_is_found_and_its_entry_named() {
 }
 
 #[test]
-fn what_the_disk_cannot_read_any_more_ends_nobody_and_comes_back_from_others() {
+fn unreadable_page_is_not_fatal_and_is_repaired_by_peers() {
     for start in [false, true] {
         let mut house = House::new(HERE);
         house.fill_segments(3);
@@ -195,7 +195,7 @@ fn what_the_disk_cannot_read_any_more_ends_nobody_and_comes_back_from_others() {
 }
 
 #[test]
-fn a_flipped_bit_in_a_checkpoint_that_nobody_reads_is_found() {
+fn scrub_finds_bit_flip_in_unused_checkpoint() {
     let mut house = House::with_checkpoints(3);
     let marks = house.marks();
     assert!(house.disk.flip_bit(&file_name(LogIndex(marks[1])), 150, 5));
@@ -210,7 +210,7 @@ fn a_flipped_bit_in_a_checkpoint_that_nobody_reads_is_found() {
 }
 
 #[test]
-fn a_look_at_many_short_segments_takes_no_longer_than_it_may() {
+fn scrub_of_many_short_segments_finishes_within_its_period() {
     const PERIOD: Span = Span::from_ms(60_000);
     let mut house = House::new(HERE);
     house.fill_segments(20);
@@ -228,11 +228,11 @@ fn a_look_at_many_short_segments_takes_no_longer_than_it_may() {
             break;
         }
     }
-    // The look begins with the first step, and the segment is the last that it comes to.
-    assert!(rested > PERIOD.0 / 2 && rested <= PERIOD.0, "damage was found after {rested} of {}", PERIOD.0);
+    // The scrub starts with the first step and reaches this segment last.
+    assert!(rested > PERIOD.0 / 2 && rested <= PERIOD.0, "corruption was found after {rested} of {}", PERIOD.0);
 }
 
-/// An entry after `index` that will never be committed; `check` is the running check.
+/// Appends an entry after `index` that will never be committed. `check` is the running checksum.
 fn lone(house: &mut House, index: &mut LogIndex, check: &mut u32) {
     let (kind, payload) = (EntryKind::Command, Blob::new(&[b'x'; 3000]));
     *index = index.next();
@@ -241,7 +241,7 @@ fn lone(house: &mut House, index: &mut LogIndex, check: &mut u32) {
     house.append(vec![Record::Entry { group: ROOT, entry, chain: *check }]);
 }
 
-/// Entries that were never committed, up to the first of the next segment and `more` after it. Where that begins.
+/// Appends uncommitted entries up to the first of the next segment, plus `more`. Returns that segment's base.
 fn lonely(house: &mut House, more: u64) -> Lsn {
     let full = house.log.segment().end();
     let (mut index, mut check, mut left) = (house.live.applied(), house.chain, more + 1);
@@ -253,8 +253,8 @@ fn lonely(house: &mut House, more: u64) -> Lsn {
 }
 
 #[test]
-fn void_entries_never_come_back_with_an_index_file_that_is_made_anew() {
-    // What made them void was damaged, with the head of its segment or without, and has come back as fills.
+fn index_rebuild_never_restores_overwritten_entries() {
+    // The overwriting records are corrupted, with or without their segment's head record, and restored by fills.
     for more in [0, 3] {
         let mut house = House::with_checkpoints(2);
         let old = house.log.segment();
@@ -283,7 +283,7 @@ fn void_entries_never_come_back_with_an_index_file_that_is_made_anew() {
         let mut house = house.again();
         assert_eq!(house.history(), history);
 
-        // At a start, and while it runs; the fills are in a segment that is full.
+        // Test both at startup and at runtime, with the fills in a full segment.
         for start in [true, false] {
             house.fill_segments(1);
             house.make();
@@ -292,12 +292,12 @@ fn void_entries_never_come_back_with_an_index_file_that_is_made_anew() {
                 house = house.again();
             }
             let _ = house.history_from(1);
-            // What was filled says of what stands before it that it is void.
+            // The fills reveal that the entries before them were overwritten.
             for _ in 0..3 {
                 let mut lost = said_damaged(&look(&mut house));
                 lost.sort_unstable();
                 lost.dedup();
-                assert!(lost.is_empty() || !start, "a start finds the fills: {lost:?}");
+                assert!(lost.is_empty() || !start, "startup must find the fills: {lost:?}");
                 house.append(fills(&entries, &lost));
             }
             assert_eq!(house.history()[..history.len()], history, "{more} {start}");
@@ -307,7 +307,7 @@ fn void_entries_never_come_back_with_an_index_file_that_is_made_anew() {
 }
 
 #[test]
-fn a_void_entry_does_not_come_back_if_what_replaced_it_is_damaged() {
+fn overwritten_entry_is_not_restored_if_its_replacement_is_corrupt() {
     let mut house = House::with_checkpoints(2);
     let full = house.log.segment();
     let (mut index, mut check) = (house.live.applied(), house.chain);
@@ -327,13 +327,13 @@ fn a_void_entry_does_not_come_back_if_what_replaced_it_is_damaged() {
     house.append(fills(&entries, &lost));
     house.work();
     let made = crate::log::index::file::IndexFile::open(&house.disk, HERE, full);
-    assert!(made.is_ok(), "readers wait for it");
+    assert!(made.is_ok(), "the index file must be rebuilt for waiting readers");
     assert_eq!(house.history()[..history.len()], history);
     assert_eq!(house.all_entries()[..entries.len()], entries);
 }
 
 #[test]
-fn index_files_of_neighbours_are_made_anew_though_no_checkpoint_lies_between() {
+fn adjacent_index_files_are_rebuilt_without_a_checkpoint_between_them() {
     let mut house = House::with_checkpoints(2);
     let before = house.log.segment().base;
     house.fill_segments(4);
@@ -352,7 +352,7 @@ fn index_files_of_neighbours_are_made_anew_though_no_checkpoint_lies_between() {
 }
 
 #[test]
-fn a_disk_that_is_out_of_reach_for_a_moment_is_not_damaged() {
+fn transient_read_errors_are_not_corruption() {
     let mut house = House::with_checkpoints(3);
     let last = house.live.applied();
     house.fill_segments(1);
@@ -370,7 +370,7 @@ fn a_disk_that_is_out_of_reach_for_a_moment_is_not_damaged() {
 }
 
 #[test]
-fn several_index_files_that_cannot_be_made_let_the_housekeeper_rest() {
+fn worker_goes_idle_when_several_index_rebuilds_fail() {
     let mut house = House::with_checkpoints(6);
     for base in house.log_files(".idx").into_iter().take(3) {
         assert!(house.disk.lose_page(&segment(base).file(), 8192));
@@ -381,7 +381,7 @@ fn several_index_files_that_cannot_be_made_let_the_housekeeper_rest() {
 }
 
 #[test]
-fn a_damaged_checkpoint_on_a_full_disk_ends_nothing() {
+fn corrupt_checkpoint_on_a_full_disk_is_not_fatal() {
     let mut house = House::with_checkpoints(3);
     let file = file_name(LogIndex(house.marks()[1]));
     assert!(house.disk.flip_bit(&file, 200, 1));
@@ -395,8 +395,8 @@ fn a_damaged_checkpoint_on_a_full_disk_ends_nothing() {
 }
 
 #[test]
-fn an_index_file_that_cannot_be_made_holds_up_nothing() {
-    // The entries that its segment has lost are needed, or are in the oldest checkpoint.
+fn failed_index_rebuild_does_not_block_other_work() {
+    // The segment's lost entries are either still needed or covered by the oldest checkpoint.
     for needed in [true, false] {
         let mut house = House::new(HERE);
         for _ in 0..6 {

@@ -1,5 +1,5 @@
-//! What the housekeeper promises: what it makes is proved from the disk, what it removes nobody needs, what is damaged is found, said and made
-//! anew, and wherever it ends, what is there opens again.
+//! Tests for the maintenance worker: checkpoints are validated against the disk, only unneeded data is removed,
+//! corruption is reported and repaired, and the directory reopens after a crash at any point.
 
 mod damage;
 mod search;
@@ -36,7 +36,7 @@ const THERE: DirectoryId = DirectoryId(78);
 const SEGMENT: u64 = 16 * 1024;
 const TERM: Term = Term(1);
 
-/// A log with its housekeeper, and the live state of who uses them.
+/// A log, its maintenance worker and the live state.
 struct House {
     disk: SimDisk,
     directory: DirectoryId,
@@ -45,10 +45,10 @@ struct House {
     keeper: Keeper<SimDisk>,
     recovered: Recovered,
     notes: Vec<String>,
-    /// From which the log was applied.
+    /// The checkpoint index from which the log was applied at startup.
     begun: LogIndex,
     live: State,
-    /// The live state's digest after each entry that was applied here.
+    /// The live state's digest after each entry applied in this run.
     digests: BTreeMap<LogIndex, u64>,
     chain: u32,
     appends: u64,
@@ -64,7 +64,7 @@ fn try_open(disk: &SimDisk, directory: DirectoryId) -> Result<OpenedData<SimDisk
 }
 
 impl House {
-    /// An empty log that gets its first entries: members, and somebody who talks.
+    /// Creates a log with a membership entry and one open session.
     fn new(directory: DirectoryId) -> House {
         let mut house = House::open(&SimDisk::new(), directory);
         house.enter(EntryKind::Members, Blob::new(b"members"));
@@ -78,7 +78,7 @@ impl House {
         house
     }
 
-    /// With what an empty log, a segment's worth of messages at a time, comes to, and a checkpoint after each.
+    /// Creates a log with `count` segments of messages and a checkpoint after each.
     fn with_checkpoints(count: usize) -> House {
         let mut house = House::new(HERE);
         for _ in 0..count {
@@ -88,7 +88,7 @@ impl House {
         house
     }
 
-    /// Opens what is there, and applies the log as far as it goes.
+    /// Opens an existing directory and applies the whole log.
     fn open(disk: &SimDisk, directory: DirectoryId) -> House {
         let opened = try_open(disk, directory).unwrap();
         let mut house = House {
@@ -107,7 +107,7 @@ impl House {
         };
         while house.live.applied() < house.recovered.last.index {
             let entries = house.entries(house.live.applied().next());
-            assert!(!entries.is_empty(), "entry {} can't be read", house.live.applied().next());
+            assert!(!entries.is_empty(), "cannot read entry {}", house.live.applied().next());
             for entry in &entries {
                 house.apply(entry);
             }
@@ -115,13 +115,13 @@ impl House {
         house
     }
 
-    /// The process ends, and another begins.
+    /// Simulates a process crash and restart.
     fn again(self) -> House {
         self.disk.kill();
         House::open(&self.disk, self.directory)
     }
 
-    /// All entries from one on that are read at once.
+    /// Reads one batch of entries starting at `from`.
     fn entries(&mut self, from: LogIndex) -> Vec<Entry> {
         let to = LogIndex(u64::MAX - 1);
         let request = ReadRequest::Entries { token: 0, group: ROOT, from, to, bytes_max: 1 << 20 };
@@ -131,7 +131,7 @@ impl House {
         }
     }
 
-    /// All that there are.
+    /// Reads all entries.
     fn all_entries(&mut self) -> Vec<Entry> {
         let mut all = Vec::new();
         while all.len() < self.live.applied().0 as usize {
@@ -182,7 +182,7 @@ impl House {
         self.log.sync().unwrap();
     }
 
-    /// The next entry: appended, durable, applied.
+    /// Durably appends and applies the next entry.
     fn enter(&mut self, kind: EntryKind, payload: Blob) {
         let index = self.live.applied().next();
         self.chain = chain(self.chain, TERM, index, kind, &payload);
@@ -201,7 +201,7 @@ impl House {
         self.enter(EntryKind::Command, entry::payload(&stamp, &command::encode(command)));
     }
 
-    /// A message.
+    /// Posts a message.
     fn say(&mut self, text: &str) {
         let id = SessionId(2);
         let last = self.live.session(id).unwrap().last;
@@ -215,7 +215,7 @@ impl House {
         self.command(&Command::Act(Numbered { head, user, act: Act::Post { room: RoomId::LOBBY, text, dedup: None } }));
     }
 
-    /// Messages until so many segments more are full.
+    /// Posts messages until `count` more segments are full.
     fn fill_segments(&mut self, count: u64) {
         let target = self.log.segment().base.0 + count * SEGMENT;
         while self.log.segment().base.0 < target {
@@ -225,7 +225,7 @@ impl House {
         self.say("one more");
     }
 
-    /// Lets the housekeeper work until it rests. What it said.
+    /// Runs the worker until it is idle and returns its reports.
     fn work(&mut self) -> Vec<Kept> {
         let mut said = Vec::new();
         for _ in 0..10_000 {
@@ -235,7 +235,7 @@ impl House {
                 return said;
             }
         }
-        panic!("the housekeeper never rests");
+        panic!("the worker never went idle");
     }
 
     fn job(&mut self, job: KeepJob) -> Vec<Kept> {
@@ -243,7 +243,7 @@ impl House {
         self.work()
     }
 
-    /// A checkpoint at the last entry. What was said.
+    /// Requests a checkpoint at the last entry and returns the reports.
     fn try_make(&mut self) -> Vec<Kept> {
         let (index, digest) = (self.live.applied(), self.live.digest());
         self.job(KeepJob::Make { index, digest })
@@ -258,7 +258,7 @@ impl House {
         made.unwrap_or_else(|| panic!("{said:?}"))
     }
 
-    /// The whole history of the lobby from a position on.
+    /// Reads the lobby's history starting at a position.
     fn history_from(&mut self, first: u64) -> Result<Vec<FoundItem>, String> {
         let mut all: Vec<FoundItem> = Vec::new();
         let mut next = Position(first);
@@ -291,7 +291,7 @@ impl House {
         self.keeper.holdings().marks.iter().map(|mark| mark.index.0).collect()
     }
 
-    /// The state in a checkpoint's file.
+    /// Loads the state from a checkpoint file.
     fn stored(&self, id: &CheckpointId) -> State {
         let checkpoints = Checkpoints::open(self.disk.clone(), self.directory).unwrap();
         let info = checkpoints.list().iter().find(|info| info.id == *id).unwrap();
@@ -312,7 +312,7 @@ fn said_error(said: &[Kept], word: &str) -> bool {
 }
 
 #[test]
-fn a_checkpoint_is_made_from_the_disk_and_is_the_live_state() {
+fn checkpoint_built_from_disk_equals_live_state() {
     let mut house = House::new(HERE);
     for round in 0..3 {
         house.fill_segments(round);
@@ -322,12 +322,12 @@ fn a_checkpoint_is_made_from_the_disk_and_is_the_live_state() {
         assert_eq!(house.stored(&id), house.live);
     }
     let house = house.again();
-    // Nothing was left to apply, and the state is that of the last checkpoint.
+    // The last checkpoint covers the whole log, so there was nothing to apply.
     assert_eq!(house.begun, house.recovered.last.index);
 }
 
 #[test]
-fn a_checkpoint_before_the_last_entry_is_the_state_as_it_was_there() {
+fn checkpoint_at_earlier_entry_has_the_state_at_that_entry() {
     let mut house = House::new(HERE);
     house.fill_segments(2);
     let (index, digest) = house.digests.iter().nth(20).map(|(&index, &digest)| (index, digest)).unwrap();
@@ -337,7 +337,7 @@ fn a_checkpoint_before_the_last_entry_is_the_state_as_it_was_there() {
 }
 
 #[test]
-fn a_live_state_that_differs_from_the_disk_is_said_and_no_checkpoint_stays() {
+fn digest_mismatch_is_reported_and_leaves_no_checkpoint() {
     let mut house = House::new(HERE);
     house.fill_segments(1);
     let (index, made) = (house.live.applied(), house.live.digest());
@@ -346,13 +346,13 @@ fn a_live_state_that_differs_from_the_disk_is_said_and_no_checkpoint_stays() {
     assert!(said.contains(&Kept::Differs { index, live, made }), "{said:?}");
     assert!(house.marks().is_empty());
     assert!(house.disk.list("checkpoint").unwrap().is_empty());
-    // The next that is right is made.
+    // The next checkpoint with a matching digest succeeds.
     house.make();
     assert_eq!(house.marks(), [index.0]);
 }
 
 #[test]
-fn what_cannot_be_made_is_said() {
+fn failed_build_is_reported() {
     let mut house = House::new(HERE);
     let index = LogIndex(house.live.applied().0 + 5);
     let said = house.job(KeepJob::Make { index, digest: 1 });
@@ -360,7 +360,7 @@ fn what_cannot_be_made_is_said() {
 }
 
 #[test]
-fn full_segments_get_index_files_and_history_stays_the_same() {
+fn indexing_full_segments_preserves_history() {
     let mut house = House::new(HERE);
     house.fill_segments(3);
     let before = house.history();
@@ -369,7 +369,7 @@ fn full_segments_get_index_files_and_history_stays_the_same() {
     let full: Vec<Lsn> = house.log_files(".seg").into_iter().filter(|&base| base < house.log.segment().base).collect();
     assert_eq!(house.log_files(".idx"), full);
     assert_eq!(house.history(), before);
-    // Memory forgets what the files know: only they can say it now.
+    // After a restart, the indexed history can only come from the index files.
     let mut house = house.again();
     assert_eq!(house.history(), before);
     house.fill_segments(2);
@@ -381,12 +381,12 @@ fn full_segments_get_index_files_and_history_stays_the_same() {
 }
 
 #[test]
-fn trim_removes_what_is_before_the_base_and_nothing_behind_it() {
+fn trim_removes_only_data_before_the_base() {
     let mut house = House::with_checkpoints(5);
     let marks = house.marks();
     assert_eq!(marks.len(), 5);
     let (segments, history) = (house.log_files(".seg"), house.history());
-    // Of those at or before it two stay.
+    // Two checkpoints at or before the trim index must remain.
     house.job(KeepJob::Trim { index: LogIndex(marks[1] - 1) });
     assert_eq!((house.marks(), house.log_files(".seg")), (marks.clone(), segments.clone()));
     let index = LogIndex(marks[3] - 1);
@@ -399,10 +399,10 @@ fn trim_removes_what_is_before_the_base_and_nothing_behind_it() {
     assert_eq!(house.log_files(".idx")[0], house.log_files(".seg")[0]);
     let entries = house.entries(base.next());
     assert_eq!(entries.first().map(|entry| entry.index), Some(base.next()));
-    // A checkpoint at the very place will do.
+    // A checkpoint exactly at the trim index counts.
     house.job(KeepJob::Trim { index: LogIndex(marks[3]) });
     assert_eq!(house.marks(), marks[2..]);
-    // No checkpoint is so old: whoever got the first one would lack the entries before it, so that nothing goes.
+    // No checkpoint is that old, so nothing is removed.
     let left = house.log_files(".seg");
     house.job(KeepJob::Trim { index: LogIndex(marks[1]) });
     assert_eq!((house.marks(), house.log_files(".seg")), (marks[2..].to_vec(), left));
@@ -413,16 +413,16 @@ fn trim_removes_what_is_before_the_base_and_nothing_behind_it() {
     let mut house = house.again();
     assert_eq!(house.live, live);
     assert_eq!(house.history(), kept);
-    // And it goes on.
+    // The log keeps working afterwards.
     house.fill_segments(1);
     house.make();
 }
 
 #[test]
-fn the_log_never_begins_where_its_last_entry_before_is_void() {
+fn log_never_starts_after_an_overwritten_entry() {
     let mut house = House::with_checkpoints(1);
     house.fill_segments(1);
-    // A segment ends with an entry that its leader never committed, and the next leader's takes its place in the next segment.
+    // A segment ends with an uncommitted entry, which the next leader overwrites in the next segment.
     let full = house.log.segment().base;
     let (before, chain_before) = (house.live.applied(), house.chain);
     let mut index = before;
@@ -443,13 +443,13 @@ fn the_log_never_begins_where_its_last_entry_before_is_void() {
     house.make();
     house.job(KeepJob::Trim { index });
     assert_eq!(house.marks()[0], base.0);
-    assert_eq!(house.log_files(".seg")[0], full, "nothing before is needed, and this can be where the log begins");
+    assert_eq!(house.log_files(".seg")[0], full, "earlier segments are not needed, and the log can start here");
     let (live, history) = (house.live.clone(), house.history());
     let mut house = house.again();
     assert_eq!(house.live, live);
     assert_eq!(house.history(), history);
 
-    // Once more is removed, and the process ends when half is done.
+    // Simulate a crash halfway through a later removal.
     for base in house.log_files(".seg").into_iter().filter(|&base| base < void) {
         house.disk.remove(&crate::log::index::file::file_name(base)).unwrap();
         house.disk.remove(&crate::log::segment::file_name(base)).unwrap();
@@ -460,23 +460,23 @@ fn the_log_never_begins_where_its_last_entry_before_is_void() {
         }
         house = house.again();
         assert_eq!(house.live, live);
-        assert!(house.keeper.holdings().first > base, "the segment that is no beginning is left out");
+        assert!(house.keeper.holdings().first > base, "the segment that cannot start the log must be skipped");
     }
     house.work();
-    assert!(house.log_files(".seg")[0] > void, "and removed");
+    assert!(house.log_files(".seg")[0] > void, "the skipped segment must be removed");
 }
 
 #[test]
-fn a_segment_before_the_oldest_checkpoint_goes_though_its_index_file_is_lost() {
+fn old_segment_is_removed_even_if_its_index_file_is_lost() {
     let mut house = House::with_checkpoints(5);
     let marks = house.marks();
-    // Nobody needs what is before the third checkpoint, but the segments are still there when the process ends.
+    // Everything before the third checkpoint is unneeded, but the process dies before removing the segments.
     for &older in &marks[..2] {
         house.disk.remove(&file_name(LogIndex(older))).unwrap();
     }
     let oldest = house.log_files(".idx")[0];
     house.disk.remove(&crate::log::index::file::file_name(oldest)).unwrap();
-    // As it is when the log begins behind the first entry: there is no other way to make the index files of these segments.
+    // As in any trimmed log, the index files of these segments can no longer be rebuilt.
     house = house.again();
     let base = LogIndex(marks[2]);
     house.job(KeepJob::Trim { index: LogIndex(marks[3]) });
@@ -490,7 +490,7 @@ fn a_segment_before_the_oldest_checkpoint_goes_though_its_index_file_is_lost() {
 }
 
 #[test]
-fn any_one_checkpoint_may_be_lost_though_the_log_begins_late() {
+fn trimmed_log_survives_losing_any_one_checkpoint() {
     for lost in 0..2 {
         let mut house = House::with_checkpoints(3);
         let marks = house.marks();
@@ -498,7 +498,7 @@ fn any_one_checkpoint_may_be_lost_though_the_log_begins_late() {
         assert_eq!(house.marks(), marks[1..]);
         let history = house.history();
         assert!(house.disk.flip_bit(&file_name(LogIndex(marks[1 + lost])), 200, 1));
-        // While it runs, and at a start.
+        // Test both at runtime and at startup.
         house.fill_segments(1);
         house.make();
         house.say("more");
@@ -510,7 +510,7 @@ fn any_one_checkpoint_may_be_lost_though_the_log_begins_late() {
 }
 
 #[test]
-fn some_checkpoints_are_kept_evenly_and_never_without_the_oldest() {
+fn thinning_keeps_the_oldest_and_newest_checkpoints() {
     let mut house = House::new(HERE);
     house.make();
     let oldest = house.marks()[0];

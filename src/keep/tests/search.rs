@@ -1,4 +1,4 @@
-//! What was said is found by its words, whatever files there are to help.
+//! Tests that search finds messages with and without search indexes.
 
 use std::sync::Arc;
 
@@ -9,20 +9,22 @@ use crate::talk::Search;
 use crate::wire::search::Sought;
 
 impl House {
-    /// Lets the housekeeper make the word files, between which it rests.
+    /// Runs the worker long enough to build the search indexes, since it pauses between steps.
     fn list(&mut self) {
         (0..100).for_each(|_| drop(self.work()));
     }
 
-    /// The entries with a message that has these words, as the reader finds them.
+    /// Returns the indexes of the entries whose messages contain these words.
     fn found(&mut self, words: &[&str], before: Option<Lamport>) -> Vec<u64> {
         let words = words.iter().map(|word| (*word).to_string()).collect();
         let sought = Arc::new(Sought::new(&Search { words, ..Search::default() }, None, before));
         let (mut all, mut next) = (Vec::new(), Some(self.live.applied().next()));
         while let Some(end) = next {
             let request = ReadRequest::Search { token: 0, sought: Arc::clone(&sought), end };
-            let ReadAnswer::Found { found, next: more, .. } = self.reader.read(&request).unwrap() else { panic!("no") };
-            assert!(more.is_none_or(|more| more < end), "it doesn't go on");
+            let ReadAnswer::Found { found, next: more, .. } = self.reader.read(&request).unwrap() else {
+                panic!("expected search results")
+            };
+            assert!(more.is_none_or(|more| more < end), "the search made no progress");
             all.extend(found.iter().map(|(_, item)| (item.entry.index.0, item.seq)));
             next = more;
         }
@@ -34,7 +36,7 @@ impl House {
 }
 
 #[test]
-fn every_message_is_found_with_and_without_word_files() {
+fn finds_every_message_with_and_without_search_indexes() {
     let mut house = House::new(HERE);
     house.say("the Disk is full");
     house.fill_segments(3);
@@ -61,13 +63,13 @@ fn every_message_is_found_with_and_without_word_files() {
         assert_eq!(all.len() + 4, house.history().len(), "{all:?}");
     };
     check(&mut house);
-    // Damaged, one isn't believed, and goes; others are missing.
+    // A corrupt search index is ignored and removed, and another one is missing.
     let file = house.disk.open(&words_of(full[0])).unwrap();
     file.write_at(&[1; 9], 4096 + 200).unwrap();
     house.disk.remove(&words_of(full[1])).unwrap();
     check(&mut house);
     assert_eq!(house.log_files(".wrd"), full[2..]);
-    // All are made anew, also after the next start. So is one of an older version.
+    // After a restart, all are rebuilt, including one with an older format version.
     house.disk.open(&words_of(full[2])).unwrap().write_at(&[1], 8).unwrap();
     let mut house = house.again();
     house.list();

@@ -1,8 +1,8 @@
-//! Checkpoints on their way between servers, and ends in the middle of it.
+//! Tests for checkpoint transfer between servers, including crashes during a transfer.
 
 use super::*;
 
-/// Hands a checkpoint of one over to another, in pieces of so many bytes. What the other said last.
+/// Transfers a checkpoint in chunks of `piece_bytes` and returns the receiver's last report.
 fn hand_over(from: &mut House, to: &mut House, piece_bytes: usize, wanted: Option<CheckpointId>) -> Kept {
     let (mut id, mut offset) = (wanted, 0);
     for token in 0..10_000 {
@@ -11,32 +11,32 @@ fn hand_over(from: &mut House, to: &mut House, piece_bytes: usize, wanted: Optio
             Kept::Piece { token: of, piece } if of == token => Some(piece),
             _ => None,
         });
-        let (of, at, bytes) = piece.flatten().expect("a piece");
+        let (of, at, bytes) = piece.flatten().expect("expected a chunk");
         assert!(id.is_none_or(|id| id == of) && at == offset);
         id = Some(of);
         let bytes = Blob::new(&bytes[..bytes.len().min(piece_bytes)]);
         let said = to.job(KeepJob::Store { id: of, offset, bytes });
         let last = said.into_iter().find(|kept| matches!(kept, Kept::Stored { .. } | Kept::Installed { .. }));
-        match last.expect("an answer") {
+        match last.expect("expected a response") {
             Kept::Stored { id, next } if id == of && next > offset => offset = next,
             other => return other,
         }
     }
-    panic!("it has no end");
+    panic!("the transfer did not finish");
 }
 
 #[test]
-fn a_checkpoint_that_is_handed_over_in_pieces_is_the_same_state_elsewhere() {
+fn chunked_transfer_reproduces_the_state() {
     let mut from = House::with_checkpoints(3);
     let mut to = House::new(THERE);
-    // The oldest, if none is named.
+    // Without an id, the oldest checkpoint is sent.
     let oldest = from.marks()[0];
     let Kept::Installed { id, members, state } = hand_over(&mut from, &mut to, 100, None) else {
-        panic!("it isn't there");
+        panic!("the checkpoint was not installed");
     };
     assert_eq!((id.at.index.0, &*members.payload), (oldest, &b"members"[..]));
     assert_eq!((state.digest(), *state), (from.digests[&id.at.index], from.stored(&id)));
-    // The log begins behind it.
+    // Restart the log after the checkpoint.
     to.append(vec![Record::Base { group: ROOT, at: id.at, chain: id.chain, members }]);
     to.job(KeepJob::Begun { index: id.at.index, taken: true });
     assert_eq!(to.marks(), [oldest]);
@@ -54,20 +54,20 @@ fn a_checkpoint_that_is_handed_over_in_pieces_is_the_same_state_elsewhere() {
     assert_eq!((to.live.clone(), to.recovered.base), (from.live.clone(), id.at));
     let held: Vec<_> = from.history().into_iter().filter(|item| item.entry.index > id.at.index).collect();
     assert_eq!(to.history(), held);
-    // And what was made elsewhere is the same, byte for byte.
+    // The installed checkpoint can be sent on unchanged.
     let Kept::Installed { state, .. } = hand_over(&mut to, &mut House::new(HERE), usize::MAX, None) else {
-        panic!("it isn't there");
+        panic!("the checkpoint was not installed");
     };
     assert_eq!(state.digest(), id.digest);
 }
 
 #[test]
-fn a_checkpoint_that_was_being_made_when_another_came_is_not_handed_out() {
+fn installing_a_checkpoint_cancels_an_older_build() {
     let mut from = House::with_checkpoints(3);
     let mut to = House::new(THERE);
     to.fill_segments(1);
     let Kept::Installed { id, members, .. } = hand_over(&mut from, &mut to, usize::MAX, None) else {
-        panic!("it isn't there");
+        panic!("the checkpoint was not installed");
     };
     let (index, digest) = (LogIndex(id.at.index.0 - 1), to.digests[&LogIndex(id.at.index.0 - 1)]);
     to.keeper.take(KeepJob::Make { index, digest });
@@ -82,7 +82,7 @@ fn a_checkpoint_that_was_being_made_when_another_came_is_not_handed_out() {
 }
 
 #[test]
-fn a_piece_that_came_garbled_is_asked_for_again_and_nothing_is_installed() {
+fn corrupt_chunk_restarts_the_transfer_and_installs_nothing() {
     let mut from = House::with_checkpoints(1);
     let mut to = House::new(THERE);
     let id = from.make();
@@ -102,7 +102,7 @@ fn a_piece_that_came_garbled_is_asked_for_again_and_nothing_is_installed() {
 }
 
 #[test]
-fn no_piece_is_handed_out_of_a_checkpoint_that_is_not_there_or_damaged() {
+fn missing_or_corrupt_checkpoint_is_not_served() {
     let mut house = House::with_checkpoints(2);
     let id = house.make();
     let other = CheckpointId { digest: id.digest ^ 1, ..id };
@@ -115,7 +115,7 @@ fn no_piece_is_handed_out_of_a_checkpoint_that_is_not_there_or_damaged() {
 }
 
 #[test]
-fn an_end_anywhere_while_a_checkpoint_is_taken_over_leaves_the_old_log_or_the_new_beginning() {
+fn crash_during_install_leaves_the_old_log_or_the_new_one() {
     let mut from = House::with_checkpoints(2);
     let id = from.make();
     let said = from.job(KeepJob::Read { token: 1, id: Some(id), offset: 0 });
@@ -124,7 +124,7 @@ fn an_end_anywhere_while_a_checkpoint_is_taken_over_leaves_the_old_log_or_the_ne
         _ => None,
     });
     let bytes = piece.unwrap();
-    assert_eq!(bytes.len() as u64, id.bytes, "one piece is enough here");
+    assert_eq!(bytes.len() as u64, id.bytes, "the checkpoint must fit in one chunk");
     let mut to = House::new(THERE);
     to.say("what the old log has");
     to.make();
@@ -154,7 +154,7 @@ fn an_end_anywhere_while_a_checkpoint_is_taken_over_leaves_the_old_log_or_the_ne
                 assert_eq!((after.recovered.base, &after.live), (LogPosition::default(), &old), "{changes}");
                 olds += 1;
             }
-            // Both can go on, and open once more.
+            // In both cases, the log accepts writes and reopens.
             let mut after = after;
             after.say("more");
             let live = after.live.clone();
@@ -165,7 +165,7 @@ fn an_end_anywhere_while_a_checkpoint_is_taken_over_leaves_the_old_log_or_the_ne
     assert!(olds > 5 && news > 5, "{olds} {news}");
 }
 
-/// Stores a checkpoint and begins the log behind it, as far as the disk lets it. Whether it came to the end.
+/// Installs a checkpoint and restarts the log after it, until the disk fails. Returns whether it completed.
 fn take_over(house: &mut House, id: CheckpointId, bytes: &Blob) -> bool {
     house.keeper.take(KeepJob::Store { id, offset: 0, bytes: bytes.clone() });
     let mut members = None;

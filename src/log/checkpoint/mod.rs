@@ -1,21 +1,22 @@
-//! The checkpoint files of one server, `checkpoint/<index of the last entry in it>.ckpt`. A file holds the portable form of a
-//! state, which has the same bytes on every server, and behind it the pending items: room items from segments that had no index
-//! file yet. Both are stored in blocks whose checks are seeded with the directory's id. This room doesn't know the contents of
-//! the portable form.
+//! A server's checkpoint files, `checkpoint/<index of the last included entry>.ckpt`.
+//!
+//! A file holds a snapshot of the state, which is byte-identical on every server, followed by the pending events: room
+//! events from segments that had no index file yet. Both are stored in blocks whose checksums are seeded with the
+//! directory id. This module treats the snapshot as opaque bytes.
 //!
 //! ```text
-//! head, 128 bytes:
-//!  0 8 bytes "SYNCCKP\n"    24 u64 index of the last entry       48 u64 bytes of the portable form
+//! header, 128 bytes:
+//!  0 8 bytes "SYNCCKP\n"    24 u64 index of the last entry       48 u64 snapshot length
 //!  8 u32 version: 2         32 u32 chain                         56 u64 log age in ms
-//! 12 u32 check              36 u32 CRC-32C of the portable form  64 u64 bytes of the pending items
-//! 16 u64 term of the entry  40 u64 digest of the state           72 u64 pending items
-//! 80 u64 last entry whose items an index file knew: those of later ones are pending
-//! 88 u32 1 if it came from another server and the log begins behind it; then zeros
-//! then blocks: u32 check, u32 length, bytes: 64 KiB of the portable form each (the last has what is left), then of the pending items
+//! 12 u32 checksum           36 u32 CRC-32C of the snapshot       64 u64 length of the pending events
+//! 16 u64 term of the entry  40 u64 digest of the state           72 u64 number of pending events
+//! 80 u64 last entry covered by an index file; events of later entries are pending
+//! 88 u32 1 if received from another server and the log starts after it; then zeros
+//! then blocks: u32 checksum, u32 length, up to 64 KiB of data; first the snapshot, then the pending events
 //! ```
 //!
-//! A pending item is six numbers in 7 bits a byte, low bits first: room, position, message number or 0, group, entry, command in
-//! the entry. A file gets its name when all of it is durable.
+//! A pending event is six LEB128 varints: room, position, message number (or 0), group, entry index, and command number
+//! within the entry. A file gets its final name only once it is fully durable.
 
 mod partial;
 mod writer;
@@ -34,28 +35,29 @@ use crate::cluster::message::{CheckpointId, LogPosition};
 use crate::limits::{CHECKPOINT_BLOCK_BYTES, CHECKPOINT_PIECE_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::types::{DirectoryId, GroupId, LogIndex, Part, Position, RoomId, Seq, Term};
 
-/// The folder of the checkpoints in the data directory.
+/// The checkpoint subdirectory of the data directory.
 pub const FOLDER: &str = "checkpoint";
-/// The version of the format that this program writes and reads.
+/// The current file format version.
 pub const VERSION: u32 = 2;
-/// Files of version 1 are readable. Each of their pending items comes from the first command of its entry.
+/// Version 1 is still readable. All its pending events come from the first command of their entry.
 const ONE_COMMAND: u32 = 1;
 
 const MAGIC: &[u8; 8] = b"SYNCCKP\n";
 const SUFFIX: &str = ".ckpt";
 const HEAD: usize = 128;
-/// Bytes of a block before what it holds.
+/// Size of a block header in bytes.
 const BLOCK_HEAD: usize = 8;
 const BLOCK: u64 = CHECKPOINT_BLOCK_BYTES as u64;
 
-/// A complete checkpoint.
+/// Metadata of a complete checkpoint.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct CheckpointInfo {
     pub id: CheckpointId,
-    /// The log's age at its last entry, in milliseconds.
+    /// The log age at the checkpoint's last entry, in milliseconds.
     pub age_ms: u64,
-    /// The last entry whose items an index file held. Items from later entries are pending.
+    /// The last entry covered by an index file. Events from later entries are pending.
     pub indexed: LogIndex,
+    /// Whether the checkpoint was received from another server and the log restarts after it.
     pub begins: bool,
 }
 
@@ -66,17 +68,17 @@ pub struct Checkpoints<D> {
     directory: DirectoryId,
     list: Vec<CheckpointInfo>,
     bad: Vec<(String, u64, String)>,
-    /// A file that a later version of this program wrote.
+    /// A file written by a newer version of this program, if any.
     newer: Option<String>,
 }
 
-/// The file of the checkpoint whose last entry is `index`, relative to the data directory.
+/// Returns the path, relative to the data directory, of the checkpoint whose last entry is `index`.
 #[must_use]
 pub fn file_name(index: LogIndex) -> String {
     format!("{FOLDER}/{:020}{SUFFIX}", index.0)
 }
 
-/// The last entry of the checkpoint in the file of that name (without folder); `None` if it is no checkpoint's.
+/// Parses the last entry index from a bare file name. Returns `None` if it is not a checkpoint file name.
 #[must_use]
 pub fn index_of(name: &str) -> Option<LogIndex> {
     let digits = name.strip_suffix(SUFFIX)?;
@@ -154,7 +156,7 @@ impl CheckpointHead {
         if head.info.id.at.index != index {
             return bad(24, "it belongs to another entry");
         }
-        // Each number of an item takes at least a byte.
+        // Each field of an event takes at least one byte.
         let numbers = if version == ONE_COMMAND { 5 } else { 6 };
         if head.pending > head.pending_bytes / numbers || head.size() != Some(size) {
             return bad(size, "the file has another length than its head says");
@@ -174,11 +176,11 @@ impl CheckpointHead {
 }
 
 impl<D: Disk> Checkpoints<D> {
-    /// Lists the checkpoints, and makes the folder if there is none. Removes unfinished files, except pieces that were coming
+    /// Lists the checkpoints, creating the directory if needed. Removes unfinished files, except for a partial download
     /// from another server.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn open(disk: D, directory: DirectoryId) -> io::Result<Checkpoints<D>> {
         disk.create_folder(FOLDER)?;
         for name in disk.list(FOLDER)?.iter().filter(|name| name.ends_with(".tmp")) {
@@ -187,10 +189,10 @@ impl<D: Disk> Checkpoints<D> {
         Checkpoints::look(disk, directory)
     }
 
-    /// Lists the checkpoints and changes nothing.
+    /// Lists the checkpoints without modifying the disk.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn look(disk: D, directory: DirectoryId) -> io::Result<Checkpoints<D>> {
         let mut checkpoints = Checkpoints { disk, directory, list: Vec::new(), bad: Vec::new(), newer: None };
         let names = match checkpoints.disk.list(FOLDER) {
@@ -213,36 +215,36 @@ impl<D: Disk> Checkpoints<D> {
         Ok(checkpoints)
     }
 
-    /// The checkpoints whose heads are good, ascending.
+    /// Returns the checkpoints with valid headers, in ascending order.
     #[must_use]
     pub fn list(&self) -> &[CheckpointInfo] {
         &self.list
     }
 
-    /// Files whose heads are bad: file, offset, what is wrong.
+    /// Returns the files with invalid headers as (file, offset, description).
     #[must_use]
     pub fn bad(&self) -> &[(String, u64, String)] {
         &self.bad
     }
 
-    /// One of the bad files that a later version of this program wrote.
+    /// Returns one of the invalid files that a newer version of this program wrote, if any.
     #[must_use]
     pub fn newer(&self) -> Option<&str> {
         self.newer.as_deref()
     }
 
-    /// Begins a checkpoint. It exists once [`Checkpoints::finish`] has returned.
+    /// Starts writing a checkpoint. It exists only after [`Checkpoints::finish`] returns.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn create(&self, index: LogIndex) -> io::Result<CheckpointWriter<D>> {
         CheckpointWriter::new(&self.disk, self.directory, index)
     }
 
-    /// Completes a checkpoint with its pending items. It is durable when this returns.
+    /// Appends the pending events and completes the checkpoint. It is durable when this returns.
     ///
     /// # Errors
-    /// What the disk says. The checkpoint then doesn't exist.
+    /// Returns any disk error. The checkpoint is not created in that case.
     pub fn finish(
         &mut self,
         writer: CheckpointWriter<D>,
@@ -258,7 +260,8 @@ impl<D: Disk> Checkpoints<D> {
         Ok(info.id)
     }
 
-    /// A piece of the portable form, checked: from `offset` on, at most `bytes_max` and 1 MiB; empty behind the end.
+    /// Reads and verifies a chunk of the snapshot starting at `offset`, limited to `bytes_max` and to 1 MiB. The chunk
+    /// is empty past the end.
     ///
     /// # Errors
     /// [`FileError`]; `NotFound` if there is no such checkpoint.
@@ -276,8 +279,8 @@ impl<D: Disk> Checkpoints<D> {
         Ok(piece)
     }
 
-    /// Reads the portable form from its beginning, a block at a time. Each block is checked, and the last one comes only if the
-    /// check over the whole is right.
+    /// Streams the snapshot block by block. Each block is verified, and the last one is yielded only if the checksum of
+    /// the whole snapshot matches.
     ///
     /// # Errors
     /// [`FileError`].
@@ -285,7 +288,7 @@ impl<D: Disk> Checkpoints<D> {
         Ok(CheckpointStream { source: StreamSource::Blocks(self.contents(id)?), id: *id, next: 0, check: 0 })
     }
 
-    /// The pending items.
+    /// Reads the pending events.
     ///
     /// # Errors
     /// [`FileError`].
@@ -308,7 +311,7 @@ impl<D: Disk> Checkpoints<D> {
         Ok(items)
     }
 
-    /// Reads and checks a whole checkpoint.
+    /// Reads and verifies a whole checkpoint.
     ///
     /// # Errors
     /// [`FileError`]: the first error found.
@@ -319,10 +322,10 @@ impl<D: Disk> Checkpoints<D> {
         self.pending(id).map(|_| ())
     }
 
-    /// Removes a checkpoint durably. It may be missing.
+    /// Durably removes a checkpoint. A missing file is not an error.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn remove(&mut self, index: LogIndex) -> io::Result<()> {
         self.list.retain(|info| info.id.at.index != index);
         match self.disk.remove(&file_name(index)) {
@@ -332,10 +335,10 @@ impl<D: Disk> Checkpoints<D> {
         self.disk.sync_dir(FOLDER)
     }
 
-    /// Moves a file (relative to the data directory) to the quarantine. Returns its new name.
+    /// Quarantines a file (relative to the data directory) and returns its new path.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn set_aside(&mut self, file: &str) -> io::Result<String> {
         let place = checked_file::set_aside(&self.disk, file)?;
         self.list.retain(|info| file_name(info.id.at.index) != file);
@@ -357,7 +360,7 @@ impl<D: Disk> Checkpoints<D> {
         let (file, head) = self.open_file(id.at.index)?;
         let name = file_name(id.at.index);
         if head.info.id != *id {
-            let error = io::Error::new(io::ErrorKind::NotFound, "another checkpoint is at this entry");
+            let error = io::Error::new(io::ErrorKind::NotFound, "a different checkpoint exists at this index");
             return Err(FileError::Io { file: name, error });
         }
         Ok(Contents { file, name, directory: self.directory, head })
@@ -374,7 +377,7 @@ struct Contents<F> {
 }
 
 impl<F: DiskFile> Contents<F> {
-    /// Where a block begins and how much it holds.
+    /// Returns a block's file offset and data length.
     fn place(&self, number: u64) -> (u64, u64) {
         let (bytes, whole) = (self.head.info.id.bytes, BLOCK + BLOCK_HEAD as u64);
         let first_pending = CheckpointHead::blocks(bytes);
@@ -400,7 +403,7 @@ impl<F: DiskFile> Contents<F> {
     }
 }
 
-/// The portable form of a checkpoint, a block at a time.
+/// An iterator over the blocks of a checkpoint's snapshot.
 #[derive(Debug)]
 pub struct CheckpointStream<F> {
     source: StreamSource<F>,
@@ -412,7 +415,7 @@ pub struct CheckpointStream<F> {
 #[derive(Debug)]
 enum StreamSource<F> {
     Blocks(Contents<F>),
-    /// The portable bytes without blocks, as they came from another server.
+    /// The raw snapshot without block framing, as received from another server.
     Bare(F, String),
 }
 
@@ -454,7 +457,7 @@ impl<F: DiskFile> Iterator for CheckpointStream<F> {
     }
 }
 
-/// Takes the next pending item from the front of `bytes`.
+/// Decodes and consumes the next pending event from `bytes`.
 fn take_item(bytes: &mut &[u8], version: u32) -> Option<ItemRef> {
     let mut rest = *bytes;
     let part = |rest: &mut &[u8]| match version {

@@ -1,5 +1,5 @@
-//! A checkpoint that comes from another server piece by piece. Its bytes are collected in a file that survives a restart, and
-//! count only when the whole has the check that its name asks for. There is one at a time.
+//! Receives a checkpoint from another server in chunks. The bytes are collected in a file that survives a restart, and
+//! are accepted only if the checksum of the whole matches the one in the file name. Only one download exists at a time.
 
 use std::io;
 
@@ -10,7 +10,7 @@ use crate::log::disk::{Disk, DiskFile};
 
 const SUFFIX: &str = ".part";
 
-/// The file name contains all of the checkpoint's id, so that pieces of two checkpoints never mix.
+/// Returns a file name that encodes the full checkpoint id, so that chunks of different checkpoints never mix.
 fn partial_name(id: &CheckpointId) -> String {
     let (index, term) = (id.at.index.0, id.at.term.0);
     let CheckpointId { chain, digest, bytes, check, .. } = id;
@@ -18,11 +18,11 @@ fn partial_name(id: &CheckpointId) -> String {
 }
 
 impl<D: Disk> Checkpoints<D> {
-    /// Appends a piece if it begins at the next missing offset, and returns the next missing offset. An empty piece only asks.
-    /// Pieces of any other checkpoint are dropped.
+    /// Appends a chunk if it starts at the next missing offset, and returns the next missing offset. An empty chunk
+    /// only queries that offset. Chunks stored for any other checkpoint are discarded.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn store(&mut self, id: &CheckpointId, offset: u64, bytes: &[u8]) -> io::Result<u64> {
         let name = partial_name(id);
         let file = match self.disk.open(&name) {
@@ -45,11 +45,11 @@ impl<D: Disk> Checkpoints<D> {
         Ok(size + bytes.len() as u64)
     }
 
-    /// The portable form, once all of it has come and its check is right. Write it to a file of its own with
-    /// [`Checkpoints::create`], then call [`Checkpoints::drop_partials`]. `None` if pieces are missing.
+    /// Returns the snapshot once it is fully received and verified, or `None` if chunks are missing. The caller copies
+    /// it into a checkpoint file with [`Checkpoints::create`], then calls [`Checkpoints::drop_partials`].
     ///
     /// # Errors
-    /// [`FileError`]. If the bytes are damaged, they are removed, and the next [`Checkpoints::store`] starts over.
+    /// [`FileError`]. Corrupt data is removed, and the next [`Checkpoints::store`] starts over.
     pub fn complete(&mut self, id: &CheckpointId) -> Result<Option<CheckpointStream<D::File>>, FileError> {
         let name = partial_name(id);
         let whole = match self.bare(id, &name) {
@@ -68,10 +68,10 @@ impl<D: Disk> Checkpoints<D> {
         self.bare(id, &name)
     }
 
-    /// Removes all pieces.
+    /// Removes all partial downloads.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn drop_partials(&mut self) -> io::Result<()> {
         for name in self.disk.list(FOLDER)? {
             if name.ends_with(SUFFIX) {

@@ -1,4 +1,4 @@
-//! Writes a checkpoint file: the portable form block by block, then the pending items, and the head last.
+//! Writes a checkpoint file: the snapshot block by block, then the pending events, and finally the header.
 
 use std::io;
 
@@ -11,17 +11,18 @@ use crate::log::disk::{Disk, DiskFile};
 use crate::log::index::packed::write_varint;
 use crate::types::{DirectoryId, LogIndex};
 
-/// The facts about a checkpoint that stand in its head.
+/// The metadata stored in a checkpoint's header.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct CheckpointSummary {
     pub at: LogPosition,
-    /// The running check over the log up to and including that entry.
+    /// The running checksum of the log up to and including `at`.
     pub chain: u32,
     pub digest: u64,
-    /// The log's age at its last entry, in milliseconds.
+    /// The log age at the checkpoint's last entry, in milliseconds.
     pub age_ms: u64,
-    /// The last entry whose items an index file holds.
+    /// The last entry covered by an index file.
     pub indexed: LogIndex,
+    /// Whether the checkpoint was received from another server and the log restarts after it.
     pub begins: bool,
 }
 
@@ -60,10 +61,10 @@ impl<D: Disk> CheckpointWriter<D> {
         })
     }
 
-    /// Appends bytes of the portable form.
+    /// Appends snapshot bytes.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.bytes += bytes.len() as u64;
         self.check = crc32c::crc32c_append(self.check, bytes);
@@ -100,7 +101,7 @@ impl<D: Disk> CheckpointWriter<D> {
 
     pub(super) fn finish(mut self, ending: &CheckpointSummary, pending: &[ItemRef]) -> io::Result<CheckpointInfo> {
         if ending.at.index != self.index {
-            return Err(io::Error::other("a checkpoint was begun for another entry"));
+            return Err(io::Error::other("cannot finish checkpoint: it was started at a different index"));
         }
         self.end_block()?;
         let mut pending_bytes = 0;
@@ -144,7 +145,7 @@ impl<D: Disk> CheckpointWriter<D> {
 impl<D: Disk> Drop for CheckpointWriter<D> {
     fn drop(&mut self) {
         if !self.finished {
-            // Gives space back to a full disk. If this fails, the next start does it.
+            // Free the space in case the disk is full. If this fails, the next startup removes the file.
             let _ = self.disk.remove(&self.temporary);
         }
     }

@@ -1,4 +1,4 @@
-//! The identity file of a data directory, and how small files like it are read and replaced.
+//! The identity file of a data directory, and helpers to read and atomically replace small files.
 
 use std::io;
 
@@ -6,18 +6,18 @@ use crate::log::disk::{Disk, DiskFile, read_patiently};
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
 pub(super) const IDENTITY: &str = "identity";
-/// Only so many bytes of a file are read: identities and plans are shorter.
+/// The read limit for small files. Identity and quarantine plan files are shorter than this.
 const FILE_BYTES_MAX: u64 = 4096;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct DirectoryIdentity {
     pub server: ServerId,
     pub directory: DirectoryId,
-    /// The number of starts.
+    /// How many times the server has started.
     pub boot: Boot,
-    /// The end of the log when it was last opened; 0 before its first segment.
+    /// The end of the log when it was last opened, or 0 before the first segment exists.
     pub log_end: Lsn,
-    /// Whether it replaces a directory in quarantine.
+    /// Whether this directory replaces a quarantined one.
     pub replaced: bool,
 }
 
@@ -34,7 +34,7 @@ impl DirectoryIdentity {
         format!("{text}check {:08x}\n", crc32c::crc32c(text.as_bytes()))
     }
 
-    /// `None` unless it is exactly what `to_text` makes.
+    /// Returns `None` unless `text` is exactly what `to_text` produces.
     pub(super) fn parse(text: &str) -> Option<DirectoryIdentity> {
         let mut lines = text.lines().skip(1);
         let mut field = |name: &str| lines.next()?.strip_prefix(name)?.strip_prefix(' ');
@@ -56,7 +56,7 @@ pub(super) fn read_file<D: Disk>(disk: &D, name: &str) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Replaces a file durably. After a crash it is either the old or the new one.
+/// Replaces a file atomically and durably: a crash leaves either the old or the new contents.
 pub(super) fn replace_file<D: Disk>(disk: &D, name: &str, bytes: &[u8]) -> io::Result<()> {
     let temporary = format!("{name}.tmp");
     remove_if_there(disk, &temporary)?;

@@ -1,6 +1,6 @@
-//! The data directory of one server. It is locked while the server runs, and has a random identity, made once: a server that lost
-//! its directory is another voter, and records of one directory mean nothing in another. `quarantine` moves the contents of an
-//! untrusted directory aside.
+//! A server's data directory. It is locked while the server runs and has a random id, generated once: a server that
+//! lost its directory counts as a different voter, and records from one directory are invalid in another. The
+//! `quarantine` module moves the contents of an untrusted directory aside.
 
 mod identity;
 mod quarantine;
@@ -26,23 +26,23 @@ const LOCK: &str = "lock";
 #[derive(Debug)]
 pub struct DataDir {
     pub directory: DirectoryId,
-    /// How often it has been started, this time included.
+    /// How many times the server has started, including this time.
     pub boot: Boot,
-    /// The end of the log when it was last opened, 0 if never. The log can't end before it.
+    /// The end of the log when it was last opened, or 0 if it never was. The log must not end before this.
     pub log_end: Lsn,
-    /// Whether it replaces a directory in quarantine. Votes and acknowledgements of that one are unknown here.
+    /// Whether this directory replaces a quarantined one, whose votes and acknowledgments are unknown here.
     pub replaced: bool,
     path: PathBuf,
     identity: DirectoryIdentity,
     disk: RealDisk,
-    /// The lock ends with the descriptor.
+    /// Closing this descriptor releases the lock.
     _lock: File,
 }
 
-/// Why a data directory can't be used.
+/// An error opening a data directory.
 #[derive(Debug)]
 pub enum DirError {
-    /// Another process uses it.
+    /// Another process holds the lock.
     Taken {
         path: PathBuf,
     },
@@ -55,12 +55,12 @@ pub enum DirError {
         theirs: ServerId,
         ours: ServerId,
     },
-    /// Its identity file is damaged or missing.
+    /// The identity file is corrupt or missing.
     Damaged {
         path: PathBuf,
         text: String,
     },
-    /// The disk can't read the identity file, but can read the log.
+    /// The identity file is unreadable although the log is readable.
     Unreadable {
         path: PathBuf,
     },
@@ -81,11 +81,12 @@ impl fmt::Display for DirError {
             }
             DirError::OtherServer { path, theirs, ours } => write!(
                 f,
-                "{}: this data directory belongs to server {theirs}, not to {ours}; give each server its own",
+                "{}: this data directory belongs to server {theirs}, not {ours}; use a separate data \
+                     directory for each server",
                 path.display()
             ),
             DirError::Unreadable { path } => {
-                write!(f, "damaged: {} at offset 0: the disk can't read it", path.display())
+                write!(f, "damaged: {} at offset 0: disk read error", path.display())
             }
             DirError::Damaged { path, text } => write!(f, "damaged: {} at offset 0: {text}", path.display()),
         }
@@ -94,7 +95,7 @@ impl fmt::Display for DirError {
 
 impl std::error::Error for DirError {}
 
-/// Names the path in an error of the system.
+/// Returns a converter that attaches the path to an I/O error.
 fn at(path: &Path) -> impl FnOnce(io::Error) -> DirError + use<> {
     let path = path.to_path_buf();
     move |error| match error.kind() {
@@ -107,12 +108,12 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> DirError + use<> {
 }
 
 impl DataDir {
-    /// Opens and locks the data directory of a server, or creates it, and counts the start.
+    /// Opens or creates a server's data directory, locks it, and increments the boot counter.
     ///
     /// # Errors
-    /// [`DirError`]: nothing was changed but for the lock file, unless it is `Io`.
+    /// [`DirError`]. Unless it is `Io`, only the lock file was modified.
     ///
-    /// `Damaged` and `Unreadable` can be answered with [`set_aside`](DataDir::set_aside).
+    /// After `Damaged` or `Unreadable`, the caller can recover with [`set_aside`](DataDir::set_aside).
     pub fn open(path: &Path, server: ServerId) -> Result<DataDir, DirError> {
         let made = DirBuilder::new().recursive(true).mode(0o700).create(path);
         made.map_err(at(path))?;
@@ -134,7 +135,7 @@ impl DataDir {
         })
     }
 
-    /// Stores the end of the log. If the log ends before it at the next start, records are lost.
+    /// Records the end of the log, so that the next startup can detect lost records.
     ///
     /// # Errors
     /// [`DirError::Io`] or [`DirError::NotPermitted`].
@@ -144,9 +145,10 @@ impl DataDir {
         replace_file(&self.disk, IDENTITY, self.identity.to_text().as_bytes()).map_err(at(&name))
     }
 
-    /// Moves the contents of an untrusted directory to its folder `quarantine/N`, with the reason, and gives it a new identity
-    /// without a log. If the process ends in the middle, the next [`open`](DataDir::open) completes this. The directory must not
-    /// be open. Returns the folder.
+    /// Moves the contents of an untrusted directory to `quarantine/N`, together with the reason, and gives the
+    /// directory a new identity and no log. Returns the quarantine path.
+    ///
+    /// The directory must not be open. If the process dies midway, the next [`open`](DataDir::open) completes the move.
     ///
     /// # Errors
     /// [`DirError`].
@@ -158,15 +160,15 @@ impl DataDir {
         Ok(path.join(folder))
     }
 
-    /// Its files.
+    /// Returns a handle to the directory's files.
     #[must_use]
     pub fn disk(&self) -> RealDisk {
         self.disk.clone()
     }
 }
 
-/// Syncs all parent folders up to the root of the file system: without their names everything in the new directory would be lost.
-/// Also those that existed, since an earlier start may have created them and ended before this.
+/// Syncs every ancestor directory up to the root of the file system, because losing one of their entries would lose the
+/// new directory. Existing ancestors are synced too: an earlier run may have created them and died before syncing.
 fn sync_way_to(path: &Path) -> io::Result<()> {
     let path = path.canonicalize()?;
     let device = path.metadata()?.dev();
@@ -175,7 +177,7 @@ fn sync_way_to(path: &Path) -> io::Result<()> {
             break;
         }
         match File::open(folder).and_then(|folder| folder.sync_all()) {
-            // Not ours, so we didn't create anything in it.
+            // We have no access to this directory, so we created nothing in it.
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {}
             synced => synced?,
         }
@@ -195,13 +197,13 @@ fn take_lock(path: &Path) -> Result<File, DirError> {
         }
         Err(error) => return Err(at(&name)(error.into())),
     }
-    // Only for people who want to know whose lock it is.
+    // The PID is informational only, to show who holds the lock.
     let _ = file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id()));
     Ok(file)
 }
 
-/// Whether a server has a data directory open. This holds a shared lock for a moment: a server that starts just then fails with
-/// [`DirError::Taken`]. Nothing is written.
+/// Returns whether a server has the data directory open. Writes nothing, but briefly takes a shared lock, so a server
+/// that starts at that moment fails with [`DirError::Taken`].
 ///
 /// # Errors
 /// [`DirError::Io`] or [`DirError::NotPermitted`].
@@ -218,10 +220,11 @@ pub fn is_in_use(path: &Path) -> Result<bool, DirError> {
     }
 }
 
-/// Reads the identity of a data directory and changes nothing. `None` if there is neither an identity nor a log.
+/// Reads a data directory's identity without modifying anything. Returns `None` if there is neither an identity nor a
+/// log.
 ///
 /// # Errors
-/// [`DirError`]: `Damaged` if there is a log and no identity that can be read.
+/// [`DirError`]: `Damaged` if there is a log but no valid identity.
 pub fn look_at_identity<D: Disk>(disk: &D, path: &Path) -> Result<Option<DirectoryIdentity>, DirError> {
     let name = path.join(IDENTITY);
     let damaged = |text: &str| DirError::Damaged { path: name.clone(), text: text.to_owned() };
@@ -241,7 +244,7 @@ pub fn look_at_identity<D: Disk>(disk: &D, path: &Path) -> Result<Option<Directo
     }
 }
 
-/// Reads the identity, or creates one for a directory without a log, and counts the start.
+/// Reads the identity, or creates one if the directory has no log, and increments the boot counter.
 pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) -> Result<DirectoryIdentity, DirError> {
     let name = path.join(IDENTITY);
     let damaged = |text: &str| DirError::Damaged { path: name.clone(), text: text.to_owned() };
@@ -253,7 +256,7 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
             identity.ok_or_else(|| damaged("the identity can't be read"))?
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            // With a new id all records would look torn, and recovery would cut them off.
+            // With a new id, all records would look torn and recovery would truncate them.
             let files = disk.list(FOLDER).unwrap_or_default();
             if files.iter().any(|file| segment::base_of(file).is_some()) {
                 return Err(damaged("the identity is missing, but there is a log"));
@@ -266,7 +269,7 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
                 replaced: false,
             }
         }
-        // If the disk can't read the log either, it is gone as a whole, and nothing must be given up.
+        // If the log is unreadable too, the whole disk is unavailable and nothing may be quarantined.
         Err(error) if is_unreadable(&error) && reads_log(disk) => return Err(DirError::Unreadable { path: name }),
         Err(error) => return Err(at(&name)(error)),
     };
@@ -278,7 +281,7 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
     Ok(identity)
 }
 
-/// Whether the disk can read the beginning of the last segment.
+/// Returns whether the start of the last segment is readable.
 fn reads_log<D: Disk>(disk: &D) -> bool {
     let files = disk.list(FOLDER).unwrap_or_default();
     let last = files.iter().filter_map(|file| segment::base_of(file)).next_back();
@@ -306,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_keeps_its_id_and_counts_its_starts() {
+    fn keeps_id_and_counts_boots() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("data/server1");
         let first = DataDir::open(&path, server("server1")).unwrap();
@@ -322,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_is_used_by_one_process() {
+    fn only_one_process_can_open_a_directory() {
         let folder = tempfile::tempdir().unwrap();
         let first = DataDir::open(folder.path(), server("server1")).unwrap();
         match DataDir::open(folder.path(), server("server1")) {
@@ -337,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_of_another_server_is_refused() {
+    fn rejects_directory_of_another_server() {
         let folder = tempfile::tempdir().unwrap();
         drop(DataDir::open(folder.path(), server("server1")).unwrap());
         let error = DataDir::open(folder.path(), server("server2")).unwrap_err();
@@ -346,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn every_change_of_the_identity_is_damage() {
+    fn detects_any_change_to_the_identity() {
         let folder = tempfile::tempdir().unwrap();
         drop(DataDir::open(folder.path(), server("server1")).unwrap());
         let name = folder.path().join(IDENTITY);
@@ -365,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_without_an_identity_gets_no_new_one() {
+    fn does_not_create_identity_for_existing_log() {
         let folder = tempfile::tempdir().unwrap();
         let opened = DataDir::open(folder.path(), server("server1")).unwrap();
         opened.disk().create_folder(FOLDER).unwrap();
@@ -377,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_set_aside_is_kept_with_the_reason_and_a_new_identity_takes_its_place() {
+    fn quarantine_keeps_contents_and_reason_and_assigns_new_identity() {
         let folder = tempfile::tempdir().unwrap();
         let opened = DataDir::open(folder.path(), server("server1")).unwrap();
         assert!(!opened.replaced);
@@ -399,14 +402,14 @@ mod tests {
         assert_eq!(opened.log_end, Lsn(0));
         assert_eq!(opened.disk().list("").unwrap(), ["identity", "lock"]);
         drop(opened);
-        // And once more, without a log.
+        // Quarantine again, this time without a log.
         let again = DataDir::set_aside(folder.path(), server("server1"), "again").unwrap();
         assert_eq!(again, folder.path().join("quarantine/2"));
         assert!(DataDir::open(folder.path(), server("server1")).unwrap().replaced);
     }
 
     #[test]
-    fn a_path_that_cannot_be_a_directory_is_named() {
+    fn error_names_a_path_that_is_not_a_directory() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("file");
         std::fs::write(&path, b"").unwrap();
@@ -415,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn no_end_at_any_point_loses_the_identity_or_a_boot() {
+    fn crash_at_any_point_preserves_identity_and_boot_count() {
         for seed in 0..200 {
             let (disk, mut rng) = (SimDisk::new(), Rng::new(seed));
             let mut last: Option<(DirectoryId, Boot)> = None;

@@ -1,5 +1,5 @@
-//! Moves the contents of an untrusted data directory to a quarantine folder, so that the directory can begin again, and a person
-//! can look at the rest.
+//! Moves the contents of an untrusted data directory into quarantine, so that the server can start fresh and an
+//! operator can inspect the old data.
 
 use std::io;
 
@@ -8,29 +8,30 @@ use crate::log::disk::{Disk, is_unreadable};
 use crate::log::segment::FOLDER;
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
-/// The folder of the checkpoints.
+/// The checkpoint subdirectory.
 const CHECKPOINTS: &str = "checkpoint";
-/// The quarantine, with a numbered folder for each time.
+/// The quarantine directory, with one numbered subdirectory per incident.
 const QUARANTINE: &str = "quarantine";
-/// The plan of an unfinished move.
+/// The file that describes a move in progress.
 const PLAN: &str = "setting-aside";
-/// Lines of an identity.
+/// The number of lines in an identity file.
 const IDENTITY_LINES: usize = 7;
-/// Longer reasons are cut, so that the plan fits into the bytes that are read of it.
+/// Longer reasons are truncated so that the plan stays within the read limit for small files.
 const REASON_CHARS_MAX: usize = 500;
 
-/// Does [`DataDir::set_aside`](super::DataDir::set_aside) on any disk; `directory` is the new id. Returns the folder.
+/// Implements [`DataDir::set_aside`](super::DataDir::set_aside) for any disk and returns the quarantine path.
+/// `directory` is the new id.
 ///
-/// 1. A plan is written with the folder and the new identity. From here on every start completes it.
-/// 2. The folder is made, with the reason in it.
-/// 3. The log and the checkpoints are moved there, each at once.
-/// 4. The identity is copied there, and then replaced.
-/// 5. The plan is removed.
+/// 1. Write a plan with the target directory and the new identity. From here on, any startup completes the move.
+/// 2. Create the target directory and store the reason in it.
+/// 3. Move the log and the checkpoints there, each atomically.
+/// 4. Copy the identity there, then replace it.
+/// 5. Remove the plan.
 ///
 /// # Errors
-/// What the disk says.
+/// Returns any disk error.
 pub fn set_aside<D: Disk>(disk: &D, server: ServerId, directory: DirectoryId, why: &str) -> io::Result<String> {
-    // Complete an unfinished move first: its plan must not be lost.
+    // Finish any interrupted move first, so that its plan is not overwritten.
     go_on_setting_aside(disk)?;
     let mut number = 1u64;
     while disk.list(&format!("{QUARANTINE}/{number}")).is_ok() {
@@ -44,7 +45,7 @@ pub fn set_aside<D: Disk>(disk: &D, server: ServerId, directory: DirectoryId, wh
     Ok(format!("{QUARANTINE}/{number}"))
 }
 
-/// Completes an unfinished move, if there is one.
+/// Completes an interrupted move, if there is one.
 pub(super) fn go_on_setting_aside<D: Disk>(disk: &D) -> io::Result<()> {
     let bytes = match read_file(disk, PLAN) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
@@ -52,7 +53,8 @@ pub(super) fn go_on_setting_aside<D: Disk>(disk: &D) -> io::Result<()> {
     };
     let plan = String::from_utf8(bytes).ok();
     let Some((identity, number, why)) = plan.as_deref().and_then(parse_plan) else {
-        let text = format!("damaged: {PLAN} at offset 0: it can't be read; look into {QUARANTINE}, then remove it");
+        let text =
+            format!("damaged: {PLAN} at offset 0: invalid contents; inspect {QUARANTINE}, then remove this file");
         return Err(io::Error::new(io::ErrorKind::InvalidData, text));
     };
     let folder = format!("{QUARANTINE}/{number}");
@@ -73,7 +75,7 @@ pub(super) fn go_on_setting_aside<D: Disk>(disk: &D) -> io::Result<()> {
             replace_file(disk, IDENTITY, new.as_bytes())?;
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => replace_file(disk, IDENTITY, new.as_bytes())?,
-        // An unreadable file can't be copied, but renamed. The disk works: it has just read the plan.
+        // An unreadable file cannot be copied, but it can be renamed. The disk itself works: it just read the plan.
         Err(error) if is_unreadable(&error) => {
             disk.rename(IDENTITY, &format!("{folder}/{IDENTITY}"))?;
             replace_file(disk, IDENTITY, new.as_bytes())?;
@@ -84,7 +86,7 @@ pub(super) fn go_on_setting_aside<D: Disk>(disk: &D) -> io::Result<()> {
     disk.sync_dir("")
 }
 
-/// Returns the new identity, the number of the folder, and the reason.
+/// Returns the new identity, the number of the target directory, and the reason.
 fn parse_plan(text: &str) -> Option<(DirectoryIdentity, u64, &str)> {
     let body = text.rfind("check ").map(|at| &text[..at])?;
     if format!("{body}check {:08x}\n", crc32c::crc32c(body.as_bytes())) != text {
@@ -111,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn setting_aside_goes_on_after_an_end_at_any_point() {
+    fn quarantine_resumes_after_crash_at_any_point() {
         for seed in 0..300 {
             let (disk, mut rng) = (SimDisk::new(), Rng::new(seed));
             open_identity(&disk, Path::new("data"), server("server1")).unwrap();
@@ -136,11 +138,11 @@ mod tests {
                 let kept = disk.contents(&format!("{QUARANTINE}/1/{}", segment::file_name(Lsn(0))));
                 assert_eq!(kept.unwrap(), b"records", "seed {seed}");
                 let kept = disk.contents(&format!("{QUARANTINE}/1/{IDENTITY}")).unwrap();
-                // It may have counted a start, if the plan wasn't durable yet; it is the old one all the same.
+                // This is the old identity, though its boot counter may have advanced if the plan was not durable yet.
                 assert_eq!(kept[..50], old[..50], "seed {seed}");
                 assert!(disk.list(FOLDER).is_err());
             } else {
-                // Nothing has happened: not even the plan was durable.
+                // Nothing changed, because not even the plan was durable.
                 assert!(!done && !identity.replaced, "seed {seed}");
                 assert_eq!(disk.contents(&segment::file_name(Lsn(0))).unwrap(), b"records");
             }
@@ -148,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn an_identity_that_the_disk_cannot_read_is_replaced_if_it_can_read_the_log() {
+    fn unreadable_identity_is_replaced_if_the_log_is_readable() {
         let disk = SimDisk::new();
         let open = || open_identity(&disk, Path::new("data"), server("server1"));
         open().unwrap();
@@ -156,7 +158,7 @@ mod tests {
         let log = segment::file_name(Lsn(0));
         disk.create(&log).unwrap().write_at(&[1; 4096], 0).unwrap();
         assert!(disk.lose_page(IDENTITY, 0) && disk.lose_page(&log, 0));
-        assert!(matches!(open(), Err(DirError::Io { .. })), "the disk is gone");
+        assert!(matches!(open(), Err(DirError::Io { .. })), "the whole disk is unavailable");
         disk.open(&log).unwrap().write_at(&[1; 4096], 0).unwrap();
         assert!(matches!(open(), Err(DirError::Unreadable { .. })));
         set_aside(&disk, server("server1"), DirectoryId(5), "why").unwrap();

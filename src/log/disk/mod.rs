@@ -1,6 +1,5 @@
-//! The trait through which all file operations of the log go, so that the simulator runs the log on [simulated] disks, and tools
-//! on a [read-only](read_only) one. Names are relative to the data directory, those of folders too; the data directory itself is
-//! `""`.
+//! The file system abstraction used by the log, which lets the simulator run it on [simulated] disks and offline tools
+//! on a [read-only](read_only) one. File and directory names are relative to the data directory, which itself is `""`.
 
 pub mod read_only;
 pub mod simulated;
@@ -18,27 +17,27 @@ use crate::limits::{
     BLOCK_BYTES, DESCRIPTORS_PATIENCE, DESCRIPTORS_RETRY, PREWRITE_STEP_BYTES, READ_RETRY, READ_TRIES,
 };
 
-/// Zeros written at once.
+/// The maximum number of zero bytes per write.
 const ZEROS_BYTES: u64 = 1 << 20;
 
-/// A data directory. A clone is the same directory.
+/// A data directory. Clones refer to the same directory.
 pub trait Disk: std::fmt::Debug + Send + Sync + Clone + 'static {
     /// An open file.
     type File: DiskFile;
 
-    /// The names of the files in a folder, sorted, without the folder's own name.
+    /// Returns the sorted names of the files in a directory, without the directory prefix.
     ///
     /// # Errors
-    /// `NotFound` if there is no such folder.
+    /// `NotFound` if the directory does not exist.
     fn list(&self, folder: &str) -> io::Result<Vec<String>>;
 
-    /// Makes a folder if it isn't there, and makes that durable.
+    /// Durably creates a directory if it does not exist.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     fn create_folder(&self, folder: &str) -> io::Result<()>;
 
-    /// Makes an empty file and opens it for reading and writing.
+    /// Creates an empty file and opens it for reading and writing.
     ///
     /// # Errors
     /// `AlreadyExists` if the name is taken.
@@ -56,59 +55,60 @@ pub trait Disk: std::fmt::Debug + Send + Sync + Clone + 'static {
     /// `NotFound` if there is no such file.
     fn remove(&self, name: &str) -> io::Result<()>;
 
-    /// Gives a file another name, in the same folder or another, in the place of whatever had it. Durable after `sync_dir` of the
-    /// folder that it is in then.
+    /// Renames a file, possibly into another directory, replacing any existing file. Durable after `sync_dir` of the
+    /// target directory.
     ///
     /// # Errors
     /// `NotFound` if there is no such file.
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
 
-    /// Gives a folder another name, with all that is in it, and makes that durable: after a crash it has the old or the new one.
+    /// Durably renames a directory with its contents. After a crash it has either the old or the new name.
     ///
     /// # Errors
-    /// `NotFound` if there is no such folder.
+    /// `NotFound` if the directory does not exist.
     fn rename_folder(&self, from: &str, to: &str) -> io::Result<()>;
 
-    /// Makes durable which names the folder has.
+    /// Makes a directory's entries durable.
     ///
     /// # Errors
-    /// What the system says; what is durable is then unknown.
+    /// Returns any I/O error, after which it is unknown what is durable.
     fn sync_dir(&self, folder: &str) -> io::Result<()>;
 
-    /// How much room there is.
+    /// Returns the free and total disk space.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     fn space(&self) -> io::Result<Space>;
 }
 
-/// Room for files, in bytes.
+/// Disk space in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Space {
-    /// What they may still take.
+    /// The space still available for files.
     pub free: u64,
+    /// The total capacity.
     pub all: u64,
 }
 
-/// Whether an operation failed only for lack of space or quota. It may be repeated. A failed sync may not: what it has written is
-/// unknown.
+/// Returns whether an operation failed only for lack of space or quota, so that it can be retried. A failed sync must
+/// never be retried, because it is unknown what it wrote.
 #[must_use]
 pub fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
-/// Whether a read failed because the disk can't read the block (`EIO`). That is damage like wrong bytes, and other servers can
-/// repair it. Ask this only of reads: after such an error of a write or sync, the contents are unknown.
+/// Returns whether a read failed with `EIO`. This counts as corruption, which other servers can repair. Use it only for
+/// reads: after `EIO` from a write or sync, the file's contents are unknown.
 #[must_use]
 pub fn is_unreadable(error: &io::Error) -> bool {
     Errno::from_io_error(error) == Some(Errno::IO)
 }
 
-/// Fills the whole buffer from `offset` on, like [`DiskFile::read_at`], but repeats an unreadable read for a while: the disk may
-/// be out of reach for a moment. This blocks, so don't call it again and again for the same place.
+/// Like [`DiskFile::read_at`], but retries on `EIO` for a while in case the disk is briefly unavailable. This blocks,
+/// so avoid calling it repeatedly for the same range.
 ///
 /// # Errors
-/// What the system said last.
+/// Returns the error of the last attempt.
 pub fn read_patiently<F: DiskFile>(file: &F, buffer: &mut [u8], offset: u64) -> io::Result<()> {
     for _ in 1..READ_TRIES {
         match file.read_at(buffer, offset) {
@@ -119,7 +119,7 @@ pub fn read_patiently<F: DiskFile>(file: &F, buffer: &mut [u8], offset: u64) -> 
     file.read_at(buffer, offset)
 }
 
-/// Whether a file has a block that the disk can't read.
+/// Returns whether a file has an unreadable block.
 pub fn has_unreadable<D: Disk>(disk: &D, name: &str) -> bool {
     let look = || -> io::Result<()> {
         let file = disk.open(name)?;
@@ -133,10 +133,11 @@ pub fn has_unreadable<D: Disk>(disk: &D, name: &str) -> bool {
     look().is_err_and(|error| is_unreadable(&error))
 }
 
-/// Writes zeros over the bytes `from..to`, in pieces that end where blocks do: a block that can't be read can be written only as a whole.
+/// Zeroes the range `from..to`. Writes end on block boundaries, because an unreadable block can only be overwritten as
+/// a whole.
 ///
 /// # Errors
-/// What the system says.
+/// Returns any I/O error.
 pub fn write_zeros<F: DiskFile>(file: &F, from: u64, to: u64) -> io::Result<()> {
     let zeros = vec![0; (to.saturating_sub(from)).min(ZEROS_BYTES) as usize];
     let mut at = from;
@@ -148,33 +149,33 @@ pub fn write_zeros<F: DiskFile>(file: &F, from: u64, to: u64) -> io::Result<()> 
     Ok(())
 }
 
-/// Marks an error as one of a sync, which must never pass for a mere lack of space.
+/// Wraps a sync error so that it is never mistaken for a retryable disk-full error.
 pub(super) fn of_sync(error: io::Error) -> io::Error {
     if is_full(&error) { io::Error::other(error) } else { error }
 }
 
-/// An open file of a data directory. Positions are given with each call, so one handle serves several threads.
+/// An open file in a data directory. Every call takes an offset, so threads can share one handle.
 pub trait DiskFile: std::fmt::Debug + Send + Sync + 'static {
-    /// Fills the whole buffer from `offset` on.
+    /// Fills the whole buffer, starting at `offset`.
     ///
     /// # Errors
-    /// `UnexpectedEof` if the file ends before.
+    /// `UnexpectedEof` if the file is too short.
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
 
-    /// Waits a little before another try to read. A disk in memory needs no time.
+    /// Waits briefly before a read is retried. The default, for in-memory disks, does nothing.
     fn rest(&self) {}
 
-    /// Writes all bytes from `offset` on.
+    /// Writes all of `bytes` at `offset`.
     ///
     /// # Errors
-    /// What the system says; how much is written is then unknown.
+    /// Returns any I/O error, after which it is unknown how much was written.
     fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()>;
 
-    /// Writes zeros to a new part of a file, past the page cache if possible, so that the `sync_data` that must follow has little
-    /// to do.
+    /// Zero-fills a new range of the file, bypassing the page cache if possible, so that the required `sync_data`
+    /// afterwards is cheap.
     ///
     /// # Errors
-    /// What the system says; how much is written is then unknown.
+    /// Returns any I/O error, after which it is unknown how much was written.
     fn prewrite(&self, from: u64, to: u64) -> io::Result<()>
     where
         Self: Sized,
@@ -185,23 +186,23 @@ pub trait DiskFile: std::fmt::Debug + Send + Sync + 'static {
     /// Makes the file's bytes durable (`fdatasync`).
     ///
     /// # Errors
-    /// What the system says; what is durable is then unknown, and another try proves nothing.
+    /// Returns any I/O error. It is then unknown what is durable, and a successful retry proves nothing.
     fn sync_data(&self) -> io::Result<()>;
 
-    /// Bytes of the file.
+    /// Returns the file size in bytes.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     fn size(&self) -> io::Result<u64>;
 
-    /// Cuts the file, or extends it with zeros.
+    /// Truncates the file or extends it with zeros.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     fn set_size(&self, size: u64) -> io::Result<()>;
 }
 
-/// Aligned, as writes past the page cache need it.
+/// A zero buffer, aligned as direct I/O requires.
 #[repr(align(4096))]
 struct Zeros([u8; PREWRITE_STEP_BYTES]);
 
@@ -209,14 +210,14 @@ static ZEROS: Zeros = Zeros([0; PREWRITE_STEP_BYTES]);
 
 const _: () = assert!(align_of::<Zeros>() == BLOCK_BYTES);
 
-/// A real directory.
+/// A directory on the real file system.
 #[derive(Clone, Debug)]
 pub struct RealDisk {
     root: PathBuf,
 }
 
 impl RealDisk {
-    /// The files below `root`, which must exist.
+    /// Creates a disk rooted at `root`, which must exist.
     #[must_use]
     pub fn new(root: &Path) -> RealDisk {
         RealDisk { root: root.to_path_buf() }
@@ -227,8 +228,8 @@ impl RealDisk {
     }
 }
 
-/// Repeats `open` for a while if the process or the system has no file descriptors left. Nothing has happened to the disk then,
-/// and descriptors become free again. A write or sync is never repeated.
+/// Retries `open` for a while if the process or the system is out of file descriptors. This is safe because the failed
+/// call did not touch the disk. Writes and syncs are never retried.
 fn patiently<T>(mut open: impl FnMut() -> io::Result<T>) -> io::Result<T> {
     let began = Instant::now();
     loop {
@@ -251,7 +252,7 @@ impl Disk for RealDisk {
         let mut names = Vec::new();
         for entry in patiently(|| std::fs::read_dir(self.path(folder)))? {
             let entry = entry?;
-            // A name that isn't UTF-8 isn't one of ours.
+            // Our file names are always UTF-8, so skip any others.
             if entry.file_type()?.is_file()
                 && let Ok(name) = entry.file_name().into_string()
             {
@@ -291,7 +292,7 @@ impl Disk for RealDisk {
 
     fn rename_folder(&self, from: &str, to: &str) -> io::Result<()> {
         std::fs::rename(self.path(from), self.path(to))?;
-        // The new parent first: after a crash in between the folder has two names rather than none.
+        // Sync the new parent first, so that a crash in between leaves the directory with two names rather than none.
         self.sync_dir(parent(to))?;
         self.sync_dir(parent(from))
     }
@@ -307,7 +308,7 @@ impl Disk for RealDisk {
     }
 }
 
-/// The folder that a file or folder is in.
+/// Returns the parent directory of a file or directory.
 fn parent(name: &str) -> &str {
     name.rsplit_once('/').map_or("", |(folder, _)| folder)
 }
@@ -325,8 +326,8 @@ impl DiskFile for File {
         self.write_all_at(bytes, offset)
     }
 
-    /// Writes past the page cache: through it, zeros cost a tenth of the work of a server at full load. If the file system can't
-    /// do that, each piece is synced, so that no sync has much to do.
+    /// Uses direct I/O, because writing zeros through the page cache costs a tenth of a fully loaded server's work. If
+    /// the file system does not support it, each chunk is synced instead, so that no single sync is large.
     fn prewrite(&self, from: u64, to: u64) -> io::Result<()> {
         let flags = fcntl_getfl(self)?;
         let is_direct = fcntl_setfl(self, flags | OFlags::DIRECT).is_ok();
@@ -367,7 +368,7 @@ mod tests {
     use crate::log::disk::simulated::SimDisk;
 
     #[test]
-    fn a_real_directory_does_what_the_trait_says() {
+    fn real_disk_follows_the_trait_contract() {
         let folder = tempfile::tempdir().unwrap();
         let disk = RealDisk::new(folder.path());
         assert_eq!(disk.list("log").unwrap_err().kind(), io::ErrorKind::NotFound);
@@ -401,8 +402,8 @@ mod tests {
     }
 
     #[test]
-    fn what_is_prewritten_is_zeros_and_the_file_goes_on_as_any() {
-        // The second ends in the middle of a block, which no direct write may.
+    fn prewrite_zero_fills_and_leaves_the_file_usable() {
+        // The second size ends mid-block, which direct I/O does not allow.
         for size in [3 * PREWRITE_STEP_BYTES as u64, PREWRITE_STEP_BYTES as u64 + 100] {
             let folder = tempfile::tempdir().unwrap();
             let disk = RealDisk::new(folder.path());
@@ -424,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    fn an_open_without_descriptors_is_tried_again_and_no_other_failure_is() {
+    fn open_is_retried_only_when_out_of_descriptors() {
         let folder = tempfile::tempdir().unwrap();
         let mut refusals = vec![Errno::MFILE, Errno::NFILE, Errno::MFILE];
         let opened = patiently(|| match refusals.pop() {
@@ -442,9 +443,9 @@ mod tests {
     }
 
     #[test]
-    fn a_file_has_something_unreadable_wherever_that_is() {
+    fn finds_unreadable_block_at_any_offset() {
         let disk = SimDisk::new();
-        assert!(!has_unreadable(&disk, "a"), "it isn't there");
+        assert!(!has_unreadable(&disk, "a"), "the file does not exist");
         let file = disk.create("a").unwrap();
         file.write_at(&vec![1; 3 << 20], 0).unwrap();
         assert!(!has_unreadable(&disk, "a"));

@@ -1,5 +1,5 @@
-//! A data directory for tools that only look at it: files are opened for reading, and every change is refused. So tools can use
-//! all readers of the log without risk.
+//! A read-only data directory for offline tools. Files are opened for reading and every modification is rejected, so
+//! tools can safely reuse all of the log's read paths.
 
 use std::fs::File;
 use std::io;
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::log::disk::{Disk, DiskFile, RealDisk, Space};
 
-/// The files of a directory, for reading.
+/// A read-only view of a directory.
 #[derive(Clone, Debug)]
 pub struct ReadOnly {
     root: PathBuf,
@@ -25,7 +25,7 @@ impl ReadOnly {
 }
 
 fn refused<T>() -> io::Result<T> {
-    let text = "the directory is only looked at";
+    let text = "the data directory is open read-only";
     Err(io::Error::new(io::ErrorKind::ReadOnlyFilesystem, text))
 }
 
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_can_be_read_and_nothing_changed() {
+    fn allows_reads_and_rejects_writes() {
         let folder = tempfile::tempdir().unwrap();
         let real = RealDisk::new(folder.path());
         real.create_folder("log").unwrap();

@@ -1,5 +1,6 @@
-//! Files of blocks, each with a check of its own and rows of one width: what all files beside a segment have in common. Block 0 is the head, with its
-//! check at byte 12; every other begins with its check and a number for the file's own use.
+//! The block format shared by a segment's index files: checksummed blocks of fixed-width rows. Block 0 is the file
+//! header, with its checksum at byte 12. Every other block starts with its checksum and a `u32` whose meaning depends
+//! on the file type.
 
 use std::io;
 
@@ -9,9 +10,9 @@ use crate::log::disk::DiskFile;
 use crate::types::{DirectoryId, Lsn};
 
 pub const BLOCK: usize = 4096;
-/// Bytes of a block before its rows.
+/// Size of a block header in bytes.
 pub const BLOCK_HEAD: usize = 8;
-/// Bytes that are written at once.
+/// The number of bytes buffered per write.
 const STEP: usize = 64 * BLOCK;
 
 #[must_use]
@@ -19,7 +20,7 @@ pub fn blank() -> Vec<u8> {
     vec![0; BLOCK]
 }
 
-/// The check of a head, which covers it with zeros in its own place.
+/// Computes the checksum of a file header, treating its checksum field as zero.
 #[must_use]
 pub fn head_check(directory: DirectoryId, of: Lsn, head: &[u8]) -> u32 {
     let mut blank = head.to_vec();
@@ -29,15 +30,15 @@ pub fn head_check(directory: DirectoryId, of: Lsn, head: &[u8]) -> u32 {
     checked_file::check(directory, of.0, 0, &blank)
 }
 
-/// The blocks of an open file.
+/// A caching block reader for an open file.
 #[derive(Debug)]
 pub struct Blocks<F> {
     pub file: F,
     pub name: String,
     directory: DirectoryId,
-    /// Where the file's segment begins.
+    /// The base LSN of the file's segment.
     of: Lsn,
-    /// Good ones, the last used at the end.
+    /// Verified blocks, most recently used last.
     kept: Vec<(u64, Vec<u8>)>,
 }
 
@@ -46,7 +47,7 @@ impl<F: DiskFile> Blocks<F> {
         Blocks { file, name, directory, of, kept: Vec::new() }
     }
 
-    /// Reads a block and checks it.
+    /// Reads and verifies a block.
     ///
     /// # Errors
     /// [`FileError`].
@@ -75,7 +76,7 @@ impl<F: DiskFile> Blocks<F> {
         Ok(self.kept.last().map_or(&[], |(_, bytes)| bytes))
     }
 
-    /// How many are in memory.
+    /// Returns the number of cached blocks.
     #[cfg(test)]
     pub fn count(&self) -> usize {
         self.kept.len()
@@ -87,7 +88,7 @@ impl<F: DiskFile> Blocks<F> {
     }
 }
 
-/// Writes blocks to a file, many at a time.
+/// Writes blocks to a file in batches.
 pub struct BlockWriter<'f, F> {
     file: &'f F,
     directory: DirectoryId,
@@ -98,15 +99,15 @@ pub struct BlockWriter<'f, F> {
 }
 
 impl<'f, F: DiskFile> BlockWriter<'f, F> {
-    /// Begins with the head, which has its check.
+    /// Starts a file with the given header, which must already contain its checksum.
     pub fn new(file: &'f F, directory: DirectoryId, of: Lsn, head: Vec<u8>) -> BlockWriter<'f, F> {
         BlockWriter { file, directory, of, number: 1, written: 0, bytes: head }
     }
 
-    /// Adds a block, of which all but the check is there.
+    /// Sets a block's checksum and appends the block.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn block(&mut self, mut block: Vec<u8>) -> io::Result<()> {
         let check = checked_file::check(self.directory, self.of.0, self.number, &block[4..]);
         put_u32(&mut block, 0, check);
@@ -118,10 +119,10 @@ impl<'f, F: DiskFile> BlockWriter<'f, F> {
         Ok(())
     }
 
-    /// Adds rows of one kind, beginning with a new block.
+    /// Appends rows of one kind, starting in a new block.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn rows<const N: usize>(&mut self, rows: impl Iterator<Item = [u8; N]>) -> io::Result<()> {
         let (mut block, mut at) = (blank(), BLOCK_HEAD);
         for row in rows {
@@ -139,7 +140,7 @@ impl<'f, F: DiskFile> BlockWriter<'f, F> {
     }
 
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn flush(&mut self) -> io::Result<()> {
         self.file.write_at(&self.bytes, self.written)?;
         self.written += self.bytes.len() as u64;

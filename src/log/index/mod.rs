@@ -1,8 +1,8 @@
-//! Where entries, and the items of rooms, stand in the log. New ones are indexed in memory: [`entries`] and [`rooms`], both on
-//! [`packed`] numbers. Once a segment is full and applied, its part is written to an index [`file`] and leaves memory, so that
-//! memory doesn't grow with history; what words its messages have stands in [`words`].
+//! Locates entries and room events in the log. Recent ones are indexed in memory by [`entries`] and [`rooms`], both
+//! built on [`packed`] numbers. Once a segment is full and applied, its part moves to an index [`file`], so memory does
+//! not grow with history. [`words`] is the per-segment search index.
 //!
-//! This room calls the [segments](super::segment), the [disk](super::disk) and [checked files](super::checked_file).
+//! Depends on [segments](super::segment), the [disk](super::disk) and [checked files](super::checked_file).
 
 mod blocks;
 pub mod entries;

@@ -1,8 +1,10 @@
-//! A sequence of ascending numbers in about two bytes each: the positions of a million entries take two megabytes. It consists of
-//! chunks of 128 numbers, each with its first number in full and then the differences in 7 bits a byte. Numbers are appended and
-//! truncated at the end; a look-up decodes at most one chunk. Each chunk may carry a note.
+//! A compressed ascending sequence that takes about two bytes per number, so the positions of a million entries fit in
+//! two megabytes.
+//!
+//! Numbers are stored in chunks of 128: the first in full, the rest as varint deltas. Numbers are appended and
+//! truncated at the end, and a lookup decodes at most one chunk. Each chunk can carry a note (caller metadata).
 
-/// Numbers in a chunk. Larger chunks save memory, smaller ones save decoding.
+/// The number of values per chunk. Larger chunks save memory; smaller ones decode faster.
 pub const CHUNK: usize = 128;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -15,7 +17,7 @@ pub struct PackedNumbers<N = ()> {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Chunk<N> {
     first: u64,
-    /// The differences of the numbers after the first.
+    /// The varint deltas of the values after the first.
     rest: Vec<u8>,
     note: N,
 }
@@ -42,9 +44,9 @@ impl<N: Default> PackedNumbers<N> {
     }
 
     /// # Panics
-    /// If it is lower than the last number.
+    /// If `value` is less than the last value.
     pub fn push(&mut self, value: u64) {
-        assert!(self.length == 0 || value >= self.last, "a packed sequence never goes down");
+        assert!(self.length == 0 || value >= self.last, "a packed sequence must not decrease");
         if self.length.is_multiple_of(CHUNK) {
             if let Some(full) = self.chunks.last_mut() {
                 full.rest.shrink_to_fit();
@@ -75,7 +77,7 @@ impl<N: Default> PackedNumbers<N> {
         iter
     }
 
-    /// The first index whose number isn't below `value`; the length if there is none.
+    /// Returns the index of the first value that is at least `value`, or the length if there is none.
     #[must_use]
     pub fn lower_bound(&self, value: u64) -> usize {
         let after = self.chunks.partition_point(|chunk| chunk.first < value);
@@ -104,7 +106,7 @@ impl<N: Default> PackedNumbers<N> {
         self.length = length;
     }
 
-    /// Drops up to `count` numbers from the front, only in whole chunks. Returns how many.
+    /// Drops up to `count` values from the front, in whole chunks only. Returns how many were dropped.
     pub fn drop_front(&mut self, count: usize) -> usize {
         let chunks = count.min(self.length) / CHUNK;
         self.chunks.drain(..chunks);
@@ -115,7 +117,7 @@ impl<N: Default> PackedNumbers<N> {
         chunks * CHUNK
     }
 
-    /// The note of the chunk with the number at an index.
+    /// Returns the note of the chunk that contains index `at`.
     #[must_use]
     pub fn note(&self, at: usize) -> Option<&N> {
         Some(&self.chunks.get(at / CHUNK)?.note)
@@ -125,13 +127,13 @@ impl<N: Default> PackedNumbers<N> {
         Some(&mut self.chunks.last_mut()?.note)
     }
 
-    /// The number of leading chunks whose notes satisfy `holds`, which must fail for all after the first failure.
+    /// Returns the number of leading chunks whose notes satisfy `holds`. The chunks must be partitioned by it.
     #[must_use]
     pub fn chunks_with(&self, holds: impl Fn(&N) -> bool) -> usize {
         self.chunks.partition_point(|chunk| holds(&chunk.note))
     }
 
-    /// Approximate size in memory, in bytes.
+    /// Returns the approximate memory usage in bytes.
     #[must_use]
     pub fn memory(&self) -> usize {
         let rest: usize = self.chunks.iter().map(|chunk| chunk.rest.capacity()).sum();
@@ -166,7 +168,7 @@ impl<N> Iterator for PackedIter<'_, N> {
     }
 }
 
-/// Appends a number in 7 bits a byte, low ones first.
+/// Appends a number as an LEB128 varint.
 pub(in crate::log) fn write_varint(out: &mut Vec<u8>, mut value: u64) {
     while value >= 0x80 {
         out.push(value as u8 | 0x80);
@@ -195,7 +197,7 @@ mod tests {
     use crate::rng::Rng;
 
     #[test]
-    fn agrees_with_a_plain_vector() {
+    fn matches_a_plain_vector() {
         for seed in 0..50 {
             let mut rng = Rng::new(seed);
             let mut packed = PackedNumbers::<()>::new();
@@ -240,8 +242,8 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "never goes down")]
-    fn going_down_is_refused() {
+    #[should_panic(expected = "must not decrease")]
+    fn panics_on_decreasing_value() {
         let mut packed = PackedNumbers::<()>::new();
         packed.push(2);
         packed.push(1);

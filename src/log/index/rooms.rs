@@ -1,6 +1,6 @@
-//! The index of rooms for new items: position in the room → entry, command and message number. Applied items are added; the
-//! reader looks them up. An item takes about two and a half bytes. Older items are in index files; here only their number is
-//! kept.
+//! The in-memory index of recent room events, which maps a position in a room to its entry, command and message number.
+//! Events are added when applied and looked up by the reader. Each takes about 2.5 bytes. Older events are in index
+//! files, and only their count is kept here.
 
 use std::collections::HashMap;
 
@@ -12,12 +12,12 @@ use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 const PARTS: u64 = limits::ENTRY_COMMANDS_MAX as u64;
 const _: () = assert!(PARTS.is_power_of_two());
 
-/// Entry and command as one number, which grows in the order of the log.
+/// Packs an entry index and command number into one value that increases in log order.
 pub(super) fn pack(index: LogIndex, part: Part) -> u64 {
     index.0.saturating_mul(PARTS) | u64::from(part.0)
 }
 
-/// The reverse of [`pack`].
+/// The inverse of [`pack`].
 pub(super) fn unpack(place: u64) -> (LogIndex, Part) {
     (LogIndex(place / PARTS), Part((place % PARTS) as u8))
 }
@@ -31,29 +31,29 @@ pub struct RoomIndex {
     rooms: HashMap<RoomId, RoomItems>,
 }
 
-/// An item of a room, and where it comes from.
+/// A room event and the command that produced it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ItemPlace {
     pub position: Position,
-    /// The message number, 0 if it is no message.
+    /// The message number, or 0 if the event is not a message.
     pub seq: Seq,
     pub group: GroupId,
     pub index: LogIndex,
     pub part: Part,
 }
 
-/// The items of a room in the order of their positions.
+/// A room's events in position order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct RoomItems {
     group: GroupId,
-    /// The number of items before those in memory.
+    /// The number of events before those in memory.
     base: u64,
-    /// As [`pack`] encodes them.
+    /// Encoded by [`pack`].
     commands: PackedNumbers<Messages>,
     count: u64,
 }
 
-/// Which items of a chunk are messages.
+/// Records which events of a chunk are messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct Messages {
     bits: u128,
@@ -63,17 +63,17 @@ struct Messages {
 const _: () = assert!(CHUNK == u128::BITS as usize);
 
 impl RoomIndex {
-    /// Replaces everything: each room begins behind this last position and message number.
+    /// Resets the index so that each room continues after the given position and message number.
     pub fn seed(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position, Seq)>) {
         let rooms = rooms.into_iter();
         let rooms = rooms.map(|(room, position, seq)| (room, RoomItems::new(GroupId::ROOT, position, seq)));
         self.rooms = rooms.collect();
     }
 
-    /// Adds an applied item. A known one changes nothing.
+    /// Adds an applied event. Duplicates are ignored.
     ///
     /// # Panics
-    /// If an item is missing or out of order: the node reports all of them in order.
+    /// If an event is missing or out of order. The node reports all events in order.
     pub fn put(&mut self, item: &ItemRef) {
         let room = self.rooms.entry(item.room);
         let room = room.or_insert_with(|| RoomItems::new(item.group, Position(0), Seq(0)));
@@ -81,16 +81,13 @@ impl RoomIndex {
         if item.position.0 <= room.base + length {
             return;
         }
-        assert_eq!(item.position.0, room.base + length + 1, "the items of a room are told in order");
+        assert_eq!(item.position.0, room.base + length + 1, "room events must be added in order");
         if length == 0 {
             room.group = item.group;
         }
-        assert_eq!(item.group, room.group, "a room is in one group");
+        assert_eq!(item.group, room.group, "a room must stay in one group");
         let command = pack(item.index, item.part);
-        assert!(
-            room.commands.last().is_none_or(|last| last < command),
-            "the items of a room stand in the order of the log"
-        );
+        assert!(room.commands.last().is_none_or(|last| last < command), "room events must be in log order");
         room.commands.push(command);
         let bit = length % CHUNK as u64;
         if let Some(messages) = room.commands.last_note() {
@@ -101,11 +98,11 @@ impl RoomIndex {
         }
         if item.seq != Seq(0) {
             room.count += 1;
-            assert_eq!(item.seq.0, room.count, "the messages of a room are numbered without gaps");
+            assert_eq!(item.seq.0, room.count, "message numbers of a room must be contiguous");
         }
     }
 
-    /// Forgets items of entries up to `last`, which index files hold. Some of the last ones may stay.
+    /// Evicts the events of entries up to `last`, which are now in index files. The most recent of them may remain.
     pub fn forget(&mut self, group: GroupId, last: LogIndex) {
         for room in self.rooms.values_mut().filter(|room| room.group == group) {
             room.forget(room.commands.lower_bound(after(last)));
@@ -117,7 +114,7 @@ impl RoomIndex {
         self.rooms.get(&room).map_or(GroupId::ROOT, |room| room.group)
     }
 
-    /// The position of the first item in memory, or of the next one to come, and the number of messages before it.
+    /// Returns the position of the first in-memory event (or of the next event) and the number of messages before it.
     #[must_use]
     pub fn first(&self, room: RoomId) -> (Position, Seq) {
         let Some(room) = self.rooms.get(&room) else {
@@ -126,7 +123,7 @@ impl RoomIndex {
         (Position(room.base + 1), Seq(room.first_messages()))
     }
 
-    /// The position of the next item to come, and the number of messages.
+    /// Returns the position of the next event and the number of messages so far.
     #[must_use]
     pub fn next(&self, room: RoomId) -> (Position, Seq) {
         let Some(room) = self.rooms.get(&room) else {
@@ -135,7 +132,7 @@ impl RoomIndex {
         (Position(room.base + room.commands.len() as u64 + 1), Seq(room.count))
     }
 
-    /// The position of the first item in memory from an entry after `index`, or of the next one to come.
+    /// Returns the position of the first in-memory event from an entry after `index`, or of the next event.
     #[must_use]
     pub fn first_after(&self, room: RoomId, index: LogIndex) -> Position {
         let Some(room) = self.rooms.get(&room) else {
@@ -144,7 +141,8 @@ impl RoomIndex {
         Position(room.base + room.commands.lower_bound(after(index)) as u64 + 1)
     }
 
-    /// The number of messages before a position, if memory holds it; else those before the first item in memory.
+    /// Returns the number of messages before a position. For a position that is no longer in memory, returns the number
+    /// before the first in-memory event.
     #[must_use]
     pub fn messages_before(&self, room: RoomId, position: Position) -> Seq {
         let Some(room) = self.rooms.get(&room) else {
@@ -153,13 +151,13 @@ impl RoomIndex {
         Seq(room.messages_before(position.0.saturating_sub(room.base + 1)))
     }
 
-    /// The position of a message, if memory holds it.
+    /// Returns a message's position, if it is in memory.
     #[must_use]
     pub fn position_of(&self, room: RoomId, seq: Seq) -> Option<Position> {
         self.rooms.get(&room)?.position_of(seq).map(Position)
     }
 
-    /// The items from a position on, at most `count`, if memory holds them.
+    /// Returns up to `count` events starting at `from`, if they are in memory.
     #[must_use]
     pub fn range(&self, room: RoomId, from: Position, count: usize) -> Vec<ItemPlace> {
         let Some(room) = self.rooms.get(&room) else {
@@ -183,7 +181,7 @@ impl RoomIndex {
         places.collect()
     }
 
-    /// Approximate size in memory, in bytes.
+    /// Returns the approximate memory usage in bytes.
     #[must_use]
     pub fn memory(&self) -> usize {
         let rooms = self.rooms.values().map(|room| room.commands.memory());
@@ -196,7 +194,7 @@ impl RoomItems {
         RoomItems { group, base: last.0, commands: PackedNumbers::new(), count: messages.0 }
     }
 
-    /// Forgets the first items, in whole chunks unless all go.
+    /// Evicts the oldest events, in whole chunks unless all are evicted.
     fn forget(&mut self, items: usize) {
         if items >= self.commands.len() {
             *self = RoomItems::new(self.group, Position(self.base + self.commands.len() as u64), Seq(self.count));
@@ -209,7 +207,7 @@ impl RoomItems {
         self.commands.note(0).map_or(self.count, |messages| messages.before)
     }
 
-    /// The message number of the item at an index (from 0), 0 if it is no message.
+    /// Returns the message number of the event at zero-based index `at`, or 0 if it is not a message.
     fn seq(&self, at: usize) -> Seq {
         let Some(&Messages { bits, before }) = self.commands.note(at) else {
             return Seq(0);
@@ -221,7 +219,7 @@ impl RoomItems {
         Seq(before + u64::from((bits << (CHUNK - 1 - bit)).count_ones()))
     }
 
-    /// The number of messages before the item at an index (from 0).
+    /// Returns the number of messages before the event at zero-based index `at`.
     fn messages_before(&self, at: u64) -> u64 {
         let at = usize::try_from(at).unwrap_or(usize::MAX);
         let Some(&Messages { bits, before }) = self.commands.note(at) else {
@@ -264,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn every_position_and_number_is_found() {
+    fn finds_every_position_and_message_number() {
         for seed in 0..20 {
             let mut rng = Rng::new(seed);
             let (mut rooms, mut items) = (RoomIndex::default(), Vec::new());
@@ -272,7 +270,7 @@ mod tests {
             let base_seq = seq;
             rooms.seed([(ROOM, Position(base), Seq(seq))]);
             for position in base + 1..=base + rng.between(1, 700) {
-                // Some stand together in an entry.
+                // Some events share an entry.
                 if rng.chance(50) || part == limits::ENTRY_COMMANDS_MAX as u8 - 1 {
                     (index, part) = (index + rng.between(1, 200), rng.below(3) as u8);
                 } else {
@@ -283,7 +281,7 @@ mod tests {
                 items.push(ItemRef { part: Part(part), ..item(position, if message { seq } else { 0 }, index) });
             }
             items.iter().for_each(|item| rooms.put(item));
-            // Told once more: nothing changes.
+            // Adding the events again changes nothing.
             items.iter().for_each(|item| rooms.put(item));
             let next = base + items.len() as u64 + 1;
             assert_eq!(rooms.next(ROOM), (Position(next), Seq(seq)));
@@ -313,7 +311,7 @@ mod tests {
                 assert_eq!(rooms.position_of(ROOM, Seq(seq + 1)), None);
                 assert_eq!(rooms.messages_before(ROOM, Position(next)), Seq(seq));
                 assert!(rooms.range(ROOM, Position(next), 9).is_empty());
-                // What files know is forgotten, but for less than a chunk.
+                // Events covered by index files are evicted, except for less than one chunk.
                 let gone = (items.len() / 2 + known / 2).max(known);
                 rooms.forget(GroupId::ROOT, LogIndex(items[gone].index.0 - 1));
                 let left = rooms.range(ROOM, rooms.first(ROOM).0, usize::MAX).len();
@@ -327,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn rooms_share_entries_but_nothing_else() {
+    fn rooms_sharing_an_entry_are_independent() {
         let mut rooms = RoomIndex::default();
         rooms.put(&item(1, 1, 7));
         rooms.put(&ItemRef { room: RoomId(5), ..item(1, 0, 7) });
@@ -338,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_does_not_grow_with_what_files_know() {
+    fn memory_does_not_grow_with_indexed_history() {
         let mut rooms = RoomIndex::default();
         for index in 1..=1_000_000 {
             let position = (index - 1) / 100 + 1;
@@ -351,8 +349,8 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "told in order")]
-    fn an_item_left_out_is_a_broken_promise() {
+    #[should_panic(expected = "added in order")]
+    fn panics_on_skipped_event() {
         RoomIndex::default().put(&item(2, 1, 7));
     }
 }

@@ -1,18 +1,19 @@
-//! The word file of a full segment, `log/<LSN>.wrd`: in which stretches of its entries each term stands, so that a search reads little of the log. It
-//! is made after the index file, and made anew from the log if it is lost; without it, the whole segment is read.
+//! The search index of a full segment, `log/<LSN>.wrd`. It maps each term to the buckets (runs of entries) that contain
+//! it, so a search reads little of the log. It is built after the index file and rebuilt from the log if lost. Without
+//! it, a search reads the whole segment.
 //!
-//! Public rooms share the first section of terms, and every other room has its own. A search skips the sections of rooms
-//! that its user may not read, or its duration would reveal their words.
+//! Public rooms share the first section of terms, and every other room has its own. A search skips the sections of
+//! rooms that the user may not read, because its timing would otherwise leak their words.
 //!
 //! ```text
 //! block 0, 4096 bytes:
-//!  0 8 bytes "SYNCWRD\n"    16 u64 position of the segment   40 u64 last entry   64 u64 entries in a stretch
-//!  8 u32 version: 2         24 u64 bytes of the segment      48 u64 terms        72 u64 sections
-//! 12 u32 check              32 u64 first entry               56 u64 places
-//! then blocks of 4096 bytes, each: u32 check, u32 0, 4088 bytes of
-//!  terms      u32 term, u32 the first of its places; ascending in each section   511
-//!  places     u16 stretch, ascending for each term                               2044
-//!  sections   u64 room or 0 for public rooms, u32 the end of its terms           340
+//!  0 8 bytes "SYNCWRD\n"    16 u64 segment base LSN          40 u64 last entry   64 u64 entries per bucket
+//!  8 u32 version: 2         24 u64 segment size              48 u64 terms        72 u64 sections
+//! 12 u32 checksum           32 u64 first entry               56 u64 postings
+//! then blocks of 4096 bytes, each: u32 checksum, u32 0, 4088 bytes of
+//!  terms      u32 term, u32 its first posting; ascending in each section          511 per block
+//!  postings   u16 bucket, ascending for each term                                2044
+//!  sections   u64 room or 0 for public rooms, u32 the end of its terms            340
 //! ```
 
 use std::collections::BTreeMap;
@@ -39,13 +40,13 @@ const SECTION: usize = 12;
 const SECTIONS: u64 = ((BLOCK - BLOCK_HEAD) / SECTION) as u64;
 const PUBLIC: RoomId = RoomId(0);
 
-/// The word file of the segment that begins at `base`, relative to the data directory.
+/// Returns the path, relative to the data directory, of the search index for the segment at `base`.
 #[must_use]
 pub fn file_name(base: Lsn) -> String {
     format!("{FOLDER}/{:020}{SUFFIX}", base.0)
 }
 
-/// The segment whose word file has that name (without folder); `None` if it is none.
+/// Parses the segment base from a bare file name. Returns `None` if it is not a search index name.
 #[must_use]
 pub fn base_of(name: &str) -> Option<Lsn> {
     name.strip_suffix(SUFFIX).filter(|digits| digits.len() == 20)?.parse().ok().map(Lsn)
@@ -57,13 +58,13 @@ struct Head {
     last: LogIndex,
     terms: u64,
     places: u64,
-    /// Entries in a stretch.
+    /// The number of entries per bucket.
     stretch: u64,
     /// 0 if the segment has too many terms to be indexed.
     sections: u64,
 }
 
-/// An open word file.
+/// An open search index.
 #[derive(Debug)]
 pub struct WordFile<F> {
     head: Head,
@@ -72,7 +73,7 @@ pub struct WordFile<F> {
 
 impl<F: DiskFile> WordFile<F> {
     /// # Errors
-    /// [`FileError`]: it is missing or damaged, or belongs to another segment or directory.
+    /// [`FileError`] if the file is missing or corrupt, or belongs to another segment or directory.
     pub fn open<D: Disk<File = F>>(
         disk: &D,
         directory: DirectoryId,
@@ -96,12 +97,12 @@ impl<F: DiskFile> WordFile<F> {
         };
         if !is_ours || head.stretch == 0 || head.last < head.first || head.terms.max(head.places) > u64::from(u32::MAX)
         {
-            return Err(FileError::damaged(&name, 0, "the head can't be read"));
+            return Err(FileError::damaged(&name, 0, "invalid header"));
         }
         Ok(WordFile { head, blocks: Blocks::new(file, name, directory, segment.base) })
     }
 
-    /// The stretches in which all terms stand, ascending: first and last entry of each.
+    /// Returns the first and last entry of each bucket that contains all terms, in ascending order.
     ///
     /// # Errors
     /// [`FileError`].
@@ -109,7 +110,7 @@ impl<F: DiskFile> WordFile<F> {
         self.stretches_in(terms, |_| true)
     }
 
-    /// As [`WordFile::stretches`], for the public rooms and those that `is_searched` accepts.
+    /// Like [`WordFile::stretches`], but limited to public rooms and those that `is_searched` accepts.
     pub(crate) fn stretches_in(
         &mut self,
         terms: &[Term],
@@ -180,7 +181,7 @@ impl<F: DiskFile> WordFile<F> {
         Ok(places)
     }
 
-    /// The term of that number, and the number of its first place.
+    /// Returns the term at this index and the index of its first posting.
     fn term(&mut self, number: u64) -> Result<(Term, u64), FileError> {
         let block = self.blocks.get(1 + number / TERMS)?;
         let at = BLOCK_HEAD + (number % TERMS) as usize * TERM;
@@ -188,17 +189,17 @@ impl<F: DiskFile> WordFile<F> {
     }
 }
 
-/// An unfinished word file.
+/// An unfinished search index.
 #[derive(Clone, Debug)]
 pub struct WordFileWriter {
     indexed: IndexedSegment,
-    /// Entries in a stretch.
+    /// The number of entries per bucket.
     stretch: u64,
-    /// The number of each room's section. Empty once the segment has turned out to have too many terms.
+    /// Each room's section number. Cleared if the segment turns out to have too many terms.
     sections: BTreeMap<RoomId, u16>,
-    /// (section, term, stretch).
+    /// Postings as (section, term, bucket).
     places: Vec<(u16, Term, u16)>,
-    /// How many of them are in order, each once.
+    /// The length of the sorted, deduplicated prefix of `places`.
     sorted: usize,
 }
 
@@ -216,12 +217,12 @@ impl WordFileWriter {
         }
     }
 
-    /// Adds what is in an entry of the segment, in any order.
+    /// Adds the terms of an entry. Entries may be added in any order.
     pub fn entry(&mut self, index: LogIndex, payload: &[u8]) {
         self.add(index, payload, |_| false);
     }
 
-    /// As [`WordFileWriter::entry`], but puts the rooms that are known to be public into one section.
+    /// Like [`WordFileWriter::entry`], but puts rooms known to be public into one section.
     pub(crate) fn add(&mut self, index: LogIndex, payload: &[u8], is_public: impl Fn(RoomId) -> bool) {
         if self.sections.is_empty() {
             return;
@@ -240,7 +241,7 @@ impl WordFileWriter {
         }
     }
 
-    /// Lengthens the stretches until the places fit into memory. Returns false if even one place per term is too many.
+    /// Widens the buckets until the postings fit in memory. Returns false if even one posting per term is too many.
     fn compact(&mut self) -> bool {
         if self.places.len() > (2 * self.sorted).max(WORD_PLACES_MAX / 4) {
             self.sort();
@@ -256,7 +257,7 @@ impl WordFileWriter {
         true
     }
 
-    /// Returns the section, the term and the first place of each term. The places must be sorted.
+    /// Returns (section, term, first posting) for each term. The postings must be sorted.
     fn terms(&self) -> impl Iterator<Item = (u16, Term, u32)> {
         self.places.chunk_by(|one, next| (one.0, one.1) == (next.0, next.1)).scan(0u32, |at, places| {
             let start = *at;
@@ -274,7 +275,7 @@ impl WordFileWriter {
     /// Writes the file, replacing an older one.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn finish<D: Disk>(mut self, disk: &D, directory: DirectoryId) -> io::Result<()> {
         self.sort();
         let base = self.indexed.segment.base;
@@ -352,7 +353,7 @@ mod tests {
         IndexedSegment { segment, group: GroupId::ROOT, first: LogIndex(101), last: LogIndex(last) }
     }
 
-    /// Indexes one entry per stretch. Rooms below 10 are public.
+    /// Indexes one entry per bucket. Rooms below 10 are public.
     fn file_of(entries: &[Blob]) -> WordFile<<SimDisk as Disk>::File> {
         let disk = SimDisk::new();
         disk.create_folder(FOLDER).unwrap();
@@ -378,14 +379,14 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_with_too_many_different_words_is_read_whole() {
+    fn segment_with_too_many_terms_is_scanned_in_full() {
         let text = |n: usize| (n << 12..(n + 1) << 12).map(|word| format!("{word:x} ")).collect::<String>();
         let entries: Vec<_> = (0..(WORD_PLACES_MAX >> 12) * 5 / 4).map(|n| said(&text(n))).collect();
         assert_eq!(file_of(&entries).stretches(&[1]).unwrap().len(), entries.len());
     }
 
     #[test]
-    fn every_word_leads_to_its_entries() {
+    fn every_word_maps_to_its_entries() {
         let disk = SimDisk::new();
         disk.create_folder(FOLDER).unwrap();
         let indexed = indexed(4 * WORD_STRETCH_BYTES, 3100);
@@ -412,7 +413,7 @@ mod tests {
             let word = text.split(' ').next().unwrap();
             assert!(find(&[word]).iter().any(|(from, to)| (*from..=*to).contains(&index)), "{index} {word}");
         }
-        // Another segment's, another directory's, or a damaged one isn't believed.
+        // A file from another directory is rejected, and so is a corrupt one.
         assert!(WordFile::open(&disk, DirectoryId(8), indexed.segment).is_err());
         let file = disk.open(&file_name(Lsn(4096))).unwrap();
         file.write_at(&[9], 4096 + 100).unwrap();

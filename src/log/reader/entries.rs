@@ -1,4 +1,4 @@
-//! Reads entries at known positions: with one call for neighbours, checked, up to a number of bytes.
+//! Reads and verifies entries at known positions, up to a byte limit. Adjacent entries are fetched with one read.
 
 use std::io;
 use std::ops::Range;
@@ -13,10 +13,10 @@ use crate::log::segment::Segment;
 use crate::log::segment::record::{self, Header, ParsedRecord, RecordKind};
 use crate::types::{Blob, GroupId, LogIndex, Lsn, Term};
 
-/// Bytes read from the position of the last wanted record on: most records are shorter.
+/// How many bytes to read for the last requested record. Most records are shorter.
 const GUESS: u64 = 2048;
 
-/// The entries of an answer so far.
+/// The entries collected for a response so far.
 #[derive(Debug)]
 pub(super) struct Gathered {
     entries: Vec<Entry>,
@@ -50,7 +50,7 @@ impl Gathered {
         });
     }
 
-    /// The entries before damage, if there are any.
+    /// Returns the entries collected before corruption was hit, or the error if there are none.
     pub fn or(self, trouble: ReadTrouble) -> Result<Gathered, ReadTrouble> {
         match trouble {
             ReadTrouble::Damaged { .. } if !self.entries.is_empty() => Ok(self),
@@ -59,20 +59,21 @@ impl Gathered {
     }
 }
 
-/// What was found at the position of an entry.
+/// What was found at an entry's position.
 enum FoundRecord {
     /// The entry, and the range of its payload in the buffer.
     Entry(Header, Range<usize>),
-    /// Not the wanted entry: the segment in which it should stand, and its term if the header is good.
+    /// The entry is not there. Holds the segment it should be in, and its term if the header is valid.
     Bad(Option<Segment>, Option<Term>),
 }
 
 impl<D: Disk> LogReader<D> {
-    /// Whether an entry follows the entry with the running check `before`, which proves all entries up to there. False if a check
-    /// is unknown, `None` if the entry can't be read. The entry stands at `at`, or else where the index says.
+    /// Returns whether an entry chains from the running checksum `before`, which validates all entries up to it.
+    /// Returns false if a checksum is unknown and `None` if the entry is unreadable. The entry is read at `at` if
+    /// given, and is otherwise looked up in the index.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn follows(
         &mut self,
         group: GroupId,
@@ -100,12 +101,12 @@ impl<D: Disk> LogReader<D> {
         }
     }
 
-    /// Gathers entries, at least one and about as many bytes as are wanted. Returns false if it stopped early: enough bytes, or
-    /// an unreadable entry. An unreadable first entry is an error.
+    /// Collects at least one entry, up to about the byte limit. Returns false if it stopped early at the limit or at an
+    /// unreadable entry. An unreadable first entry is an error.
     pub(super) fn fetch(&mut self, wanted: &[WantedEntry], gathered: &mut Gathered) -> Result<bool, ReadTrouble> {
         let mut buffer = ReadBuffer::default();
         for at in 0..wanted.len() {
-            // Enough: don't read for nothing.
+            // Avoid a wasted read once the limit is reached.
             if gathered.full() {
                 return Ok(false);
             }
@@ -125,7 +126,7 @@ impl<D: Disk> LogReader<D> {
         Ok(true)
     }
 
-    /// The unreadable entries from the first one on. Looks ahead, so that all holes near it are filled with one request.
+    /// Builds the error for an unreadable entry. Looks ahead for nearby holes, so that one request can fill them all.
     fn damage(
         &mut self,
         buffer: &mut ReadBuffer,
@@ -138,12 +139,12 @@ impl<D: Disk> LogReader<D> {
         };
         let (place, near) = match first.spot {
             Spot::At(lsn) => (lsn, "at"),
-            Spot::Hole(lsn) => (lsn, "at or behind"),
+            Spot::Hole(lsn) => (lsn, "at or after"),
         };
         let place = segment.map_or("the log".to_owned(), |segment| {
             format!("{} {near} offset {}", segment.file(), place.0 - segment.base.0)
         });
-        let what = format!("{place}: entry {} of group {} can't be read", first.index, first.group);
+        let what = format!("{place}: entry {} of group {} is unreadable", first.index, first.group);
         let index = first.index;
         let mut holes = vec![Hole { index, term }];
         let from = buffer.read;
@@ -160,7 +161,7 @@ impl<D: Disk> LogReader<D> {
         ReadTrouble::Damaged { holes, what }
     }
 
-    /// Finds the first of these entries. Reads ahead for the others, about `left` bytes.
+    /// Reads the first of these entries, with about `left` bytes of read-ahead for the others.
     fn find(
         &mut self,
         buffer: &mut ReadBuffer,
@@ -200,7 +201,7 @@ impl<D: Disk> LogReader<D> {
         })
     }
 
-    /// Reads `length` bytes from a position on, at most to the end of the segment.
+    /// Reads `length` bytes starting at `from`, stopping at the end of the segment.
     fn fill(&mut self, buffer: &mut ReadBuffer, segment: Segment, from: Lsn, length: u64) -> Result<(), ReadTrouble> {
         let length = length.min(segment.end().0 - from.0);
         buffer.segment = Some(segment);
@@ -226,7 +227,7 @@ struct ReadBuffer {
     segment: Option<Segment>,
     start: Lsn,
     bytes: Vec<u8>,
-    /// Bytes read so far, for all contents.
+    /// The total number of bytes read through this buffer.
     read: u64,
 }
 
@@ -242,7 +243,7 @@ impl ReadBuffer {
     }
 }
 
-/// How much to read at once: up to the last wanted record that stands close behind the first.
+/// Returns the length of a single read that covers the first record and the requested records close after it.
 fn reach(wanted: &[WantedEntry], segment: Segment, bytes: u64) -> u64 {
     let mut places = wanted.iter().map_while(|one| match one.spot {
         Spot::At(lsn) => Some(lsn),

@@ -1,4 +1,4 @@
-//! The writer waits for nothing that takes the reader long.
+//! Tests that slow reader operations do not block the writer.
 
 use std::io;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -9,12 +9,12 @@ use crate::log::index::entries::SharedIndex;
 use crate::log::tests::{LogModel, ROOT, SEGMENT, TestLog, read_from};
 use crate::types::{LogIndex, Lsn};
 
-/// A disk that looks, whenever a file is closed, whether the writer would have to wait for that.
+/// A disk that records, whenever a file is closed, whether the index lock is held.
 #[derive(Clone, Debug, Default)]
 struct Watched {
     disk: SimDisk,
     index: Arc<OnceLock<SharedIndex>>,
-    /// For each file that was closed, whether the index was free.
+    /// For each closed file, whether the index was unlocked.
     closed: Arc<Mutex<Vec<bool>>>,
 }
 
@@ -102,7 +102,7 @@ impl DiskFile for WatchedFile {
 }
 
 #[test]
-fn files_of_segments_that_are_gone_are_closed_while_the_writer_can_go_on() {
+fn files_of_removed_segments_are_closed_outside_the_index_lock() {
     let disk = Watched::default();
     let mut bench = TestLog::open(&disk, LogModel::default());
     let long = "x".repeat(3000);

@@ -1,9 +1,9 @@
-//! Reads entries by index, and items of a room by position. The index, or the index file of a full segment, says where they
-//! stand; neighbours are read with one call, and every record is checked before it is returned. Reads see everything that is
-//! written, synced or not.
+//! Reads entries by index and room events by position, locating them through the in-memory index or a full segment's
+//! index file. Adjacent records are fetched with one read, and every record is verified before it is returned. Reads
+//! see everything written, whether synced or not.
 //!
-//! `entries` reads records at known positions, `room_history` finds the items of a room, `search` messages by their words, [`queue`] holds the jobs for the reading
-//! thread.
+//! `entries` reads records at known positions, `room_history` finds a room's events, `search` finds messages by their
+//! words, and [`queue`] holds jobs for the reader thread.
 
 mod entries;
 pub mod queue;
@@ -30,31 +30,32 @@ use crate::limits::{READ_ENTRIES_MAX, READ_FILES_MAX, READ_INDEXES_MAX, READ_SEG
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Position, RoomId, Seq};
 use entries::Gathered;
 
-/// How often a request starts again because segments were removed while it was answered.
+/// The maximum number of attempts for a request that races with segment removal.
 const TRIES: usize = 4;
 
-/// The log of one server, open for reading.
+/// A read handle to a server's log.
 #[derive(Debug)]
 pub struct LogReader<D: Disk> {
     disk: D,
     directory: DirectoryId,
     entries: SharedIndex,
     rooms: RoomIndex,
-    /// Items from entries up to this one are trimmed.
+    /// Events from entries up to this index are trimmed.
     trimmed: LogIndex,
-    /// The [shape](super::index::entries::EntryIndex::shape) of the index when `indexed` was copied.
+    /// The index [generation](super::index::entries::EntryIndex::shape) at which `indexed` was copied.
     shape: u64,
-    /// A copy of the indexed segments, ascending.
+    /// A copy of the indexed segments, in ascending order.
     indexed: BTreeMap<GroupId, Vec<IndexedSegment>>,
-    /// Open segments, the last used at the end.
+    /// Open segments, most recently used last.
     files: Vec<(Segment, D::File)>,
-    /// Open index files, the last used at the end.
+    /// Open index files, most recently used last.
     indexes: Vec<(Segment, IndexFile<D::File>)>,
-    /// Segments in which a patient read has failed. Later reads there don't wait again: other requests would wait too.
+    /// Segments where a read failed despite retries. Later reads there are not retried, since that would delay other
+    /// requests.
     waited: Vec<Segment>,
 }
 
-/// A wanted entry, and where it stands.
+/// A requested entry and its location.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct WantedEntry {
     group: GroupId,
@@ -65,16 +66,16 @@ struct WantedEntry {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Spot {
     At(Lsn),
-    /// Unreadable; it should stand here or behind.
+    /// Unreadable. The entry should be at or after this position.
     Hole(Lsn),
 }
 
-/// Why a request can't be answered.
+/// Why a read failed.
 #[derive(Debug)]
 enum ReadTrouble {
-    /// A segment was removed meanwhile: try again.
+    /// A segment was removed concurrently, so the read should be retried.
     Moved,
-    /// These entries, or an index file, can't be read.
+    /// These entries, or an index file, are unreadable.
     Damaged {
         holes: Vec<Hole>,
         what: String,
@@ -104,7 +105,7 @@ impl<D: Disk> LogReader<D> {
         }
     }
 
-    /// Another reader of the same log, without rooms: for a thread that only reads entries.
+    /// Returns another reader of the same log with an empty room index, for a thread that reads only entries.
     #[must_use]
     pub fn another(&self) -> LogReader<D> {
         LogReader::new(self.disk.clone(), self.directory, self.entries.clone())
@@ -115,10 +116,10 @@ impl<D: Disk> LogReader<D> {
         &self.entries
     }
 
-    /// The entry at a position; `None` if it isn't there, or can't be read.
+    /// Reads the entry at a position. Returns `None` if it is missing or unreadable.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn entry_at(&mut self, group: GroupId, index: LogIndex, lsn: Lsn) -> io::Result<Option<Entry>> {
         let spot = Spot::At(lsn);
         let mut gathered = Gathered::new(0);
@@ -128,22 +129,22 @@ impl<D: Disk> LogReader<D> {
         }
     }
 
-    /// Replaces the index of rooms: each room begins behind this last position and message number, followed by the `pending`
-    /// items.
+    /// Resets the room index so that each room continues after the given position and message number, then adds the
+    /// `pending` events.
     ///
     /// # Panics
-    /// If items of a room are missing or out of order.
+    /// If a room's events are missing or out of order.
     pub fn seed(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position, Seq)>, pending: &[ItemRef]) {
         self.rooms.seed(rooms);
         self.index(pending);
-        // Index files may hold some of them.
+        // Force a refresh, since index files may already cover some of the events.
         self.shape = u64::MAX;
     }
 
-    /// Adds applied items to the index of rooms. Known ones change nothing.
+    /// Adds applied events to the room index. Duplicates are ignored.
     ///
     /// # Panics
-    /// If items of a room are missing or out of order: the node reports all of them in order.
+    /// If a room's events are missing or out of order. The node reports all events in order.
     pub fn index(&mut self, items: &[ItemRef]) {
         items.iter().for_each(|item| self.rooms.put(item));
         let indexed = |group| self.indexed.get(&group).and_then(|indexed| indexed.last());
@@ -153,27 +154,27 @@ impl<D: Disk> LogReader<D> {
         self.refresh();
     }
 
-    /// Hides the items from entries up to this one.
+    /// Hides the events from entries up to `index`.
     pub fn trim(&mut self, index: LogIndex) {
         self.trimmed = self.trimmed.max(index);
     }
 
-    /// Approximate size in memory, in bytes, without the index of entries.
+    /// Returns the approximate memory usage in bytes, excluding the entry index.
     #[must_use]
     pub fn memory(&self) -> usize {
         let indexed = self.indexed.values().map(|indexed| indexed.capacity() * size_of::<IndexedSegment>());
         self.rooms.memory() + indexed.sum::<usize>()
     }
 
-    /// Answers a request. The work is bounded:
-    /// - records: `READ_BYTES_MAX` and one more record, with the gaps between them (at most `READ_GAP_BYTES` each) and 2 KiB
-    ///   behind each record that stands alone;
-    /// - index files: at most `READ_SEGMENTS_MAX` segments. Each is found by halving (14 files of ten thousand) with some ten
-    ///   blocks of 4 KiB a file, and then needs one block for each thousand entries or items;
-    /// - a search: `SEARCH_BYTES`, and what is found.
+    /// Serves a request. The work is bounded:
+    /// - Records: `READ_BYTES_MAX` plus one record, the gaps between records (at most `READ_GAP_BYTES` each), and 2 KiB
+    ///   after each isolated record.
+    /// - Index files: at most `READ_SEGMENTS_MAX` segments. Each is found by binary search (14 files out of 10,000,
+    ///   reading about ten 4 KiB blocks per file), and then costs one block per thousand entries or events.
+    /// - Search: `SEARCH_BYTES`, plus the results.
     ///
     /// # Errors
-    /// What the disk says. Damaged records are no error, but a [`ReadAnswer::Damaged`].
+    /// Returns any disk error. Corrupt records are reported as [`ReadAnswer::Damaged`] instead.
     pub fn read(&mut self, request: &ReadRequest) -> io::Result<ReadAnswer> {
         let mut trouble = ReadTrouble::Moved;
         for _ in 0..TRIES {
@@ -202,7 +203,7 @@ impl<D: Disk> LogReader<D> {
                 token,
                 group,
                 holes: Vec::new(),
-                what: "segments are removed faster than they can be read".to_owned(),
+                what: "segments are being removed faster than they can be read".to_owned(),
             }),
         }
     }
@@ -255,7 +256,7 @@ impl<D: Disk> LogReader<D> {
         Ok(gathered)
     }
 
-    /// The places of the entries `from..=to`, at most `count`, as the index or an index file says.
+    /// Returns the locations of up to `count` entries in `from..=to`, from memory or an index file.
     fn spots(&mut self, looked: Lookup, from: LogIndex, to: LogIndex, count: usize) -> Result<Vec<Spot>, ReadTrouble> {
         match looked {
             Lookup::Nothing => Ok(Vec::new()),
@@ -275,7 +276,7 @@ impl<D: Disk> LogReader<D> {
         }
     }
 
-    /// Notices indexed and removed segments. Cheap if there are none.
+    /// Picks up newly indexed and removed segments. This is cheap if nothing changed.
     fn refresh(&mut self) {
         let index = self.entries.read();
         if index.shape() == self.shape {
@@ -287,19 +288,19 @@ impl<D: Disk> LogReader<D> {
         let open = self.files.iter().map(|&(segment, _)| segment);
         let gone: Vec<Segment> = open.filter(|segment| !index.has_segment(*segment)).collect();
         self.waited.retain(|segment| index.has_segment(*segment));
-        // The writer waits for this lock, and the rest may take long: there may be many rooms, and large files to close.
+        // Release the lock, which blocks the writer. The rest can be slow with many rooms or large files to close.
         drop(index);
         for (&group, indexed) in &self.indexed {
             if let Some(last) = indexed.last() {
                 self.rooms.forget(group, last.last);
             }
         }
-        // Close the files of removed segments, which still take space, and all index files, which may have been written again.
+        // Close the files of removed segments to free their space, and all index files, which may have been rewritten.
         self.files.retain(|(segment, _)| !gone.contains(segment));
         self.indexes.clear();
     }
 
-    /// Runs `ask` on an index file, opened if necessary.
+    /// Runs `ask` on an index file, opening it if necessary.
     fn index_file<T>(
         &mut self,
         segment: Segment,
@@ -334,7 +335,7 @@ impl<D: Disk> LogReader<D> {
             _ if !self.entries.read().has_segment(segment) => return ReadTrouble::Moved,
             _ => {}
         }
-        // The next file under this name is a new one.
+        // Drop the handle, because the file will be replaced.
         self.indexes.retain(|(open, _)| *open != segment);
         self.entries.lost_index(segment);
         let holes = Vec::new();
@@ -365,7 +366,7 @@ impl<D: Disk> LogReader<D> {
         ReadTrouble::Io(io::Error::new(error.kind(), format!("{}: {error}", segment.file())))
     }
 
-    /// Fills the buffer from a position on. Unreadable blocks fail the checks of their records.
+    /// Fills the buffer starting at `from`. Records in unreadable blocks will fail their checksums.
     fn read_at(&mut self, segment: Segment, bytes: &mut [u8], from: Lsn) -> Result<(), ReadTrouble> {
         let patient = !self.waited.contains(&segment);
         let read = segment::read(self.file(segment)?, bytes, from.0 - segment.base.0, patient);

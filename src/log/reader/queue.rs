@@ -1,5 +1,5 @@
-//! The jobs for the reading thread. New items aren't urgent, and waking the thread for those of every turn would cost more than
-//! indexing them: they go with the next request, or when there are many.
+//! The job queue for the reader thread. Indexing new events is not urgent, and waking the thread every iteration would
+//! cost more than the indexing itself, so events are sent with the next request or once many have accumulated.
 
 use std::collections::VecDeque;
 
@@ -9,11 +9,11 @@ use crate::types::{LogIndex, Position, RoomId, Seq};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ReaderJob {
-    /// Add these applied items to the index of rooms.
+    /// Adds these applied events to the room index.
     Index(Vec<ItemRef>),
-    /// Replace the index of rooms: each room ends at this position and message number.
+    /// Resets the room index so that each room ends at the given position and message number.
     Seed(Vec<(RoomId, Position, Seq)>),
-    /// Hide the items from entries up to this one.
+    /// Hides the events from entries up to this index.
     Trim(LogIndex),
     Read(ReadRequest),
 }
@@ -24,7 +24,7 @@ pub struct ReaderQueue {
 }
 
 impl ReaderQueue {
-    /// Adds a job at the end.
+    /// Appends a job.
     pub fn push(&mut self, job: ReaderJob) {
         match (self.jobs.back_mut(), job) {
             (Some(ReaderJob::Index(before)), ReaderJob::Index(mut items)) => before.append(&mut items),
@@ -32,12 +32,12 @@ impl ReaderQueue {
         }
     }
 
-    /// Puts back a job that the thread had no room for.
+    /// Returns a job to the front of the queue because the thread's channel was full.
     pub fn put_back(&mut self, job: ReaderJob) {
         self.jobs.push_front(job);
     }
 
-    /// Whether the first job should go to the thread now.
+    /// Returns whether the first job should be sent to the thread now.
     #[must_use]
     pub fn is_due(&self) -> bool {
         match self.jobs.front() {
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn items_wait_for_a_question_and_come_before_it() {
+    fn events_are_held_until_the_next_job_and_precede_it() {
         let mut queue = ReaderQueue::default();
         queue.push(items(2));
         queue.push(items(3));

@@ -1,5 +1,4 @@
-//! Finds the items of a room at any place of its history: old ones in the index files of full segments, by halving, new ones in
-//! memory.
+//! Finds a room's events anywhere in its history: old ones by binary search in index files, recent ones in memory.
 
 use super::{LogReader, ReadTrouble, Spot, WantedEntry};
 use crate::limits::{READ_ENTRIES_MAX, READ_SEGMENTS_MAX};
@@ -12,10 +11,10 @@ use crate::log::{FoundItem, ReadFrom};
 use crate::types::{GroupId, Lamport, LogIndex, Position, RoomId, Seq};
 use crate::wire::entry::moment;
 
-/// The first position, the number of messages before it, and the items.
+/// The first position, the number of messages before it, and the events.
 type RoomPage = (Position, Seq, Vec<FoundItem>);
 
-/// The part of a room's history that isn't trimmed: its first position with the number of messages before it, and the indexed
+/// The untrimmed part of a room's history: its first position with the number of messages before it, and the indexed
 /// segments that may hold some of it.
 pub(super) struct ShownHistory {
     pub first: (Position, Seq),
@@ -45,12 +44,12 @@ impl<D: Disk> LogReader<D> {
                 }
             };
             let (at, before, found) = batch;
-            // Items between are missing: stop here, and let the next request find that.
+            // Events are missing in between. Stop here and let the next request discover that.
             if begin.is_some() && at != next {
                 break;
             }
             begin = begin.or(Some((at, before)));
-            // Items from the same entry: read it once.
+            // Read an entry only once even if it produced several events.
             let entries: Vec<&ItemPlace> = found.chunk_by(is_same_entry).filter_map(<[_]>::first).collect();
             let wanted = match self.locate(&entries) {
                 Ok(wanted) => wanted,
@@ -103,7 +102,7 @@ impl<D: Disk> LogReader<D> {
         Ok(ShownHistory { first, indexed })
     }
 
-    /// The position at which reading begins, at most that of the next item to come.
+    /// Returns the position to start reading at, which is at most that of the next event.
     fn start(
         &mut self,
         shown: &ShownHistory,
@@ -126,7 +125,8 @@ impl<D: Disk> LogReader<D> {
         Ok(position.max(first).min(next))
     }
 
-    /// The position of the first item made after that Lamport time and not before that time. Found by halving: neither ever goes back.
+    /// Returns the position of the first event after `lamport` and not before `time_ms`. Both clocks are monotonic,
+    /// which allows binary search.
     fn since(
         &mut self,
         shown: &ShownHistory,
@@ -145,7 +145,7 @@ impl<D: Disk> LogReader<D> {
             }
             let made = places.first().zip(gathered.entries().pop());
             let made = made.and_then(|(place, entry)| moment(&entry.payload, place.part));
-            // What isn't written here yet is the newest.
+            // An entry that is not written locally yet counts as newest.
             if made.is_some_and(|(made, at_ms)| made <= lamport || at_ms < time_ms) {
                 low = middle.next();
             } else {
@@ -155,7 +155,7 @@ impl<D: Disk> LogReader<D> {
         Ok(low)
     }
 
-    /// The position after a message that only index files hold.
+    /// Returns the position after a message that is only in index files.
     fn after_message(&mut self, shown: &ShownHistory, room: RoomId, seq: Seq) -> Result<Position, ReadTrouble> {
         let found = self.last_row(&shown.indexed, room, |row| row.messages < seq)?;
         let position = match found {
@@ -166,12 +166,12 @@ impl<D: Disk> LogReader<D> {
             }
             None => None,
         };
-        // Not found: the message is trimmed, so begin with the first item in memory.
+        // The message was trimmed, so start at the first in-memory event.
         Ok(position.unwrap_or(self.rooms.first(room).0))
     }
 
-    /// Items from a position on, from one index file or from memory. Returns the position of the first item, which is later if
-    /// older ones are gone, the number of messages before it, and the items.
+    /// Locates events starting at `from`, using one index file or memory. Returns the position of the first event
+    /// (later than `from` if older ones were removed), the number of messages before it, and the events.
     pub(super) fn places(
         &mut self,
         shown: &ShownHistory,
@@ -207,8 +207,8 @@ impl<D: Disk> LogReader<D> {
         Ok((from, self.rooms.messages_before(room, from), places))
     }
 
-    /// Finds, by halving, the last segment whose row of the room satisfies `holds`. Segments from before the room existed satisfy
-    /// it too.
+    /// Binary searches for the last segment whose row for the room satisfies `holds`. Segments from before the room
+    /// existed count as satisfying it.
     fn last_row(
         &mut self,
         indexed: &[IndexedSegment],
@@ -234,8 +234,8 @@ impl<D: Disk> LogReader<D> {
         self.index_file(indexed.segment, |file| file.room(room))
     }
 
-    /// The places of the entries of these items, up to the first that isn't written here: a leader may apply entries that only
-    /// other servers have on disk. Damage behind the first item only ends the list.
+    /// Locates the entries of these events, stopping at the first that is not written locally: a leader may apply
+    /// entries that only other servers have on disk. Corruption after the first event just ends the list.
     fn locate(&mut self, places: &[&ItemPlace]) -> Result<Vec<WantedEntry>, ReadTrouble> {
         let looked: Vec<Lookup> = {
             let index = self.entries.read();

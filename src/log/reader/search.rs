@@ -1,4 +1,5 @@
-//! Finds messages by their words, the newest first: in segments that have a word file by what it says, elsewhere by reading all.
+//! Searches for messages by their words, newest first. Uses a segment's search index if it has one, and otherwise scans
+//! the entries.
 
 use super::room_history::ShownHistory;
 use super::{LogReader, ReadTrouble};
@@ -13,13 +14,13 @@ use crate::log::index::words::{WordFile, file_name};
 use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 use crate::wire::search::Sought;
 
-/// What was found, the newest first, and before which entry to look on, if there is more to look through.
+/// The matches, newest first, and the index before which to continue if the search is incomplete.
 type Findings = (Vec<(RoomId, FoundItem)>, Option<LogIndex>);
 
 const GROUP: GroupId = GroupId::ROOT;
 
 impl<D: Disk> LogReader<D> {
-    /// Looks through the entries before `end`: so many that about `SEARCH_BYTES` are read, or `SEARCH_HITS` messages found.
+    /// Searches the entries before `end` until about `SEARCH_BYTES` are read or `SEARCH_HITS` messages are found.
     pub(super) fn search(&mut self, sought: &Sought, end: LogIndex) -> Result<Findings, ReadTrouble> {
         let first = self.entries.read().first(GROUP).max(self.trimmed.next());
         let (mut end, mut found, mut left) = (self.narrow(sought, first, end)?, Vec::new(), SEARCH_BYTES);
@@ -47,7 +48,7 @@ impl<D: Disk> LogReader<D> {
                     }
                     left = left.saturating_sub(entry.payload.len());
                     for (part, room) in sought.find(&entry.payload).into_iter().rev() {
-                        // Without an item it was refused.
+                        // A command that produced no event was rejected.
                         found.extend(self.item_of(segment, room, entry, part)?.map(|item| (room, item)));
                     }
                     if found.len() >= SEARCH_HITS {
@@ -61,7 +62,8 @@ impl<D: Disk> LogReader<D> {
         Ok((found, (end > first).then_some(end)))
     }
 
-    /// The full segment in which the entry before `end` stands, if it is one with an index file; and the first entry from which on that is so.
+    /// Returns the indexed segment, if any, that holds the entry before `end`, and the first entry of that segment or
+    /// unindexed range.
     fn segment_before(&self, end: LogIndex) -> (Option<IndexedSegment>, LogIndex) {
         let all = self.indexed.get(&GROUP).map_or(&[][..], Vec::as_slice);
         let last = all.partition_point(|indexed| indexed.first < end).checked_sub(1).and_then(|at| all.get(at));
@@ -72,18 +74,19 @@ impl<D: Disk> LogReader<D> {
         }
     }
 
-    /// The stretches of a segment that may hold what is wanted; `None` if nothing says so. A damaged word file is removed, to be made anew.
+    /// Returns the buckets of a segment that may contain matches, or `None` without a usable search index. A corrupt
+    /// search index is removed so that it gets rebuilt.
     fn stretches(&self, indexed: IndexedSegment, sought: &Sought) -> Option<Vec<(LogIndex, LogIndex)>> {
         let file = WordFile::open(&self.disk, self.directory, indexed.segment);
         let stretches = file.and_then(|mut file| file.stretches_in(sought.terms(), |room| sought.covers(room)));
         if stretches.as_ref().is_err_and(|error| !error.is_missing()) {
-            // If that can't be done either, the whole segment is read each time.
+            // If removal fails, every search scans the whole segment.
             let _ = self.disk.remove(&file_name(indexed.segment.base));
         }
         stretches.ok()
     }
 
-    /// Entries, both ends included, without those that can't be read: they are fetched from other servers when somebody needs them.
+    /// Reads the entries `from..=to`, skipping unreadable ones. Those are fetched from other servers when needed.
     fn all_between(&mut self, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, ReadTrouble> {
         let (mut next, mut all) = (from, Vec::new());
         while next <= to {
@@ -92,7 +95,7 @@ impl<D: Disk> LogReader<D> {
                     all.extend(gathered.entries());
                     match all.last() {
                         Some(last) if last.index >= next => next = last.index.next(),
-                        // The rest isn't written here yet.
+                        // The rest is not written locally yet.
                         _ => break,
                     }
                 }
@@ -103,10 +106,11 @@ impl<D: Disk> LogReader<D> {
         Ok(all)
     }
 
-    /// The first entry from which on all is too new. Found by halving, for time never goes back.
+    /// Returns the index from which all entries are too new for the query. Time is monotonic, which allows binary
+    /// search.
     fn narrow(&mut self, sought: &Sought, first: LogIndex, end: LogIndex) -> Result<LogIndex, ReadTrouble> {
         let is_later = |reader: &mut Self, index: LogIndex| -> Result<bool, ReadTrouble> {
-            // Among so many there is a command.
+            // Eight consecutive entries are enough to include a command.
             let near = reader.all_between(index, LogIndex(index.0 + 7).min(end.previous()))?;
             let command = near.iter().find(|entry| entry.kind == EntryKind::Command);
             Ok(command.is_some_and(|entry| sought.is_later(&entry.payload)))
@@ -126,7 +130,7 @@ impl<D: Disk> LogReader<D> {
         Ok(low)
     }
 
-    /// The item that a command of an entry made; `None` if it made none.
+    /// Returns the event that a command produced, if any.
     fn item_of(
         &mut self,
         segment: Option<IndexedSegment>,

@@ -1,4 +1,4 @@
-//! What is asked for is found, in memory and in files.
+//! Tests for reading from memory and from index files.
 
 use super::*;
 use crate::limits::READ_BYTES_MAX;
@@ -21,7 +21,7 @@ fn items(room: RoomId, from: ReadFrom, bytes_max: usize) -> ReadRequest {
     ReadRequest::Items { token: 9, room, from, bytes_max }
 }
 
-/// The item as the reader should give it.
+/// Returns the event as the reader should report it.
 fn whole(item: &ItemRef, model: &LogModel) -> FoundItem {
     FoundItem {
         position: item.position,
@@ -40,7 +40,7 @@ fn indexes(answer: &ReadAnswer) -> Vec<u64> {
     }
 }
 
-/// Many entries of all lengths in several segments.
+/// Returns a log of several segments with entries of varying lengths.
 fn bench() -> TestLog<SimDisk> {
     let (mut bench, mut rng) = (TestLog::new(), Rng::new(3));
     for _ in 0..150 {
@@ -51,7 +51,7 @@ fn bench() -> TestLog<SimDisk> {
 }
 
 #[test]
-fn every_range_is_answered_within_its_bounds() {
+fn range_reads_respect_their_bounds() {
     let (mut bench, mut rng) = (bench(), Rng::new(4));
     let all = bench.model.entries.clone();
     for _ in 0..500 {
@@ -75,7 +75,7 @@ fn every_range_is_answered_within_its_bounds() {
 }
 
 #[test]
-fn what_is_not_there_is_an_empty_answer() {
+fn missing_data_yields_an_empty_response() {
     let mut bench = bench();
     for request in [entries(301, 310, 100), entries(0, 10, 100), entries(20, 10, 100), entries(u64::MAX, u64::MAX, 1)] {
         assert!(indexes(&bench.reader.read(&request).unwrap()).is_empty(), "{request:?}");
@@ -87,7 +87,7 @@ fn what_is_not_there_is_an_empty_answer() {
 }
 
 #[test]
-fn only_what_is_written_is_served() {
+fn serves_only_written_entries() {
     let mut bench = TestLog::new();
     let record = bench.model.say(b"one");
     bench.append(vec![record], 0);
@@ -97,9 +97,9 @@ fn only_what_is_written_is_served() {
 }
 
 #[test]
-fn a_room_is_read_by_position_and_by_number() {
+fn reads_room_by_position_and_message_number() {
     let mut bench = bench();
-    // Every third entry is an item of the room, every second of these a message.
+    // Every third entry is an event in the room, and every second event is a message.
     let refs: Vec<ItemRef> = (1..=100)
         .map(|position| ItemRef {
             room: ROOM,
@@ -133,9 +133,9 @@ fn a_room_is_read_by_position_and_by_number() {
 }
 
 #[test]
-fn a_room_is_read_from_a_moment_on_wherever_that_stands() {
+fn reads_room_since_any_time() {
     let mut bench = TestLog::new();
-    // As the leader's stamps stand in front of the commands: the lowest byte first.
+    // Mimic the leader's timestamps before each command, which are little-endian.
     let number = |n: u64| format!("{n:08}").chars().rev().collect::<String>();
     let value = |n: u64| u64::from_le_bytes(number(n).as_bytes().try_into().unwrap());
     for n in 1..=200 {
@@ -159,7 +159,7 @@ fn a_room_is_read_from_a_moment_on_wherever_that_stands() {
 }
 
 #[test]
-fn items_end_where_their_entries_are_not_written_yet() {
+fn events_stop_at_unwritten_entries() {
     let mut bench = bench();
     let item = |position, index| ItemRef {
         room: ROOM,
@@ -175,7 +175,7 @@ fn items_end_where_their_entries_are_not_written_yet() {
 }
 
 #[test]
-fn a_record_that_cannot_be_read_is_named() {
+fn reports_unreadable_record() {
     let mut bench = bench();
     let lsn = bench.reader.entries.read().find(ROOT, LogIndex(200)).unwrap();
     let segment = bench.reader.entries.read().segment_of(lsn).unwrap();
@@ -190,9 +190,9 @@ fn a_record_that_cannot_be_read_is_named() {
     let hole = Hole { index: LogIndex(200), term: Some(crate::types::Term(1)) };
     assert_eq!(holes, [hole]);
     assert!(what.starts_with(&begin), "{what}");
-    // An answer that has something before ends there.
+    // A read that starts earlier stops at the corrupt entry.
     assert_eq!(indexes(&bench.reader.read(&entries(197, 210, 1 << 20)).unwrap()), [197, 198, 199]);
-    // Its neighbours can be read.
+    // The neighboring entries are still readable.
     assert_eq!(indexes(&bench.reader.read(&entries(198, 199, 1 << 20)).unwrap()), [198, 199]);
 }
 
@@ -208,16 +208,17 @@ fn many_segments_are_read_with_few_open_files() {
     assert_eq!(bench.reader.files.len(), READ_FILES_MAX);
 }
 
-/// A log with rooms: what there is of them, in the plainest way.
+/// A log with rooms, and a simple reference model of their events.
 struct Rooms {
     bench: TestLog<SimDisk>,
     items: Vec<ItemRef>,
-    /// The segments, ascending, without the one that is being written.
+    /// The full segments, in ascending order.
     full: Vec<Segment>,
 }
 
 impl Rooms {
-    /// About `count` entries, each with items of some of five rooms, and a fifth with several commands; all in memory.
+    /// Builds about `count` entries, indexed in memory. Each has events in some of five rooms, and a fifth of them have
+    /// several commands.
     fn new(seed: u64, count: usize) -> Rooms {
         let (mut bench, mut rng) = (TestLog::new(), Rng::new(seed));
         let (mut items, mut ends) = (Vec::new(), [(0, 0); 5]);
@@ -229,7 +230,7 @@ impl Rooms {
         for index in 1..=bench.model.entries.len() as u64 {
             let parts = if rng.chance(20) { rng.between(2, 9) as u8 } else { 1 };
             for (part, room) in (0..parts).flat_map(|part| (0..5).map(move |room| (part, room))) {
-                // One room is loud, one spoke only for a while.
+                // One room is busy, and one is active only at the start.
                 let chance = [90, 30, 30, 3, if index < 200 { 50 } else { 0 }][room];
                 if !rng.chance(chance) {
                     continue;
@@ -255,7 +256,7 @@ impl Rooms {
         Rooms { bench, items, full }
     }
 
-    /// What a room has before an entry.
+    /// Returns each room's last position and message number before an entry.
     fn ends(&self, index: LogIndex) -> Vec<(RoomId, Position, Seq)> {
         let mut ends = BTreeMap::new();
         for item in self.items.iter().filter(|item| item.index < index) {
@@ -265,7 +266,7 @@ impl Rooms {
         ends.into_iter().map(|(room, (position, seq))| (room, position, seq)).collect()
     }
 
-    /// Writes the index file of a segment; the older ones have theirs.
+    /// Writes a segment's index file. Older segments must already have theirs.
     fn seal(&mut self, segment: Segment) -> IndexedSegment {
         let shared = self.bench.reader.entries.clone();
         let as_of = shared.read().changes();
@@ -282,7 +283,7 @@ impl Rooms {
         indexed
     }
 
-    /// Asks for every place of every room, and compares.
+    /// Reads every room at every position and compares the result with the model.
     fn check(&mut self, hidden: LogIndex) {
         for room in (0..6).map(|room| RoomId(room * 7 + 1)) {
             let all: Vec<ItemRef> = self.items.iter().filter(|item| item.room == room).copied().collect();
@@ -321,7 +322,7 @@ impl Rooms {
 }
 
 #[test]
-fn history_reads_the_same_from_memory_and_from_files() {
+fn history_is_identical_from_memory_and_index_files() {
     for seed in 0..2 {
         let mut rooms = Rooms::new(seed, 700);
         rooms.check(LogIndex(0));
@@ -329,13 +330,13 @@ fn history_reads_the_same_from_memory_and_from_files() {
             rooms.seal(segment);
             rooms.check(LogIndex(0));
         }
-        // What a restart gives: where the rooms stood, and what no index file knows of.
+        // Seed the reader as a restart does: with the room ends and the events not in any index file.
         let indexed = rooms.bench.reader.entries.read().last_indexed(ROOT).unwrap();
         let rest: Vec<ItemRef> = rooms.items.iter().filter(|item| item.index > indexed).copied().collect();
         let ends = rooms.ends(indexed.next());
         rooms.bench.reader.seed(ends, &rest);
         rooms.check(LogIndex(0));
-        // Told too much: nothing changes.
+        // Seeding with events that are already indexed changes nothing.
         let (ends, all) = (rooms.ends(LogIndex(300)), rooms.items.clone());
         let later: Vec<ItemRef> = all.into_iter().filter(|item| item.index >= LogIndex(300)).collect();
         rooms.bench.reader.seed(ends, &later);
@@ -344,7 +345,7 @@ fn history_reads_the_same_from_memory_and_from_files() {
 }
 
 #[test]
-fn what_was_trimmed_or_removed_is_answered_with_the_first_that_is_kept() {
+fn reads_of_trimmed_history_start_at_the_first_retained_event() {
     let mut rooms = Rooms::new(7, 700);
     let full = rooms.full.clone();
     rooms.bench.reader.trim(LogIndex(20));
@@ -354,7 +355,7 @@ fn what_was_trimmed_or_removed_is_answered_with_the_first_that_is_kept() {
         rooms.bench.reader.trim(hidden);
         rooms.check(hidden);
     }
-    // Removed further than was trimmed; open files of what is gone are closed.
+    // Remove more than was trimmed. The files of removed segments must be closed.
     rooms.bench.reader.entries.write().remove_before(full[2].base);
     for segment in &full[..2] {
         rooms.bench.disk.remove(&segment.file()).unwrap();
@@ -362,21 +363,21 @@ fn what_was_trimmed_or_removed_is_answered_with_the_first_that_is_kept() {
     }
     rooms.check(indexed[1].last);
     assert!(rooms.bench.reader.files.iter().all(|(segment, _)| *segment >= full[2]));
-    // More than all the files know of.
+    // Trim past the last index file.
     let hidden = LogIndex(indexed[indexed.len() - 1].last.0 + 3);
     rooms.bench.reader.trim(hidden);
     rooms.check(hidden);
 }
 
 #[test]
-fn a_segment_that_vanishes_meanwhile_is_no_error() {
+fn concurrent_segment_removal_is_not_an_error() {
     let mut rooms = Rooms::new(8, 700);
     let full = rooms.full.clone();
     for &segment in &full {
         rooms.seal(segment);
     }
     rooms.bench.reader.read(&items(RoomId(1), ReadFrom::Position(Position(1)), 100)).unwrap();
-    // The files go while the reader believes that they are there: it has looked at the index before.
+    // Remove the files while the reader still has a stale copy of the index.
     rooms.bench.disk.remove(&full[0].file()).unwrap();
     rooms.bench.disk.remove(&file::file_name(full[0].base)).unwrap();
     rooms.bench.reader.files.clear();
@@ -390,7 +391,7 @@ fn a_segment_that_vanishes_meanwhile_is_no_error() {
 }
 
 #[test]
-fn a_hole_is_named_until_it_is_filled() {
+fn reports_hole_until_filled() {
     let mut rooms = Rooms::new(9, 700);
     let indexed = rooms.seal(rooms.full[0]);
     let shared = rooms.bench.reader.entries.clone();
@@ -423,7 +424,7 @@ fn a_hole_is_named_until_it_is_filled() {
 }
 
 #[test]
-fn an_index_file_that_was_made_anew_knows_of_fills() {
+fn rewritten_index_file_includes_fills() {
     let mut rooms = Rooms::new(13, 700);
     let indexed = rooms.seal(rooms.full[0]);
     let shared = rooms.bench.reader.entries.clone();
@@ -431,7 +432,7 @@ fn an_index_file_that_was_made_anew_knows_of_fills() {
     let index = LogIndex(indexed.first.0 + 5);
     let place = record_at(&rooms.bench, index);
     shared.write().lose(ROOT, index);
-    // Somewhere else for the time being, so that it is seen that the file follows.
+    // Temporarily point the entry elsewhere, to show that the file is updated.
     shared.write().fill(ROOT, index, other);
     assert_eq!(shared.read().stale(), [indexed]);
     file::renew(&rooms.bench.disk, DIRECTORY, &shared, indexed).unwrap();
@@ -444,7 +445,7 @@ fn an_index_file_that_was_made_anew_knows_of_fills() {
     rooms.check(LogIndex(0));
 }
 
-/// Where the record of an entry stands, found by walking.
+/// Finds an entry's record by scanning the segments.
 fn record_at(bench: &TestLog<SimDisk>, index: LogIndex) -> Lsn {
     for segment in bench.reader.entries.read().segments() {
         let bytes = bench.disk.contents(&segment.file()).unwrap();
@@ -458,11 +459,11 @@ fn record_at(bench: &TestLog<SimDisk>, index: LogIndex) -> Lsn {
             at += size as u64;
         }
     }
-    panic!("entry {index} is nowhere");
+    panic!("entry {index} not found");
 }
 
 #[test]
-fn a_damaged_index_file_is_named_and_can_be_made_anew() {
+fn corrupt_index_file_is_reported_and_can_be_replaced() {
     let mut rooms = Rooms::new(10, 700);
     let indexed: Vec<IndexedSegment> = rooms.full.clone().into_iter().map(|segment| rooms.seal(segment)).collect();
     rooms.check(LogIndex(0));
@@ -475,7 +476,7 @@ fn a_damaged_index_file_is_named_and_can_be_made_anew() {
     };
     assert!(holes.is_empty() && what.starts_with(&format!("{name} at offset 4096: ")), "{what}");
     assert_eq!(rooms.bench.reader.entries.indexes_lost(), [indexed[1].segment]);
-    // What lies before it is still read.
+    // Earlier entries are still readable.
     let before = indexed[1].first.0 - 3;
     let answer = rooms.bench.reader.read(&entries(before, indexed[1].last.0, 100_000)).unwrap();
     assert_eq!(indexes(&answer), [before, before + 1, before + 2]);
@@ -483,7 +484,7 @@ fn a_damaged_index_file_is_named_and_can_be_made_anew() {
     rooms.bench.reader.entries.write().put_indexed(indexed[1], 0);
     assert!(rooms.bench.reader.entries.indexes_lost().is_empty());
     rooms.check(LogIndex(0));
-    // One that is missing too.
+    // A missing index file is handled the same way.
     rooms.bench.disk.remove(&name).unwrap();
     rooms.bench.reader.indexes.clear();
     let answer = rooms.bench.reader.read(&entries(indexed[1].first.0, indexed[1].last.0, 1000)).unwrap();
@@ -492,7 +493,7 @@ fn a_damaged_index_file_is_named_and_can_be_made_anew() {
 }
 
 #[test]
-fn a_disk_that_refuses_is_an_error_not_damage() {
+fn io_error_is_not_reported_as_corruption() {
     let mut rooms = Rooms::new(11, 700);
     let indexed = rooms.seal(rooms.full[0]);
     rooms.bench.reader.files.clear();
@@ -502,7 +503,7 @@ fn a_disk_that_refuses_is_an_error_not_damage() {
 }
 
 #[test]
-fn the_memory_of_rooms_does_not_grow_with_history() {
+fn room_index_memory_does_not_grow_with_history() {
     let mut rooms = Rooms::new(12, 4000);
     let before = rooms.bench.reader.rooms.memory();
     for segment in rooms.full.clone() {

@@ -1,20 +1,21 @@
-//! What a damaged record may hide, and which later records settle it.
+//! Tracks what a corrupt record may hide, and which later records resolve the doubt.
 //!
-//! If only the payload is damaged, the header still says what the record was. If the header is damaged, anything may have stood
-//! there: entries, entries that replaced others, a vote. From then on two things about the group are in doubt.
+//! If only the payload is corrupt, the header still identifies the record. If the header is corrupt, it could have been
+//! anything: new entries, entries that overwrote others, or a vote. Two things about the group are then in doubt.
 //!
-//! - **The hard state.** Each state, seal and head repeats it, so the next of them settles it. If none follows, a vote may be
-//!   lost, and the log can't be trusted.
-//! - **The entries after the commit position.** Committed entries stand, since nothing replaces them. A hidden entry may have
-//!   replaced later ones. The next record that says where the log of the group ends settles this:
-//!   - an entry whose running check follows from the entry before it proves all entries before it;
-//!   - a state, seal or head that names the last known entry proves that none is missing: index and term name an entry and all
-//!     before it;
-//!   - any of them that proves nothing turns every entry between the commit position and its own into a hole. Some of these
-//!     entries may be good, but no wrong one is kept, and every lost one is named.
+//! - **The hard state.** Every state, seal and head record repeats it, so the next of those resolves it. If none
+//!   follows, a vote may be lost and the log cannot be trusted.
+//! - **The entries after the commit index.** Committed entries are safe, since they are never overwritten, but a hidden
+//!   entry may have overwritten uncommitted ones. The next record that reveals the end of the group's log resolves
+//!   this:
+//!   - An entry whose running checksum chains from the previous entry validates all entries before it.
+//!   - A state, seal or head record that names the last known entry proves that none is missing, because an index and
+//!     term identify an entry and all its predecessors.
+//!   - If the record proves neither, every entry between the commit index and the record's own index becomes a hole.
+//!     Some of those may have been valid, but no wrong entry is kept and every lost one is reported.
 //!
-//!   A fill settles nothing: it speaks of one entry, and not of those around it. If no such record follows, the end of the log is
-//!   unknown, and the log can't be trusted.
+//! A fill resolves nothing, because it describes one entry and not its neighbors. If no resolving record follows, the
+//! end of the log is unknown and the log cannot be trusted.
 
 use super::report::{OpenError, untrusted};
 use super::walk::{GroupDamage, LogWalk};
@@ -26,7 +27,7 @@ use crate::log::segment::{FOLDER, Segment};
 use crate::types::{GroupId, LogIndex, Term};
 
 impl<D: Disk> LogWalk<'_, D> {
-    /// No record can be read in `from..to`, which may hide records of any group.
+    /// Handles an unreadable range `from..to`, which may hide records of any group.
     pub(super) fn lost_range(&mut self, segment: Segment, from: u64, to: u64, text: &str) {
         self.report.damage(segment, from, text);
         let groups: Vec<GroupId> = self.tails.keys().copied().collect();
@@ -35,11 +36,11 @@ impl<D: Disk> LogWalk<'_, D> {
             (damage.hides_entries, damage.hides_state) = (true, true);
             damage.bytes += to - from;
         }
-        // The kind of the last record is unknown, so recovery ends the log with a seal.
+        // The kind of the last record is unknown, so make recovery append a seal.
         self.last_kind = RecordKind::State;
     }
 
-    /// The header of a record is good, but its payload is damaged.
+    /// Handles a record with a valid header and a corrupt payload.
     pub(super) fn lost_payload(
         &mut self,
         segment: Segment,
@@ -49,7 +50,7 @@ impl<D: Disk> LogWalk<'_, D> {
     ) -> Result<(), OpenError> {
         let text = "the payload of a record doesn't match its check";
         match header.kind {
-            // A head tells where groups begin, and repeats their state: treat it as if all of it were hidden.
+            // A head record says where groups start and repeats their state, so treat it as entirely hidden.
             RecordKind::Head => self.lost_range(segment, offset, offset + size as u64, text),
             RecordKind::State => {
                 self.report.damage(segment, offset, text);
@@ -87,13 +88,13 @@ impl<D: Disk> LogWalk<'_, D> {
             text: text.to_owned(),
         });
         if !damage.hides_entries {
-            // Only the hard state was in doubt up to now, so the entries up to here are good.
+            // Only the hard state was in doubt so far, so the entries up to here are valid.
             (damage.commit, damage.bytes) = (commit, 0);
         }
         damage
     }
 
-    /// A state, seal or head names the last entry of the group.
+    /// Handles a state, seal or head record that names the group's last entry.
     pub(super) fn last_entry(
         &mut self,
         segment: Segment,
@@ -128,7 +129,7 @@ impl<D: Disk> LogWalk<'_, D> {
         Ok(())
     }
 
-    /// An entry, without its payload if that is damaged. It replaces the entries of the group from its index on.
+    /// Handles an entry, which overwrites the group's entries from its index on. `payload` is `None` if corrupt.
     pub(super) fn entry(
         &mut self,
         segment: Segment,
@@ -173,8 +174,8 @@ impl<D: Disk> LogWalk<'_, D> {
                 return wrong("the entry isn't the one that followed the entry before it");
             }
         }
-        // A node that truncated its log to a place that it doesn't hold in memory writes entries with the check 0 until a leader
-        // tells it the check. The records before give the right one.
+        // A node that truncated its log to an index it no longer has in memory writes entries with checksum 0 until a
+        // leader supplies the real one. Recompute it from the preceding records.
         let check = match header.chain {
             0 => computed.unwrap_or(0),
             check => check,
@@ -198,7 +199,7 @@ impl<D: Disk> LogWalk<'_, D> {
         Ok(())
     }
 
-    /// A fill, without its payload if that is damaged.
+    /// Handles a fill. `payload` is `None` if corrupt.
     pub(super) fn fill(
         &mut self,
         segment: Segment,
@@ -211,7 +212,7 @@ impl<D: Disk> LogWalk<'_, D> {
         let at = header.position();
         let tail = self.tails.entry(group).or_default();
         if at.index <= tail.base.index {
-            // The filled entry has been trimmed since, with its segment.
+            // The filled entry has since been trimmed along with its segment.
             return Ok(());
         }
         let last = tail.last.index;
@@ -219,8 +220,8 @@ impl<D: Disk> LogWalk<'_, D> {
             return wrong("the entry that this one fills isn't in the log");
         }
         if self.damage.get(&group).is_some_and(|damage| damage.hides_entries && at.index > damage.commit) {
-            // The fill is good, but proves nothing about the entries before it. If those in doubt stayed, the next record that
-            // names the filled entry as the last would seem to prove them all.
+            // The fill is valid but proves nothing about earlier entries. If the doubtful ones were kept, the next
+            // record that names the filled entry as last would appear to validate them all.
             self.lose_up_to(segment, offset, group, at.index.max(last))?;
         }
         let before = self.before(group, at.index)?;
@@ -228,7 +229,7 @@ impl<D: Disk> LogWalk<'_, D> {
         if !in_doubt && header.chain != 0 && computed.is_some_and(|computed| computed != header.chain) {
             return wrong("the entry isn't the one that followed the entry before it");
         }
-        // Of entries before the walk only the places are known.
+        // For entries before the start of the walk, only their positions are known.
         let walked = at.index > self.starts.get(&group).map_or(LogIndex(0), |(last, _)| last.index);
         let tail = self.tails.entry(group).or_default();
         match payload {
@@ -247,7 +248,7 @@ impl<D: Disk> LogWalk<'_, D> {
         Ok(())
     }
 
-    /// Turns the entries after the commit position up to `to` into holes, and drops all entries behind `to`.
+    /// Turns the entries after the commit index up to `to` into holes, and drops all later entries.
     fn lose_up_to(&mut self, segment: Segment, offset: u64, group: GroupId, to: LogIndex) -> Result<(), OpenError> {
         let (Some(damage), Some(tail)) = (self.damage.get(&group), self.tails.get_mut(&group)) else {
             return Ok(());
@@ -255,8 +256,8 @@ impl<D: Disk> LogWalk<'_, D> {
         if to < damage.commit {
             return Err(untrusted(segment, offset, "it makes void what was committed before"));
         }
-        // The damaged bytes can't hold so many entries. A damaged head must have restarted the group, and only that head knew
-        // where.
+        // The corrupt range is too small to hold that many entries. A corrupt head record must have restarted the
+        // group, and only that record knew at which index.
         if to.0.saturating_sub(tail.last.index.0) > damage.bytes / record::size(0) as u64 {
             return Err(untrusted(segment, offset, "more entries are missing than the damage before can hide"));
         }
@@ -274,7 +275,7 @@ impl<D: Disk> LogWalk<'_, D> {
         Ok(())
     }
 
-    /// Fails if a vote, the end of the log or the members are still in doubt at the end.
+    /// Fails if a vote, the end of the log or the membership is still in doubt after the walk.
     pub(super) fn check_damage(&self) -> Result<(), OpenError> {
         let damage = self.damage.values().find_map(|damage| {
             let what = match damage {
@@ -288,7 +289,8 @@ impl<D: Disk> LogWalk<'_, D> {
             let text = format!("{}, and {what}", damage.text);
             return Err(untrusted(damage.segment, damage.offset, text));
         }
-        // An uncommitted members entry may still be replaced, so it doesn't help if the members before it can't be read.
+        // An uncommitted membership entry may still be overwritten, so it does not help if the previous membership is
+        // unreadable.
         let without = |group: &&GroupId| {
             self.tails.get(group).is_none_or(|tail| match tail.members.first() {
                 Some(first) => first.index > tail.state.commit && tail.holes.keys().any(|&hole| hole < first.index),
@@ -296,7 +298,7 @@ impl<D: Disk> LogWalk<'_, D> {
             })
         };
         if let Some(group) = self.members_lost.iter().find(without) {
-            // Without members it isn't even known to which cluster the log belongs.
+            // Without the membership, it is not even known which cluster the log belongs to.
             let first = self.report.damaged.first().cloned();
             let (file, offset, text) = first.unwrap_or_else(|| (FOLDER.to_owned(), 0, String::new()));
             let text = format!("{text}, and the members of group {group} stand nowhere else for certain");
@@ -325,20 +327,20 @@ impl<D: Disk> LogWalk<'_, D> {
         }
     }
 
-    /// The running check of an entry that follows `before`; `None` if one of them isn't known.
+    /// Computes the running checksum of an entry that follows `before`. Returns `None` if an input is unknown.
     fn check(&self, before: Option<(Term, u32)>, header: &Header, payload: Option<&[u8]>) -> Option<u32> {
         let (_, before) = before.filter(|&(_, chain)| chain != 0 || header.index == LogIndex(1))?;
         Some(chain(before, header.term, header.index, header.entry_kind, payload?))
     }
 
-    /// Term and running check of the entry before `index`, if known.
+    /// Returns the term and running checksum of the entry before `index`, if known.
     fn before(&self, group: GroupId, index: LogIndex) -> Result<Option<(Term, u32)>, OpenError> {
         let before = index.previous();
         let Some(tail) = self.tails.get(&group) else {
             return Ok((before == LogIndex(0)).then_some((Term(0), 0)));
         };
         if before == tail.last.index {
-            // Known even if the entry can't be read, as long as its header is good.
+            // These are known even for an unreadable entry, as long as its header is valid.
             let unknown = tail.holes.get(&before) == Some(&None);
             return Ok((!unknown).then_some((tail.last.term, tail.chain)));
         }

@@ -1,5 +1,5 @@
-//! Reports what recovery would find, and changes nothing: the same scan, from the beginning of the log, without the repair after
-//! it.
+//! Reports what recovery would find without modifying anything. Runs the same scan over the whole log and skips the
+//! repair.
 
 use super::report::{OpenError, RecoveryReport, in_file, missing};
 use super::scan::{is_behind, scan, segments_of};
@@ -9,27 +9,27 @@ use crate::log::segment::{FOLDER, Segment};
 use crate::log::{HardState, Recovered};
 use crate::types::{DirectoryId, GroupId, Lsn};
 
-/// What a start of the server would find.
+/// What the server would find at startup.
 #[derive(Clone, Debug)]
 pub struct DryRun {
-    /// Where the log begins. Segments before it no longer belong to it.
+    /// The start of the log. Earlier segments are obsolete.
     pub begin: Lsn,
     pub end: Lsn,
     pub groups: Vec<(GroupId, Recovered)>,
     pub report: RecoveryReport,
-    /// The log doesn't reach the checkpoint, and would have to restart behind it.
+    /// Whether the log ends before the checkpoint and would have to restart after it.
     pub behind: bool,
 }
 
-/// The segments of a log, ascending.
+/// Lists the segments of a log in ascending order.
 ///
 /// # Errors
-/// What the disk says; `Untrusted` if one overlaps another.
+/// Returns any disk error, or `Untrusted` if segments overlap.
 pub fn segments<D: Disk>(disk: &D) -> Result<Vec<Segment>, OpenError> {
     segments_of(disk, &disk.list(FOLDER).map_err(in_file(FOLDER))?)
 }
 
-/// Scans the log of a data directory. `reached` and `checkpoint` are those of [`Options`](super::Options).
+/// Scans the log of a data directory. `reached` and `checkpoint` are as in [`LogOptions`](super::LogOptions).
 ///
 /// # Errors
 /// The [`OpenError`] that opening the log would return.
@@ -43,7 +43,7 @@ pub fn dry_run<D: Disk>(
     if segments.is_empty() {
         return Err(missing(Lsn(0)));
     }
-    // A start skips segments that have index files. A dry run reads everything.
+    // Startup skips segments that have index files, but a dry run reads everything.
     let nothing_is_skipped = |_| Ok(Vec::new());
     let whole = scan(disk, directory, &segments, &[GroupId::ROOT], reached, checkpoint, nothing_is_skipped)?;
     let recovered = whole.tails.iter().map(|(&group, tail)| (group, tail.recovered()));
@@ -71,7 +71,7 @@ mod tests {
     use crate::log::tests::{DIRECTORY, SEGMENT, TestLog};
 
     #[test]
-    fn what_is_examined_is_what_a_start_finds_and_nothing_is_written() {
+    fn dry_run_matches_recovery_and_writes_nothing() {
         let mut bench = TestLog::new();
         while bench.log.end().0 < 2 * SEGMENT + 500 {
             bench.say(&[&"x".repeat(3000), "short"]);

@@ -1,5 +1,5 @@
-//! Looks at what stands behind the place at which the walk stopped. Good records there prove that everything before them was
-//! synced once, so that the walk must go on.
+//! Examines the data after the point where the walk stopped. Valid records there can prove that earlier data was
+//! synced, in which case the walk must continue.
 
 use super::report::{LogEnd, OpenError, in_file, open};
 use crate::limits::RECORD_HEADER_BYTES;
@@ -11,16 +11,16 @@ use crate::types::{DirectoryId, Lsn};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Leftover {
-    /// The highest position that a good record proves to be synced, or that an unreadable one may have proved.
+    /// The highest position that a valid record proves was synced, or that an unreadable one might have proved.
     pub synced: Lsn,
     pub batch: u64,
-    /// Offset in the last segment of the log behind which every byte is a readable zero.
+    /// The offset in the log's last segment after which every byte is readable and zero.
     pub used: u64,
-    /// Bytes up to the last one that isn't zero, over all segments.
+    /// The number of bytes up to the last non-zero one, summed over all segments.
     pub cut_bytes: u64,
 }
 
-/// Looks for good records behind `stop`, at every offset at which one can begin.
+/// Searches for valid records after `stop`, at every aligned offset.
 pub(super) fn find_leftover<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -40,7 +40,7 @@ pub(super) fn find_leftover<D: Disk>(
             if here && offset == start {
                 nothing = bytes.iter().take(RECORD_HEADER_BYTES).all(|&byte| byte == 0);
             }
-            // Mostly the zeros of a segment that isn't full.
+            // Fast path for the zeros of a partly filled segment.
             if bytes.starts_with(&ZEROS) {
                 offset += ZEROS_STEP;
                 continue;
@@ -51,18 +51,18 @@ pub(super) fn find_leftover<D: Disk>(
             if let ParsedHeader::Good(header, length) = record::parse_header(bytes, lsn, directory) {
                 rest.synced = rest.synced.max(header.synced);
                 rest.batch = rest.batch.max(header.batch);
-                // The length is good, so skip the payload: a message in it may contain a record.
+                // The length is valid, so skip the payload: a message could contain bytes that look like a record.
                 step = record::size(length) as u64;
                 (used, cut) = (offset + step, offset + step);
             } else if !blank {
                 used = offset + step;
-                // Unreadable bytes may never have been written, so they aren't counted as cut off.
+                // Unreadable bytes may never have been written, so they do not count as truncated.
                 if window.is_readable(offset, ALIGNMENT as usize) {
                     cut = used;
                 } else if !nothing || offset == 0 {
-                    // The log may have gone on here, which would prove that everything before was synced. It can't have if
-                    // nothing was ever written at the stop, except when these bytes begin a later segment: the stop may be the
-                    // end of a full one.
+                    // The log may have continued here, which would prove that everything earlier was synced. That is
+                    // impossible if nothing was ever written at `stop`, unless these bytes start a later segment, since
+                    // `stop` may be the end of a full one.
                     rest.synced = rest.synced.max(Lsn(lsn.0 + 1));
                 }
             }

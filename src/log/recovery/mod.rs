@@ -1,20 +1,28 @@
-//! Opens the log after any end of the process: orderly, killed, or without power. Recovery walks over all records, tells torn
-//! writes from damage, cuts the torn end off, and writes again what may not be on the disk yet. Only then does any of it count.
+//! Opens the log after a clean shutdown, a crash or a power cut. Recovery walks all records, distinguishes torn writes
+//! from corruption, truncates a torn tail, and rewrites anything that may not be durable yet. Only then is the log
+//! used.
 //!
-//! **Torn or damaged.** The writer writes a batch only after the batch before is synced, and every record names the position up
-//! to which the log was synced when it was written. Let S be the highest position that any good record names.
-//! - A bad record before S was complete once: it is *damaged*.
-//! - A bad record at or after S may never have been complete: it is *torn*.
-//! - Bytes that the disk can't read count as damaged anywhere. A power cut in the middle of a write can leave such a sector, but
+//! **Torn or corrupt.** The writer starts a batch only after the previous one is synced, and every record stores the
+//! position up to which the log was synced when it was written. Let S be the highest such position in any valid record.
+//! - An invalid record before S was once complete, so it is *corrupt*.
+//! - An invalid record at or after S may never have been complete, so it is *torn*.
+//! - Unreadable bytes count as corrupt at any position. A power cut during a write can leave an unreadable sector, but
 //!   the same block may hold records that were synced earlier.
 //!
-//! Cutting off a damaged record would take back an acknowledgement, so recovery goes on behind it. Entries that can't be read
-//! become *holes*, which other servers fill. If damage may hide a vote or the end of the log, the whole log can't be trusted.
+//! Truncating at a corrupt record would revoke an acknowledgment, so recovery continues past it. Unreadable entries
+//! become *holes*, which other servers fill. If corruption may hide a vote or the end of the log, the whole log is
+//! untrusted.
 //!
-//! Files in the order of the steps: `starting_point` (which segments still matter), `skipped_segments` (full segments whose index
-//! files say enough), `walk` (each record, and whether it fits to those before), `damage` (what a bad record may hide),
-//! `leftover` (what stands behind the end), `scan` (these steps together), [`dry_run`] (the scan alone, for tools). May call the
-//! writer, the reader and the index; only the housekeeper and the server's start call it.
+//! The submodules, in execution order:
+//!
+//! - `starting_point` decides which segments still matter.
+//! - `skipped_segments` handles full segments whose index files make a walk unnecessary.
+//! - `walk` applies each record and checks it against the earlier ones.
+//! - `damage` tracks what an invalid record may hide.
+//! - `leftover` examines the data after the end of the log.
+//! - `scan` combines these steps, and [`dry_run`] exposes the scan to offline tools.
+//!
+//! Depends on the writer, the reader and the index. Only maintenance and server startup use it.
 
 mod damage;
 pub mod dry_run;
@@ -49,40 +57,42 @@ use report::{LogEnd, in_file, missing, open, untrusted};
 use scan::{ScannedLog, is_behind, scan, segments_of};
 use skipped_segments::{SkippedSegment, join_terms, skippable};
 
-/// How a log is opened.
+/// Options for opening a log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct LogOptions {
-    /// Bytes of a new segment. Those that are there keep their size.
+    /// The size of new segments in bytes. Existing segments keep their size.
     pub segment_size: u64,
-    /// The groups to create in a new log. Groups that the log already holds are found without being named.
+    /// The groups to create in a new log. Groups in an existing log are discovered automatically.
     pub groups: Vec<GroupId>,
-    /// The log has reached this position before: if it ends earlier now, records are lost. 0 for a new log.
+    /// A position that the log is known to have reached, or 0 for a new log. If the log now ends earlier, records were
+    /// lost.
     pub reached: Lsn,
-    /// The last entry that the newest durable checkpoint covers. Recovery skips segments before it if they have index files.
+    /// The last entry covered by the newest durable checkpoint. Recovery skips earlier segments that have index files.
     pub checkpoint: Option<LogPosition>,
 }
 
-/// A log that was opened.
+/// The result of opening a log.
 #[derive(Debug)]
 pub struct OpenedLog<D: Disk> {
-    /// For appending.
+    /// The write handle.
     pub log: Log<D>,
-    /// For reading.
+    /// The read handle.
     pub reader: LogReader<D>,
     /// The recovered log of each group, all of it durable.
     pub groups: Vec<(GroupId, Recovered)>,
     /// What recovery did.
     pub report: RecoveryReport,
-    /// The log doesn't reach the checkpoint: the process ended between installing it and restarting the log behind it. Call
-    /// [`begin_anew`](OpenedLog::begin_anew) before anything else; `groups` describes the old log until then.
+    /// Whether the log ends before the checkpoint, because the process died between installing the checkpoint and
+    /// restarting the log. If so, call [`begin_anew`](OpenedLog::begin_anew) first; until then, `groups` describes the
+    /// old log.
     pub behind: bool,
 }
 
 impl<D: Disk> OpenedLog<D> {
-    /// Restarts the log of a group behind a durable checkpoint. Term and vote stay.
+    /// Restarts a group's log after a durable checkpoint, preserving the term and vote.
     ///
     /// # Errors
-    /// What the disk says; the log is then closed.
+    /// Returns any disk error. The log is then closed.
     pub fn begin_anew(&mut self, group: GroupId, at: LogPosition, chain: u32, members: &Entry) -> io::Result<()> {
         self.log.begin_anew(group, at, chain, members)?;
         self.behind = false;
@@ -93,20 +103,20 @@ impl<D: Disk> OpenedLog<D> {
 }
 
 impl<D: Disk> Log<D> {
-    /// Opens the log of a data directory, or creates it. `directory` must be the id of that directory: checks of records are
-    /// seeded with it.
+    /// Opens or creates the log of a data directory. `directory` must be that directory's id, which seeds the record
+    /// checksums.
     ///
     /// # Errors
-    /// [`OpenError`]: nothing was changed if it is `Untrusted` or `Newer`.
+    /// [`OpenError`]. Nothing was modified if it is `Untrusted` or `Newer`.
     pub fn open(disk: D, directory: DirectoryId, options: &LogOptions) -> Result<OpenedLog<D>, OpenError> {
         let mut segments = find_segments(&disk)?;
         if segments.is_empty() && (options.reached > Lsn(0) || options.checkpoint.is_some()) {
-            // Perhaps a file system isn't mounted. Creating a new log would forget every vote and entry.
+            // A file system may not be mounted. Creating a new log would forget every vote and entry.
             return Err(missing(Lsn(0)));
         }
         if segments.is_empty() {
             let first = Segment { base: Lsn(0), size: options.segment_size };
-            // The file gets its name after its head is written, so that no start finds a first segment without a head.
+            // The file is renamed only after its head record is written, so the first segment always has one.
             let head = first_head(directory, first, &options.groups);
             segment::create(&disk, first, &head).map_err(in_file(&first.file()))?;
             segments.push(first);
@@ -133,9 +143,8 @@ impl<D: Disk> Log<D> {
                 tail.terms = join_terms(base, &skipped, last.index, &tail.terms);
             }
         }
-        // The segment that is still being filled may have an index file: it was full for a moment before a power cut. That file
-        // is out of date. Segments whose index file is lost are indexed in memory too: entries after the checkpoint are needed at
-        // once.
+        // The active segment may have a stale index file, if it was briefly full before a power cut. Segments with a
+        // lost index file also stay indexed in memory, because entries after the checkpoint are needed immediately.
         let full = |known: &&SkippedSegment| !known.lost && known.indexed.segment.base < segments[stop.at].base;
         for known in walked.iter().take_while(full) {
             index.put_indexed(known.indexed, 0);
@@ -151,7 +160,7 @@ impl<D: Disk> Log<D> {
         let mut log =
             assemble(disk.clone(), directory, options.segment_size, tails, index, (segments[stop.at], file), end);
         log.batch = batch.max(rest.batch) + 1;
-        // A seal at the end proves that everything before it is durable. Another one would only make the log grow.
+        // A trailing seal already proves that everything before it is durable. Another would only grow the log.
         log.unsealed = last_kind != RecordKind::Seal;
         if log.unsealed {
             log.close().map_err(in_file(FOLDER))?;
@@ -162,7 +171,7 @@ impl<D: Disk> Log<D> {
     }
 }
 
-/// All segments, ascending. Removes the temporary files of unfinished ones.
+/// Lists all segments in ascending order, and removes the temporary files of unfinished ones.
 fn find_segments<D: Disk>(disk: &D) -> Result<Vec<Segment>, OpenError> {
     let names = match disk.list(FOLDER) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -178,9 +187,9 @@ fn find_segments<D: Disk>(disk: &D) -> Result<Vec<Segment>, OpenError> {
     segments_of(disk, &names)
 }
 
-/// Makes the log durable up to its end: rewrites all bytes that no record proves to be synced, zeroes the bytes behind the end,
-/// removes later segments, and syncs. Reading isn't enough: after a failed sync the page cache shows bytes that are not on the
-/// disk. Returns the file of the last segment, and how many bytes were rewritten.
+/// Makes the log durable up to its end: rewrites all bytes not proven to be synced, zeroes the bytes after the end,
+/// removes later segments, and syncs. Reading is not enough, because after a failed sync the page cache shows bytes
+/// that are not on disk. Returns the last segment's file and the number of bytes rewritten.
 fn make_durable<D: Disk>(
     disk: &D,
     segments: &mut Vec<Segment>,
@@ -195,19 +204,19 @@ fn make_durable<D: Disk>(
     while offset < stop.offset {
         let mut bytes = vec![0; (stop.offset - offset).min(READ_STEP) as usize];
         if let Some(gap) = segment::read(&file, &mut bytes, offset, true).map_err(in_file(&name))?.first() {
-            // These bytes can't be rewritten either. Left as they are, the next start might take them for a torn write.
+            // These bytes cannot be rewritten, and the next startup might mistake them for a torn write.
             return Err(untrusted(segment, gap.start, "the disk can't read what must be written anew"));
         }
         file.write_at(&bytes, offset).map_err(in_file(&name))?;
         offset += bytes.len() as u64;
     }
-    // Bytes that read as zeros may be old records on the disk: an earlier recovery zeroed a torn batch and was killed before its
-    // sync. New records could line up with them.
+    // Bytes that read as zeros may still be old records on disk, if an earlier recovery zeroed a torn batch and was
+    // killed before syncing. New records could line up with them.
     let wiped = (stop.offset + LOG_UNSYNCED_BYTES_MAX as u64).max(used);
     write_zeros(&file, stop.offset, wiped.min(segment.size)).map_err(in_file(&name))?;
     file.sync_data().map_err(in_file(&name))?;
-    // The segment may have been full, and have got an index file, before the head of the next one was durable. It is filled
-    // further now.
+    // The segment may have been filled and indexed before the next segment's head record was durable. It is active
+    // again now, so its index file is stale.
     remove_index(disk, segment)?;
     for later in segments.drain(stop.at + 1..) {
         remove_index(disk, later)?;

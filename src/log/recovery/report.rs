@@ -1,4 +1,4 @@
-//! The results of recovery: [`RecoveryReport`] says what it did, [`OpenError`] why a log can't be opened.
+//! The results of recovery: [`RecoveryReport`] on success and [`OpenError`] on failure.
 
 use std::fmt;
 use std::io;
@@ -13,17 +13,17 @@ use crate::types::Lsn;
 pub struct RecoveryReport {
     pub segments: usize,
     pub records: u64,
-    /// Includes entries that later ones have replaced.
+    /// Includes entries that were later overwritten.
     pub entries: u64,
-    /// Bytes of a torn write that were cut off.
+    /// The number of bytes truncated as a torn write.
     pub cut_bytes: u64,
-    /// File and offset of the first of these bytes.
+    /// The file and offset where the truncation starts.
     pub cut_at: Option<(String, u64)>,
-    /// Bytes that were rewritten because no record proved that they were synced.
+    /// The number of bytes rewritten because no record proved that they were synced.
     pub rewritten_bytes: u64,
-    /// Damaged places: file, offset, what is wrong. The first [`DAMAGED_PLACES_MAX`].
+    /// The first [`DAMAGED_PLACES_MAX`] corrupt locations, as (file, offset, description).
     pub damaged: Vec<(String, u64, String)>,
-    /// Their number, which may be higher than the length of `damaged`.
+    /// The total number of corrupt locations, which may exceed the length of `damaged`.
     pub damages: u64,
 }
 
@@ -36,25 +36,25 @@ impl RecoveryReport {
     }
 }
 
-/// Why a log can't be opened.
+/// An error opening a log.
 #[derive(Debug)]
 pub enum OpenError {
-    /// Damage may hide a vote or the end of the log: the data directory must be set aside. Damage that hides only known entries
-    /// is no error; these entries become holes.
+    /// Corruption may hide a vote or the end of the log, so the data directory must be quarantined. Corruption that
+    /// hides only known entries is not an error: those entries become holes.
     Untrusted {
         /// The file, relative to the data directory.
         file: String,
         offset: u64,
         text: String,
     },
-    /// A later version of this program wrote it.
+    /// The file was written by a newer version of this program.
     Newer {
         /// The file, relative to the data directory.
         file: String,
         offset: u64,
     },
     Io {
-        /// The file or folder, relative to the data directory.
+        /// The file or directory, relative to the data directory.
         file: String,
         error: io::Error,
     },
@@ -65,7 +65,7 @@ impl fmt::Display for OpenError {
         match self {
             OpenError::Untrusted { file, offset, text } => write!(f, "damaged: {file} at offset {offset}: {text}"),
             OpenError::Newer { file, offset } => {
-                write!(f, "{file} at offset {offset}: written by a later version of this program; upgrade it")
+                write!(f, "{file} at offset {offset}: written by a newer version of this program; upgrade to read it")
             }
             OpenError::Io { file, error } => write!(f, "{file}: {error}"),
         }
@@ -103,7 +103,7 @@ pub(super) fn open<D: Disk>(disk: &D, segment: Segment) -> Result<D::File, OpenE
 pub(super) struct LogEnd {
     /// The index of the segment in the list of segments.
     pub at: usize,
-    /// The offset behind the last good record.
+    /// The offset just after the last valid record.
     pub offset: u64,
 }
 

@@ -1,5 +1,5 @@
-//! The scan of a whole log: chooses where to begin, walks over the records, and looks at what stands behind the end. It changes
-//! nothing: recovery repairs the log afterwards, a [dry run](super::dry_run) only reports.
+//! Scans a whole log: chooses the starting point, walks the records, and examines the data after the end. The scan is
+//! read-only. Recovery repairs the log afterwards, while a [dry run](super::dry_run) only reports.
 
 use std::collections::BTreeMap;
 
@@ -17,36 +17,36 @@ use crate::log::segment::{self, Segment};
 use crate::log::writer::group_tail::GroupTail;
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn};
 
-/// What a scan has found.
+/// The result of a scan.
 #[derive(Debug)]
 pub(super) struct ScannedLog {
-    /// Index of the segment in which the log begins.
+    /// The index of the log's first segment.
     pub first: usize,
-    /// Segments that the walk skipped because their index files say enough.
+    /// Segments that the walk skipped thanks to their index files.
     pub skipped: Vec<SkippedSegment>,
-    /// Segments that have index files, but were walked over.
+    /// Segments that have index files but were walked anyway.
     pub walked: Vec<SkippedSegment>,
     pub stop: LogEnd,
     /// `stop` as a position in the log.
     pub end: Lsn,
-    /// What stands behind `stop`.
+    /// The data after `stop`.
     pub rest: Leftover,
     pub tails: BTreeMap<GroupId, GroupTail>,
-    /// The last entry of each group before the walk began, and its running check.
+    /// Each group's last entry before the start of the walk, and its running checksum.
     pub starts: BTreeMap<GroupId, (LogPosition, u32)>,
     pub index: EntryIndex,
-    /// The highest position that any record proves to be synced.
+    /// The highest position that any record proves was synced.
     pub synced: Lsn,
     pub batch: u64,
     pub last_kind: RecordKind,
     pub report: RecoveryReport,
 }
 
-/// The segments among these files of the log's folder, ascending if the names are. No file stays open: a log may have more
-/// segments than the process may have descriptors.
+/// Returns the segments among these file names, in the same order. No file is left open, because a log may have more
+/// segments than the process has descriptors.
 ///
 /// # Errors
-/// What the disk says; `Untrusted` if one overlaps another.
+/// Returns any disk error, or `Untrusted` if segments overlap.
 pub(super) fn segments_of<D: Disk>(disk: &D, names: &[String]) -> Result<Vec<Segment>, OpenError> {
     let mut segments: Vec<Segment> = Vec::new();
     for base in names.iter().filter_map(|name| segment::base_of(name)) {
@@ -62,11 +62,11 @@ pub(super) fn segments_of<D: Disk>(disk: &D, names: &[String]) -> Result<Vec<Seg
     Ok(segments)
 }
 
-/// Scans the log in these segments, at least one. `reached` and `checkpoint` are those of [`LogOptions`](super::LogOptions).
-/// `indexed` returns the segments, from the given one on, that the walk may skip.
+/// Scans the log in `segments`, which must not be empty. `reached` and `checkpoint` are as in
+/// [`LogOptions`](super::LogOptions). `indexed` returns the segments that the walk may skip, starting at the given one.
 ///
 /// # Errors
-/// As opening the log returns them.
+/// The same errors as opening the log.
 pub(super) fn scan<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -86,7 +86,7 @@ pub(super) fn scan<D: Disk>(
         known.retain(|known| known.indexed.segment.base >= begin);
         let walked = known.split_off((from.1 - from.0).min(known.len()));
         let mut index = index_of(&heads, from.0, &known);
-        // Segments before `begin` may still exist: the process ended before it had removed them.
+        // Segments before `begin` may still exist if the process died before removing them.
         index.put_beginning(begin);
         let mut walk = LogWalk::new(directory, (disk, segments), &heads, from, reached, groups, index);
         match walk.run() {
@@ -96,8 +96,8 @@ pub(super) fn scan<D: Disk>(
     };
     let segment = segments[stop.at];
     if stop == (LogEnd { at: from.1, offset: 0 }) {
-        // A segment gets its name after its head is durable, so this is no torn write. Cutting here would wipe the whole log, for
-        // example because it belongs to another directory id.
+        // A segment is renamed only after its head record is durable, so this is not a torn write. Truncating here
+        // would wipe the whole log, for example when the directory id is wrong.
         return Err(untrusted(segment, 0, "the log's first record can't be read"));
     }
     let rest = walk.rest(&stop)?;
@@ -128,7 +128,7 @@ pub(super) fn scan<D: Disk>(
     })
 }
 
-/// Whether the log doesn't hold the last entry of a checkpoint: it ends before, or has another entry there.
+/// Returns whether the log lacks a checkpoint's last entry, because it ends earlier or has a different entry there.
 pub(super) fn is_behind(tails: &BTreeMap<GroupId, GroupTail>, at: LogPosition) -> bool {
     let Some(tail) = tails.get(&GroupId::ROOT) else {
         return at.index > LogIndex(0);
@@ -137,7 +137,7 @@ pub(super) fn is_behind(tails: &BTreeMap<GroupId, GroupTail>, at: LogPosition) -
     at.index > tail.last.index || (at.index >= tail.base.index && !same)
 }
 
-/// The index before the walk: where the log begins, and the entries of skipped segments.
+/// Builds the index to start the walk with: the start of the log and the entries of skipped segments.
 fn index_of(heads: &[Option<SegmentHead>], first: usize, skipped: &[SkippedSegment]) -> EntryIndex {
     let mut index = EntryIndex::default();
     if let Some(Some(head)) = heads.get(first) {

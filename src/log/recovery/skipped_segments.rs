@@ -1,5 +1,5 @@
-//! Full segments that the walk skips. Their index files say which entries they hold; a few record headers say where terms begin.
-//! If an index file is lost, the segment itself is read.
+//! Handles the full segments that the walk skips. Their index files list their entries, and a few record headers show
+//! where each term starts. If an index file is lost, the segment is scanned instead.
 
 use super::report::{OpenError, in_file};
 use crate::limits::RECORD_HEADER_BYTES;
@@ -18,20 +18,21 @@ use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Term};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct SkippedSegment {
     pub indexed: IndexedSegment,
-    /// First index and term of each term in the segment.
+    /// The first index of each term in the segment.
     pub terms: Vec<(LogIndex, Term)>,
-    /// The index file is missing or damaged, so the segment itself was read. The housekeeper writes the file again.
+    /// Whether the index file is missing or corrupt, so the segment was scanned. The maintenance worker rebuilds the
+    /// file.
     pub lost: bool,
-    /// The running check at its last entry, 0 if unknown.
+    /// The running checksum at the last entry, or 0 if unknown.
     pub chain: u32,
 }
 
-/// The segments from index `first` on that the walk may skip: up to the last one with a good index file, without a gap, and never
-/// the segment that is being filled. If one between them has lost its index file, the segment is read instead: one segment costs
-/// less than a walk over everything behind it.
+/// Returns the contiguous segments from index `first` that the walk may skip, up to the last one with a valid index
+/// file and never including the active segment. A segment in between that lost its index file is scanned, which is
+/// cheaper than walking everything after it.
 ///
 /// # Errors
-/// What the disk says; `Newer` for an index file that a later version of this program wrote.
+/// Returns any disk error, or `Newer` for an index file written by a newer version of this program.
 pub(super) fn skippable<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -65,7 +66,7 @@ pub(super) fn skippable<D: Disk>(
                 None => break,
             },
         };
-        // An index file leaves out entries that later segments have replaced. A segment that was read itself still has them.
+        // An index file omits entries that later segments overwrote, but a scanned segment still includes them.
         let unsure = all.iter_mut().rev().take_while(|before| before.lost);
         unsure.for_each(|before| before.void(next.indexed.first));
         let follows = all.last().is_none_or(|before| {
@@ -81,9 +82,9 @@ pub(super) fn skippable<D: Disk>(
     Ok(all)
 }
 
-/// Whether the first entry of `next` follows the last entry before it by their running checks. Asked only if that last entry
-/// comes from a segment that was read itself: the record that replaced it may have been damaged, and then stands in a later
-/// segment as a fill.
+/// Returns whether the first entry of `next` chains from the preceding entry by running checksum. This is checked only
+/// if that entry comes from a scanned segment: the record that overwrote it may have been corrupt, in which case it is
+/// now a fill in a later segment.
 fn is_proved<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -104,7 +105,7 @@ fn is_proved<D: Disk>(
 }
 
 impl SkippedSegment {
-    /// Makes these entries known to the index.
+    /// Adds the segment's entries to the index.
     pub fn tell(&self, index: &mut EntryIndex) {
         index.put_indexed(self.indexed, 0);
         if self.lost {
@@ -112,7 +113,7 @@ impl SkippedSegment {
         }
     }
 
-    /// Drops the entry `from` and all after it.
+    /// Removes all entries at or after `from`.
     fn void(&mut self, from: LogIndex) {
         if from <= self.indexed.last {
             self.chain = 0;
@@ -123,8 +124,8 @@ impl SkippedSegment {
     }
 }
 
-/// Reads the entries of a segment from the segment itself. `None` if any record is damaged: fills for it stand in later segments,
-/// which the walk must read.
+/// Finds a segment's entries by scanning it. Returns `None` if any record is corrupt, because its fills are in later
+/// segments, which the walk must then read.
 fn read_through<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -173,7 +174,8 @@ fn read_through<D: Disk>(
     }))
 }
 
-/// First index and term of each term, found by halving, since terms never go down. `None` if a header can't be read.
+/// Finds the first index of each term by binary search, since terms never decrease. Returns `None` if a header is
+/// unreadable.
 fn terms_of(indexed: IndexedSegment, look: &mut dyn FnMut(LogIndex) -> Option<Term>) -> Option<Vec<(LogIndex, Term)>> {
     if !indexed.has_entries() {
         return Some(Vec::new());
@@ -223,7 +225,7 @@ fn term_at<D: Disk>(
     }
 }
 
-/// Joins the terms of skipped entries with those of the entries after `last`, which were walked over.
+/// Joins the terms of the skipped entries with those of the walked entries after `last`.
 pub(super) fn join_terms(
     base: Option<(LogIndex, Term)>,
     skipped: &[SkippedSegment],
@@ -248,7 +250,7 @@ mod tests {
     use crate::log::tests::{DIRECTORY, ROOT, SEGMENT, TestLog};
 
     #[test]
-    fn every_beginning_of_a_term_is_found() {
+    fn finds_the_start_of_every_term() {
         let terms = [1, 1, 1, 2, 2, 5, 5, 5, 5, 6, 9];
         let indexed = IndexedSegment {
             segment: Segment { base: Lsn(0), size: 100 },
@@ -263,13 +265,13 @@ mod tests {
     }
 
     #[test]
-    fn segments_say_themselves_which_of_their_entries_stand_and_where_terms_begin() {
+    fn segment_scan_finds_live_entries_and_term_starts() {
         let mut bench = TestLog::new();
         for term in 1.. {
             if bench.log.end().0 > 4 * SEGMENT {
                 break;
             }
-            // Each leader makes void the last two entries of the one before.
+            // Each leader overwrites its predecessor's last two entries.
             let first = bench.model.last().saturating_sub(1).max(1);
             let long = "x".repeat(term as usize * 61 % 900);
             let entry = bench.model.entry(LogIndex(first), Term(term), EntryKind::Command, b"first");
@@ -296,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn terms_are_joined_without_repetition() {
+    fn joins_terms_without_duplicates() {
         let indexed = IndexedSegment {
             segment: Segment { base: Lsn(0), size: 100 },
             group: GroupId::ROOT,

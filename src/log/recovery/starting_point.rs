@@ -1,4 +1,4 @@
-//! Chooses the segments in which the log and the walk begin. The heads of all segments are read first.
+//! Chooses the segments in which the log and the walk start, based on the head records of all segments.
 
 use super::report::{OpenError, in_file, missing, open, untrusted};
 use crate::cluster::message::LogPosition;
@@ -10,10 +10,11 @@ use crate::log::segment::record::{self, ParsedRecord, RecordKind};
 use crate::log::segment::{FileWindow, READ_STEP, Segment};
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn};
 
-/// The heads of the segments; `None` where none can be read.
+/// Reads each segment's head record, yielding `None` for unreadable ones.
 ///
 /// # Errors
-/// `Newer`, for a head that a later version of this program wrote; `Untrusted` if a file isn't as long as its head says.
+/// `Newer` for a record written by a newer version of this program, or `Untrusted` if a file's size differs from its
+/// head record.
 pub(super) fn read_heads<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -25,7 +26,7 @@ pub(super) fn read_heads<D: Disk>(
 
 fn read_head<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Result<Option<SegmentHead>, OpenError> {
     let file = open(disk, segment)?;
-    // Nearly every head fits into a few kilobytes.
+    // Nearly every head record fits in a few kilobytes.
     let mut window = FileWindow::new(&file, segment.size, READ_STEP.min(16 * 1024));
     let mut need = RECORD_HEADER_BYTES;
     loop {
@@ -50,22 +51,22 @@ fn read_head<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Res
     }
 }
 
-/// Index of the segment in which the log begins: the last one at which all groups were restarted behind a checkpoint.
+/// Returns the index of the log's first segment: the last one where all groups were restarted after a checkpoint.
 pub(super) fn first_of(heads: &[Option<SegmentHead>]) -> usize {
     let anew = |head: &SegmentHead| !head.groups.is_empty() && head.groups.iter().all(|group| group.anew);
     let first = heads.iter().rposition(|head| head.as_ref().is_some_and(anew));
     first.unwrap_or(0)
 }
 
-/// Returns the index of the segment in which the log begins, at least `not_before`, and of the one in which the walk begins.
-/// `indexed` lists the segments whose entries are known without a walk.
+/// Returns the indexes of the segment where the log starts (at least `not_before`) and of the one where the walk
+/// starts. `indexed` lists the segments whose entries are known without a walk.
 ///
-/// The walk may skip a segment if nothing in it is needed: a checkpoint covers its entries, the head of the next segment repeats
-/// hard state and members, and an index file has the places of its entries. Skipped entries are committed, so no later entry
-/// replaces them.
+/// The walk may skip a segment if nothing in it is needed: a checkpoint covers its entries, the next head record
+/// repeats the hard state and membership, and an index file has the entry positions. Skipped entries are committed, so
+/// they are never overwritten.
 ///
 /// # Errors
-/// `Untrusted` if a segment is missing, or the first is and no checkpoint covers its entries.
+/// `Untrusted` if a segment is missing, unless it is at the start and a checkpoint covers its entries.
 pub(super) fn walk_from(
     segments: &[Segment],
     heads: &[Option<SegmentHead>],
@@ -87,7 +88,7 @@ pub(super) fn walk_from(
         return Err(missing(Lsn(0)));
     };
     match heads.get(first).and_then(Option::as_ref) {
-        // The very first segment begins with an empty log, so its head isn't needed.
+        // The very first segment starts with an empty log, so its head record is not needed.
         None if segment.base == Lsn(0) => {}
         None => return Err(untrusted(*segment, 0, "the log's first head can't be read")),
         Some(head) if last_of(head) > covered => {
@@ -103,7 +104,7 @@ pub(super) fn walk_from(
         let Some(last) = known(before).filter(|_| before.end() == segment.base).map(|indexed| indexed.last) else {
             break;
         };
-        // If later records replaced the last entries before this head, the walk must see these records.
+        // If later records overwrote the last entries before this head record, the walk must see those records.
         let begins = |head: &SegmentHead| last_of(head) <= covered && last_of(head) == last;
         if heads[at].as_ref().is_some_and(begins) {
             start = at;
@@ -112,10 +113,12 @@ pub(super) fn walk_from(
     Ok((first, start))
 }
 
-/// Whether the log can begin behind segment `at`: the checkpoint covers all entries before a later segment.
+/// Returns whether the log can start after segment `at`, because the checkpoint covers all entries before a later
+/// segment.
 ///
-/// The head of a segment may name a last entry that entries of the segment replace. The log must not begin with such a segment.
-/// It can come first for a moment, while old segments are being removed: if the process ends then, the next start leaves it out.
+/// A segment's head record may name a last entry that the segment itself overwrites. The log must not start with such a
+/// segment. It can briefly be the oldest while old segments are being removed; if the process dies then, the next
+/// startup skips it.
 pub(super) fn can_leave_out(heads: &[Option<SegmentHead>], at: usize, checkpoint: Option<LogPosition>) -> bool {
     let covered = checkpoint.map_or(LogIndex(0), |at| at.index);
     let begins = |head: &Option<SegmentHead>| {
@@ -125,16 +128,16 @@ pub(super) fn can_leave_out(heads: &[Option<SegmentHead>], at: usize, checkpoint
     heads.iter().skip(at + 1).any(begins)
 }
 
-/// The last entry before a segment, as its head has it; `None` if the head can't be read.
+/// Returns the last entry before a segment according to its head record, or `None` if that is unreadable.
 ///
 /// # Errors
-/// `Newer`, for a head that a later version of this program wrote; what the disk says; `Untrusted` if the file isn't as long as its
-/// head says.
+/// Returns any disk error, `Newer` for a record written by a newer version of this program, or `Untrusted` if the
+/// file's size differs from its head record.
 pub fn last_before<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Result<Option<LogIndex>, OpenError> {
     Ok(read_head(disk, directory, segment)?.as_ref().map(last_of))
 }
 
-/// The last entry before the segment. Only the root group has checkpoints.
+/// Returns the root group's last entry before the segment. Only the root group has checkpoints.
 fn last_of(head: &SegmentHead) -> LogIndex {
     let root = head.groups.iter().find(|group| group.group == GroupId::ROOT);
     root.map_or(LogIndex(0), |group| group.last.index)
@@ -183,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn the_walk_begins_at_the_newest_segment_that_the_checkpoint_reaches_and_never_skips_what_has_no_index() {
+    fn walk_starts_at_newest_covered_segment_and_never_skips_unindexed_ones() {
         let mut heads = vec![head(0, 0, false), head(100, 10, false), head(200, 20, false), head(300, 30, false)];
         assert_eq!(from(&heads, &[0, 100, 200], 25), Ok((0, 2)));
         assert_eq!(from(&heads, &[0, 100, 200], 30), Ok((0, 3)));
@@ -195,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn the_walk_sees_what_makes_the_last_entries_before_it_void() {
+    fn walk_includes_records_that_overwrite_earlier_entries() {
         let heads = [head(0, 0, false), head(100, 10, false), head(200, 20, false)];
         let segments: Vec<Segment> = heads.iter().map(|(segment, _)| *segment).collect();
         let only: Vec<Option<SegmentHead>> = heads.iter().map(|(_, head)| head.clone()).collect();
@@ -205,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_that_makes_void_what_its_head_names_is_no_beginning_once_those_before_are_gone() {
+    fn log_does_not_start_at_segment_that_overwrites_its_predecessor() {
         let heads = [head(100, 10, false), head(200, 20, false), head(300, 30, false)];
         let segments: Vec<Segment> = heads.iter().map(|(segment, _)| *segment).collect();
         let only: Vec<Option<SegmentHead>> = heads.iter().map(|(_, head)| head.clone()).collect();
@@ -215,22 +218,22 @@ mod tests {
         };
         assert_eq!(begin(&[segment_with(100, 11, 20)], 20), (0, 1));
         assert_eq!(begin(&[segment_with(100, 9, 20)], 20), (1, 1));
-        assert_eq!(begin(&[segment_with(100, 9, 20)], 19), (0, 0), "the checkpoint doesn't reach");
+        assert_eq!(begin(&[segment_with(100, 9, 20)], 19), (0, 0), "the checkpoint does not cover the segment");
         assert_eq!(begin(&[segment_with(100, 9, 19), segment_with(200, 20, 30)], 30), (2, 2));
-        // It was to be removed up to entry 9, and names one that came after.
+        // Removal was meant to go up to entry 9, but the first head record names a later entry.
         let heads = [head(100, 10, false), head(200, 9, false)];
         assert_eq!(from(&heads, &[], 9), Ok((1, 1)));
     }
 
     #[test]
-    fn a_new_beginning_is_where_the_log_begins() {
+    fn log_starts_at_the_latest_restart() {
         let heads = [head(100, 10, false), head(200, 90, true), head(300, 95, false)];
         assert_eq!(from(&heads, &[], 92), Ok((1, 1)));
         assert_eq!(from(&heads, &[200], 95), Ok((1, 2)));
     }
 
     #[test]
-    fn a_log_whose_beginning_no_checkpoint_covers_is_not_taken() {
+    fn rejects_log_whose_start_no_checkpoint_covers() {
         let heads = [head(100, 10, false), head(200, 20, false)];
         assert_eq!(from(&heads, &[], 10), Ok((0, 0)));
         assert!(from(&heads, &[], 9).unwrap_err().starts_with("damaged: "));

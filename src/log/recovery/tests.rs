@@ -1,4 +1,4 @@
-//! What recovery promises, one promise at a time.
+//! Tests for the guarantees of recovery.
 
 use super::{LogOptions, OpenError};
 use crate::cluster::message::EntryKind;
@@ -25,7 +25,7 @@ fn vote(term: u64) -> Record {
     }
 }
 
-/// All good records of a segment: (offset, header, bytes of the whole).
+/// Returns a segment's valid records as (offset, header, record size).
 fn records(disk: &SimDisk, base: Lsn) -> Vec<(u64, Header, usize)> {
     let bytes = disk.contents(&file_name(base)).unwrap();
     let (mut found, mut offset) = (Vec::new(), 0);
@@ -42,7 +42,7 @@ fn bases(disk: &SimDisk) -> Vec<Lsn> {
     disk.list(FOLDER).unwrap().iter().filter_map(|name| base_of(name)).collect()
 }
 
-/// Three segments of entries, with a vote at the end; sealed.
+/// Returns a sealed log of three segments that ends with a vote.
 fn three_segments() -> TestLog<SimDisk> {
     let mut bench = TestLog::new();
     let members = bench.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members");
@@ -62,7 +62,7 @@ fn three_segments() -> TestLog<SimDisk> {
 }
 
 #[test]
-fn an_empty_directory_becomes_an_empty_log() {
+fn empty_directory_becomes_empty_log() {
     let bench = TestLog::new();
     assert_eq!(bench.found, LogModel::default().recovered(LogIndex(0)));
     assert_eq!(bases(&bench.disk), [Lsn(0)]);
@@ -74,7 +74,7 @@ fn an_empty_directory_becomes_an_empty_log() {
 }
 
 #[test]
-fn all_that_was_written_is_found_again() {
+fn recovers_everything_written() {
     let bench = three_segments();
     let model = bench.model.clone();
     assert_eq!(bases(&bench.disk), [Lsn(0), Lsn(SEGMENT), Lsn(2 * SEGMENT)]);
@@ -87,7 +87,7 @@ fn all_that_was_written_is_found_again() {
 }
 
 #[test]
-fn truncate_above() {
+fn entry_truncates_conflicting_suffix() {
     let mut bench = TestLog::new();
     bench.say(&["1", "2", "3", "4", "5 of term 1", "6", "7", "8"]);
     let entry = bench.model.entry(LogIndex(5), Term(3), EntryKind::Command, b"5 of term 3");
@@ -103,7 +103,7 @@ fn truncate_above() {
 }
 
 #[test]
-fn members_that_are_made_void_give_way_to_those_before() {
+fn overwriting_membership_restores_the_previous_one() {
     let mut bench = TestLog::new();
     let first = bench.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"old members");
     let second = bench.model.entry(LogIndex(2), Term(1), EntryKind::Members, b"new members");
@@ -118,7 +118,7 @@ fn members_that_are_made_void_give_way_to_those_before() {
 }
 
 #[test]
-fn any_flip_below_the_seal_is_damage_and_is_named() {
+fn reports_any_bit_flip_before_the_seal_as_corruption() {
     let bench = three_segments();
     let mut rng = Rng::new(5);
     let (mut opened, mut refused) = (0, 0);
@@ -142,7 +142,7 @@ fn any_flip_below_the_seal_is_damage_and_is_named() {
                         refused += 1;
                     }
                     Ok(found) => {
-                        // Without a head it isn't known either where the segment before ends: that is named, too.
+                        // Without a head record, the end of the previous segment is unknown, which is also reported.
                         let (file, at, _) = found.report.damaged.last().unwrap();
                         assert_eq!((file, *at), (&file_name(base), offset));
                         let places = 1 + u64::from(header.kind == RecordKind::Head && base > Lsn(0));
@@ -158,15 +158,15 @@ fn any_flip_below_the_seal_is_damage_and_is_named() {
                 }
                 let after = disk.contents(&file_name(base)).unwrap();
                 let record = offset as usize..offset as usize + size;
-                assert_eq!(before[record.clone()], after[record], "what is damaged is left as it is");
+                assert_eq!(before[record.clone()], after[record], "corrupt bytes must be left untouched");
             }
         }
     }
-    assert!(opened > 20 * refused, "{opened} were opened, {refused} refused");
+    assert!(opened > 20 * refused, "{opened} opened, {refused} rejected");
 }
 
 #[test]
-fn a_flip_in_the_last_batch_without_a_seal_is_torn() {
+fn bit_flip_in_unsealed_last_batch_is_a_torn_write() {
     let mut bench = TestLog::new();
     bench.say(&["kept", "kept too"]);
     let end = bench.log.end().0;
@@ -185,7 +185,7 @@ fn a_flip_in_the_last_batch_without_a_seal_is_torn() {
 }
 
 #[test]
-fn a_hole_below_what_was_synced_is_damage() {
+fn zeroed_record_in_synced_range_is_corruption() {
     let mut bench = TestLog::new();
     bench.say(&["one"]);
     bench.say(&["two"]);
@@ -200,13 +200,13 @@ fn a_hole_below_what_was_synced_is_damage() {
 }
 
 #[test]
-fn a_missing_segment_is_damage() {
+fn missing_segment_is_corruption() {
     for (missing, base) in [(0, 0), (1, SEGMENT)] {
         let bench = three_segments();
         bench.disk.remove(&file_name(Lsn(base))).unwrap();
         match try_open(&bench.disk) {
             Err(OpenError::Untrusted { file, .. }) => {
-                // Of the first it can't be told but by the one that is first now.
+                // A missing first segment can only be reported through the one that is now first.
                 let named = if missing == 0 { SEGMENT } else { base };
                 assert_eq!(file, file_name(Lsn(named)), "segment {missing}");
             }
@@ -216,7 +216,7 @@ fn a_missing_segment_is_damage() {
 }
 
 #[test]
-fn a_segment_of_another_length_is_damage() {
+fn wrong_segment_size_is_corruption() {
     for size in [SEGMENT - 4096, SEGMENT - 8, SEGMENT + 4096] {
         for base in [0, 2 * SEGMENT] {
             let bench = three_segments();
@@ -231,7 +231,7 @@ fn a_segment_of_another_length_is_damage() {
 }
 
 #[test]
-fn the_log_of_another_directory_is_damage_and_is_not_wiped() {
+fn log_of_another_directory_is_rejected_and_not_wiped() {
     let bench = three_segments();
     let options = LogOptions { segment_size: SEGMENT, groups: vec![ROOT], reached: Lsn(0), checkpoint: None };
     match Log::open(bench.disk.clone(), DirectoryId(78), &options) {
@@ -243,7 +243,7 @@ fn the_log_of_another_directory_is_damage_and_is_not_wiped() {
 }
 
 #[test]
-fn records_of_a_later_program_are_not_called_damaged() {
+fn newer_records_are_not_reported_as_corrupt() {
     let mut bench = TestLog::new();
     bench.say(&["one"]);
     let one = records(&bench.disk, Lsn(0))[2];
@@ -262,17 +262,17 @@ fn records_of_a_later_program_are_not_called_damaged() {
 }
 
 #[test]
-fn nothing_counts_before_it_is_synced_again() {
+fn recovered_entries_are_made_durable() {
     for seed in 0..40 {
         let mut bench = TestLog::new();
         bench.say(&["synced"]);
-        // Long, so that it has pages that nothing else is written to.
+        // Long enough to have pages that nothing else writes to.
         let text = "only written ".repeat(1000);
         let record = bench.model.say(text.as_bytes());
         bench.append(vec![record], 0);
         bench.log.flush().unwrap();
         if seed % 2 == 0 {
-            // The page is in the cache and taken for written, and is not.
+            // After this, the page is cached and marked clean but is not on disk.
             bench.disk.fail_syncs(1);
             assert!(bench.log.sync().is_err());
         }
@@ -286,12 +286,12 @@ fn nothing_counts_before_it_is_synced_again() {
 }
 
 #[test]
-fn what_recovery_has_found_is_sealed() {
+fn recovered_entries_are_sealed() {
     let mut bench = TestLog::new();
     bench.say(&["acknowledged"]);
     let (offset, _, _) = *records(&bench.disk, Lsn(0)).last().unwrap();
     bench.disk.kill();
-    // Until now a flip would be taken for a torn write. The next start has told others that it holds the entry.
+    // So far a bit flip would look like a torn write. After the restart, peers are told that this server has the entry.
     let bench = bench.again();
     bench.disk.flip_bit(&file_name(Lsn(0)), offset + 70, 1);
     let opened = try_open(&bench.disk).unwrap();
@@ -310,24 +310,24 @@ fn records_lost_from_the_end_of_a_full_segment_are_holes() {
     let (file, at, _) = &opened.report.damaged[0];
     assert_eq!((file, *at), (&file_name(Lsn(0)), offset));
     assert_eq!(header.kind, RecordKind::Entry);
-    // Which of those behind the commit position are right can't be told, and the last one that the segment had is gone.
+    // The entries after the commit index cannot be validated, and the segment's last entry is lost.
     let holes: Vec<LogIndex> = opened.groups[0].1.holes.iter().map(|hole| hole.index).collect();
     assert_eq!(holes.last(), Some(&header.index));
 }
 
-/// A message as long as it must be for the next record to begin at `offset` of the first segment.
+/// Returns a message sized so that the next record starts at `offset` in the first segment.
 fn up_to(offset: u64, bench: &mut TestLog<SimDisk>) -> Record {
     let length = offset - bench.log.end().0 - RECORD_HEADER_BYTES as u64;
     bench.model.say(&vec![b'x'; length as usize])
 }
 
 #[test]
-fn no_ghosts() {
+fn truncated_records_never_reappear() {
     for seed in 0..60 {
         let mut bench = TestLog::new();
         bench.say(&["kept"]);
         let end = bench.log.end().0;
-        // A torn batch: its first record is bad, those from 4096 on are good.
+        // A torn batch: its first record is invalid, and those from offset 4096 on are valid.
         let mut ghosts = vec![up_to(4096, &mut bench)];
         ghosts.extend((0..20).map(|_| bench.model.say(b"ghost")));
         bench.append(ghosts, 0);
@@ -335,7 +335,7 @@ fn no_ghosts() {
         bench.log.sync().unwrap();
         bench.disk.flip_bit(&file_name(Lsn(0)), end + 70, 1);
         let mut rng = Rng::new(seed);
-        // Recoveries that are ended in their middle, with and without power, after failed syncs.
+        // Interrupt recovery with crashes, power cuts and failed syncs.
         for _ in 0..3 {
             match rng.below(3) {
                 0 => bench.disk.fail_syncs(1),
@@ -350,7 +350,7 @@ fn no_ghosts() {
         let disk = bench.disk.clone();
         let mut bench = TestLog::open(&disk, LogModel::default());
         assert_eq!(bench.texts(), ["kept"]);
-        // A new record that ends where a ghost begins, then no power: the ghost must not come back.
+        // Write a record that ends where a truncated one starts, then cut the power. The old record must not reappear.
         bench.model.say(b"kept");
         let record = up_to(4096, &mut bench);
         bench.append(vec![record], 0);
@@ -362,7 +362,7 @@ fn no_ghosts() {
 }
 
 #[test]
-fn a_record_inside_of_a_message_is_not_read_as_one() {
+fn record_embedded_in_a_message_is_not_parsed() {
     let mut bench = TestLog::new();
     bench.say(&["one"]);
     bench.say(&["two"]);
@@ -376,29 +376,29 @@ fn a_record_inside_of_a_message_is_not_read_as_one() {
     bench.append(vec![message], 0);
     bench.log.flush().unwrap();
     bench.log.sync().unwrap();
-    // Its header is torn: the scan for good records goes through the message and finds none.
+    // With a torn header, the scan for valid records passes through the message and finds none.
     let torn = bench.disk.copy();
     torn.flip_bit(&file_name(Lsn(0)), end + 1, 1);
     assert_eq!(TestLog::open(&torn, LogModel::default()).texts(), ["one", "two"]);
-    // Not torn, it is a message like others.
+    // With an intact header, it is an ordinary message.
     let model = bench.model.clone();
     assert_eq!(read_all(&mut bench.again().reader), model.entries);
 }
 
 #[test]
-fn segments_stand_alone() {
+fn segments_are_self_contained() {
     let mut bench = three_segments();
     let texts = ["y"; 2].map(|y| y.repeat(9000));
     bench.say(&[&texts[0], &texts[1]]);
     let base = *bases(&bench.disk).last().unwrap();
     let bytes = bench.disk.contents(&file_name(base)).unwrap();
     let ParsedRecord::Record(header, payload, _) = record::parse(&bytes, base, DIRECTORY) else {
-        panic!("a segment begins with a record");
+        panic!("a segment must start with a record");
     };
     assert_eq!(header.kind, RecordKind::Head);
     let head = payload::decode_head(payload).unwrap();
     let group = &head.groups[0];
-    // The vote stands in the segment before.
+    // The vote was recorded in the previous segment.
     assert_eq!(group.state.term, Term(4));
     assert_eq!(group.state.vote.map(|(server, _)| server), ServerId::new("server2"));
     assert_eq!(group.state.commit, LogIndex(3));
@@ -406,7 +406,7 @@ fn segments_stand_alone() {
 }
 
 #[test]
-fn a_failed_sync_is_the_end() {
+fn failed_sync_is_fatal() {
     let mut bench = TestLog::new();
     let record = bench.model.say(b"one");
     bench.append(vec![record], 0);
@@ -421,11 +421,11 @@ fn a_failed_sync_is_the_end() {
 }
 
 #[test]
-fn commit_rides_along() {
+fn commit_index_is_piggybacked_on_other_records() {
     let mut bench = TestLog::new();
     bench.say(&["one", "two", "three"]);
     let before = records(&bench.disk, Lsn(0)).len();
-    // Without records it waits for some.
+    // A commit index alone is not written until there are records.
     bench.append(Vec::new(), 2);
     bench.log.flush().unwrap();
     bench.log.sync().unwrap();
@@ -436,13 +436,13 @@ fn commit_rides_along() {
     bench.log.sync().unwrap();
     let found = records(&bench.disk, Lsn(0));
     assert_eq!(found.len(), before + 2, "an entry and a state");
-    // It hasn't changed: no other record of it.
+    // An unchanged commit index is not written again.
     bench.say(&["five"]);
     assert_eq!(records(&bench.disk, Lsn(0)).len(), before + 3);
     bench.disk.power_cut(&mut Rng::new(1));
     let mut bench = bench.again();
     assert_eq!(bench.found.state.commit, LogIndex(2));
-    // What was heard of after the last batch is in the seal.
+    // A commit index learned after the last batch goes into the seal.
     bench.append(Vec::new(), 5);
     bench.log.close().unwrap();
     assert!(!bench.log.wants_seal());
@@ -450,7 +450,7 @@ fn commit_rides_along() {
 }
 
 #[test]
-fn one_sync_covers_all_that_came_meanwhile() {
+fn one_sync_covers_all_buffered_appends() {
     let mut bench = TestLog::new();
     let before = bench.disk.syncs();
     for _ in 0..10 {
@@ -470,7 +470,7 @@ fn one_sync_covers_all_that_came_meanwhile() {
 }
 
 #[test]
-fn another_segment_size_holds_for_new_segments() {
+fn changed_segment_size_applies_to_new_segments() {
     let bench = three_segments();
     let options = LogOptions { segment_size: 3 * SEGMENT, groups: vec![ROOT], reached: Lsn(0), checkpoint: None };
     let (disk, model) = (bench.disk.clone(), bench.model.clone());
@@ -485,7 +485,7 @@ fn another_segment_size_holds_for_new_segments() {
 }
 
 #[test]
-fn a_segment_ends_early_when_its_entries_have_made_too_many_items() {
+fn segment_ends_early_after_too_many_events() {
     let mut bench = TestLog::new();
     let most = (SEGMENT / SEGMENT_BYTES_PER_ITEM) as usize;
     let mut append = Append {
@@ -498,24 +498,24 @@ fn a_segment_ends_early_when_its_entries_have_made_too_many_items() {
     bench.log.append(&append).unwrap();
     append = Append { id: AppendId(2), records: vec![bench.model.say(b"two")], items: 1, ..append };
     bench.log.append(&append).unwrap();
-    assert_eq!(bases(&bench.disk), [Lsn(0)], "as many as it has room for");
+    assert_eq!(bases(&bench.disk), [Lsn(0)], "the segment is exactly at its limit");
     bench.appends = 2;
     bench.say(&["three", "four"]);
     assert_eq!(bases(&bench.disk)[..2], [Lsn(0), Lsn(SEGMENT)]);
-    assert_eq!(bench.log.segment().base, Lsn(SEGMENT), "and only one more");
+    assert_eq!(bench.log.segment().base, Lsn(SEGMENT), "only one segment must be added");
     let mut bench = bench.again();
     assert_eq!(bench.texts(), ["one", "two", "three", "four"]);
 }
 
 #[test]
-fn a_start_needs_no_more_open_files_for_more_segments() {
+fn open_file_count_at_startup_is_independent_of_segment_count() {
     let start = |segments: u64| {
         let mut bench = TestLog::new();
         let long = "z".repeat(SEGMENT as usize / 2);
         while bench.log.end().0 < segments * SEGMENT {
             bench.say(&[&long]);
         }
-        // With nothing of this life.
+        // Copy the disk so that existing handles are not counted.
         let disk = bench.disk.copy();
         let opened = try_open(&disk).unwrap();
         assert!(opened.report.segments as u64 >= segments);
@@ -525,7 +525,7 @@ fn a_start_needs_no_more_open_files_for_more_segments() {
 }
 
 #[test]
-fn a_full_disk_closes_the_log_and_loses_nothing() {
+fn full_disk_fails_the_append_and_loses_nothing() {
     let mut bench = TestLog::new();
     bench.say(&["one"]);
     bench.disk.set_space(Some(SEGMENT + 8000));
@@ -539,7 +539,7 @@ fn a_full_disk_closes_the_log_and_loses_nothing() {
 }
 
 #[test]
-fn a_real_disk_holds_a_log() {
+fn works_on_a_real_disk() {
     let folder = tempfile::tempdir().unwrap();
     let mut bench = TestLog::open(&RealDisk::new(folder.path()), LogModel::default());
     for round in 0..60 {
@@ -557,18 +557,18 @@ fn a_real_disk_holds_a_log() {
 }
 
 #[test]
-fn a_log_that_ends_before_where_it_was_is_damaged() {
+fn log_shorter_than_its_recorded_end_is_corrupt() {
     let bench = three_segments();
     let end = bench.log.end();
     let options = LogOptions { segment_size: SEGMENT, groups: vec![ROOT], reached: end, checkpoint: None };
     let disk = bench.disk.copy();
     assert!(Log::open(disk, DIRECTORY, &options).is_ok());
-    // The last segment is gone, and what is left looks whole.
+    // The last segment is missing, and the rest looks intact.
     let disk = bench.disk.copy();
     disk.remove(&file_name(Lsn(2 * SEGMENT))).unwrap();
     let error = Log::open(disk, DIRECTORY, &options).unwrap_err();
     assert!(matches!(error, OpenError::Untrusted { .. }), "{error}");
-    // All of it is gone: it isn't made anew.
+    // With all segments missing, no new log is created.
     let disk = bench.disk.copy();
     for base in bases(&disk) {
         disk.remove(&file_name(base)).unwrap();

@@ -1,5 +1,5 @@
-//! The walk over all records: applies each to the state of its group, and checks that it fits to the records before it. Behind a
-//! damaged record the walk goes on; what that record may hide is the matter of `damage`.
+//! Walks all records, applying each to its group's state and checking it against the earlier ones. The walk continues
+//! past a corrupt record; the `damage` module tracks what that record may hide.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,30 +17,30 @@ use crate::log::segment::{self, FileWindow, READ_STEP, Segment};
 use crate::log::writer::group_tail::GroupTail;
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn};
 
-/// The state of a walk: everything that the records up to here say.
+/// The state of a walk, accumulated from the records so far.
 #[derive(Debug)]
 pub(super) struct LogWalk<'s, D> {
     disk: &'s D,
     directory: DirectoryId,
     segments: &'s [Segment],
     heads: &'s [Option<SegmentHead>],
-    /// Indexes of the segments in which the log and the walk begin.
+    /// The indexes of the segments where the log (`first`) and the walk (`start`) start.
     first: usize,
     start: usize,
     pub tails: BTreeMap<GroupId, GroupTail>,
-    /// Groups of which damage may hide something.
+    /// What corruption may hide, per group.
     pub(super) damage: BTreeMap<GroupId, GroupDamage>,
-    /// The last entry of each group before the walk, and its running check.
+    /// Each group's last entry before the start of the walk, and its running checksum.
     pub(super) starts: BTreeMap<GroupId, (LogPosition, u32)>,
-    /// An entry replaces one from before the walk began.
+    /// Whether an entry overwrites one from before the start of the walk.
     pub(super) voids_beginning: bool,
-    /// Groups of which damage may hide a members entry.
+    /// Groups for which corruption may hide a membership entry.
     pub(super) members_lost: BTreeSet<GroupId>,
-    /// The highest position that a record of the walk proves to be synced.
+    /// The highest position that a walked record proves was synced.
     pub synced: Lsn,
-    /// The highest position that anything proves to be synced, `leftover` included.
+    /// The highest position that any source proves was synced, including `leftover`.
     proved: Lsn,
-    /// What stands behind the first bad place. Looked up once: it answers for later ones too.
+    /// The data after the first invalid record. Computed once, since it also covers later ones.
     leftover: Option<(LogEnd, Leftover)>,
     pub(super) index: EntryIndex,
     pub(super) batch: u64,
@@ -48,31 +48,31 @@ pub(super) struct LogWalk<'s, D> {
     pub(super) report: RecoveryReport,
 }
 
-/// What damage may hide of a group.
+/// What corruption may hide for one group.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct GroupDamage {
     pub hides_entries: bool,
     pub hides_state: bool,
-    /// The commit position before the damage.
+    /// The commit index before the corruption.
     pub commit: LogIndex,
-    /// The number of damaged bytes, which bounds how many entries they hide.
+    /// The number of corrupt bytes, which bounds how many entries they can hide.
     pub bytes: u64,
-    /// Where the damage begins.
+    /// Where the corruption starts.
     pub segment: Segment,
     pub offset: u64,
     pub text: String,
 }
 
 enum SegmentEnd {
-    /// The log goes on in the next one.
+    /// The log continues in the next segment.
     Next,
     /// The log ends here.
     Stop(LogEnd),
 }
 
 impl<'s, D: Disk> LogWalk<'s, D> {
-    /// Begins at segment `start`. The log itself begins with segment `first` and has reached the position `reached` before;
-    /// `index` holds the entries of the segments between the two.
+    /// Starts a walk at segment `start`. The log itself starts at segment `first` and is known to have reached position
+    /// `reached`. `index` holds the entries of the segments in between.
     pub fn new(
         directory: DirectoryId,
         (disk, segments): (&'s D, &'s [Segment]),
@@ -104,7 +104,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// Walks to the end of the log: the first place at which no record stands, or a torn one.
+    /// Walks to the end of the log: the first position with no record or a torn one.
     pub fn run(&mut self) -> Result<LogEnd, OpenError> {
         let mut at = self.start;
         loop {
@@ -118,13 +118,13 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// Whether the walk failed because the log can't begin with its first segment: an entry replaces the one that the segment's
-    /// head names as the last before it.
+    /// Returns whether the walk failed because the log cannot start at its first segment: an entry overwrites the one
+    /// that the segment's head record names as the last before it.
     pub fn begins_void(&self) -> bool {
         self.voids_beginning && self.first == self.start
     }
 
-    /// What stands behind the end of the log.
+    /// Returns the data after the end of the log.
     pub fn rest(&mut self, stop: &LogEnd) -> Result<Leftover, OpenError> {
         match self.leftover.take() {
             Some((at, rest)) if at == *stop => Ok(rest),
@@ -166,7 +166,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
                     if window.is_readable(offset, size) && !self.was_synced(lsn, &stop)? {
                         return Ok(SegmentEnd::Stop(stop));
                     }
-                    // The length is good, so skip the payload: a message in it may contain a record.
+                    // The length is valid, so skip the payload: a message could contain bytes that look like a record.
                     self.lost_payload(*segment, offset, &header, size)?;
                     (offset, need) = (offset + size as u64, RECORD_HEADER_BYTES);
                     continue;
@@ -176,8 +176,8 @@ impl<'s, D: Disk> LogWalk<'s, D> {
                 ParsedRecord::Short(_) => "the record is longer than its segment",
                 ParsedRecord::BadHeader => "the header of a record doesn't match its check",
             };
-            // Unreadable bytes are never cut off, not even if nothing proves that they were synced. They may come from a torn
-            // write, but a batch begins in the middle of a block, and the same block may hold acknowledged records.
+            // Unreadable bytes are never truncated, even without proof that they were synced. They may come from a torn
+            // write, but a batch starts mid-block, and the same block may hold acknowledged records.
             let readable = window.is_readable(offset, RECORD_HEADER_BYTES);
             let text = match readable {
                 true => text,
@@ -197,7 +197,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// Records behind `offset` were synced once, but the segment holds none there any more.
+    /// Handles a segment that has no records after `offset`, although records there were once synced.
     fn lost_end(&mut self, at: usize, offset: u64, text: &str) -> Result<SegmentEnd, OpenError> {
         let segment = self.segments[at];
         match self.segments.get(at + 1) {
@@ -210,7 +210,8 @@ impl<'s, D: Disk> LogWalk<'s, D> {
             Some(_) => {
                 let text = match self.next_begins(at) {
                     Some(_) => text,
-                    // Perhaps only that head is damaged. But nothing else says where the records of this segment end.
+                    // Possibly only that head record is corrupt, but nothing else says where this segment's records
+                    // end.
                     None => {
                         "where the records of the segment end can't be told, since the head of the next one can't be read"
                     }
@@ -221,15 +222,15 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// Where the records of this segment end, as the head of the next one says; `None` if that can't be read.
+    /// Returns where this segment's records end according to the next head record, or `None` if that is unreadable.
     fn next_begins(&self, at: usize) -> Option<Lsn> {
         let (segment, next) = (self.segments[at], self.segments.get(at + 1)?);
         let head = self.heads.get(at + 1)?.as_ref()?;
         (next.base == segment.end()).then_some(head.previous_end)
     }
 
-    /// Whether the log was synced beyond this position once. A good record anywhere behind it may prove that, so everything
-    /// behind is searched, at most once in a walk.
+    /// Returns whether the log was ever synced past this position. Any later valid record may prove that, so the rest
+    /// of the log is searched, at most once per walk.
     fn was_synced(&mut self, lsn: Lsn, stop: &LogEnd) -> Result<bool, OpenError> {
         if self.leftover.is_none() && lsn >= self.proved.max(self.synced) {
             let rest = find_leftover(self.disk, self.directory, self.segments, stop)?;
@@ -284,7 +285,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         self.state_settled(group);
     }
 
-    /// The head of the segment in which the walk begins. The base of the log comes from the head of its first segment.
+    /// Handles the head record of the segment where the walk starts. The log's base comes from the log's first segment.
     fn first_head(&mut self, head: &SegmentHead) {
         let bases: BTreeMap<GroupId, (LogPosition, u32)> = match self.heads.get(self.first) {
             Some(Some(first)) => first.groups.iter().map(|g| (g.group, (g.last, g.chain))).collect(),
@@ -299,7 +300,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// A later head repeats what the records before it say, or restarts a group behind a checkpoint.
+    /// Handles a later head record, which repeats the state so far or restarts a group after a checkpoint.
     fn head(&mut self, segment: Segment, head: &SegmentHead) -> Result<(), OpenError> {
         for group in &head.groups {
             if group.anew {
@@ -322,7 +323,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         Ok(())
     }
 
-    /// The header of an entry that was walked over.
+    /// Reads the header of an entry that the walk has already passed.
     pub(super) fn written(&self, group: GroupId, index: LogIndex) -> Result<Option<Header>, OpenError> {
         let Some(lsn) = self.index.find(group, index) else {
             return Ok(None);

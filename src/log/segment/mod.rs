@@ -1,6 +1,6 @@
-//! The log's files. A segment is a file of fixed size that begins with a head and is filled with records. [`record`] has the
-//! format of a record, [`payload`] that of the log's own records; [`visit`] shows all records of a segment. This room calls only
-//! the [disk](super::disk).
+//! Log segments. A segment is a fixed-size file of records that starts with a head record. [`record`] defines the
+//! record format, [`payload`] the payloads of the log's own records, and [`visit`] iterates over a segment. Depends
+//! only on the [disk](super::disk).
 
 pub(super) mod next_record;
 pub mod payload;
@@ -14,21 +14,21 @@ use super::disk::{Disk, DiskFile, is_unreadable, read_patiently, write_zeros};
 use crate::limits::BLOCK_BYTES;
 use crate::types::Lsn;
 
-/// The folder of the segments in the data directory.
+/// The segment subdirectory of the data directory.
 pub const FOLDER: &str = "log";
 const SUFFIX: &str = ".seg";
 const TEMPORARY_SUFFIX: &str = ".tmp";
-/// Bytes read at once by whoever goes over a whole segment.
+/// The read size for scans of a whole segment.
 pub(super) const READ_STEP: u64 = 1 << 20;
-/// Stands for each unreadable byte. Not 0: zeros mean that nothing was ever written.
+/// The filler for unreadable bytes. It is not 0, because zeros mean that nothing was ever written.
 const UNREADABLE: u8 = 0xE1;
 
-/// A segment: its position in the log, and the size of its file.
+/// A segment's position in the log and its file size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Segment {
     /// The position of its first byte.
     pub base: Lsn,
-    /// Bytes of its file, all of them written when the segment is made.
+    /// The file size in bytes. The whole file is written when the segment is created.
     pub size: u64,
 }
 
@@ -38,26 +38,26 @@ impl Segment {
         Lsn(self.base.0 + self.size)
     }
 
-    /// The file, relative to the data directory.
+    /// Returns the file's path relative to the data directory.
     #[must_use]
     pub fn file(self) -> String {
         file_name(self.base)
     }
 }
 
-/// The file of the segment that begins at `base`, relative to the data directory.
+/// Returns the path, relative to the data directory, of the segment at `base`.
 #[must_use]
 pub fn file_name(base: Lsn) -> String {
     format!("{FOLDER}/{:020}{SUFFIX}", base.0)
 }
 
-/// The file name of an unfinished segment.
+/// Returns the path of an unfinished segment.
 #[must_use]
 pub fn temporary_name(base: Lsn) -> String {
     format!("{FOLDER}/{:020}{TEMPORARY_SUFFIX}", base.0)
 }
 
-/// Where the segment of that name (without folder) begins; `None` if it is no segment's.
+/// Parses the base position from a bare file name. Returns `None` if it is not a segment name.
 #[must_use]
 pub fn base_of(name: &str) -> Option<Lsn> {
     let digits = name.strip_suffix(SUFFIX)?;
@@ -65,16 +65,16 @@ pub fn base_of(name: &str) -> Option<Lsn> {
     if clean { digits.parse().ok().map(Lsn) } else { None }
 }
 
-/// Whether the name (without folder) is that of an unfinished segment.
+/// Returns whether a bare file name belongs to an unfinished segment.
 #[must_use]
 pub fn is_temporary(name: &str) -> bool {
     name.ends_with(TEMPORARY_SUFFIX)
 }
 
-/// Makes a segment with `first` at its beginning and zeros after it, durable under its name before this returns.
+/// Durably creates a segment that contains `first` followed by zeros.
 ///
 /// # Errors
-/// What the system says.
+/// Returns any I/O error.
 pub fn create<D: Disk>(disk: &D, segment: Segment, first: &[u8]) -> io::Result<D::File> {
     let temporary = temporary_name(segment.base);
     let file = disk.create(&temporary)?;
@@ -86,12 +86,12 @@ pub fn create<D: Disk>(disk: &D, segment: Segment, first: &[u8]) -> io::Result<D
     Ok(file)
 }
 
-/// Fills the buffer from `offset` on. Blocks that the disk can't read are filled with bytes that fail every check, and their
-/// ranges in the file are returned: unreadable blocks are damage like any other. If `patient`, the whole read is tried several
-/// times first, which may take a second.
+/// Fills the buffer starting at `offset` and returns the file ranges that were unreadable. Those are filled with bytes
+/// that fail every checksum, so they are handled like any other corruption. If `patient` is set, the whole read is
+/// first retried several times, which may take a second.
 ///
 /// # Errors
-/// What else the system says.
+/// Returns any I/O error other than `EIO`.
 pub fn read<F: DiskFile>(file: &F, buffer: &mut [u8], offset: u64, patient: bool) -> io::Result<Vec<Range<u64>>> {
     let whole = match patient {
         true => read_patiently(file, buffer, offset),
@@ -118,7 +118,7 @@ pub fn read<F: DiskFile>(file: &F, buffer: &mut [u8], offset: u64, patient: bool
     Ok(unreadable)
 }
 
-/// A window on a file that moves forward and reads many bytes at a time.
+/// A buffered, forward-moving window over a file.
 #[derive(Debug)]
 pub struct FileWindow<'f, F> {
     file: &'f F,
@@ -126,23 +126,23 @@ pub struct FileWindow<'f, F> {
     step: u64,
     start: u64,
     bytes: Vec<u8>,
-    /// Ranges that the disk couldn't read.
+    /// The unreadable ranges in the window.
     unreadable: Vec<Range<u64>>,
-    /// Whether a patient read has failed already. A window is patient once.
+    /// Whether a read has already failed despite retries. Later reads are not retried.
     waited: bool,
 }
 
 impl<'f, F: DiskFile> FileWindow<'f, F> {
-    /// A window on a file of `size` bytes that reads at least `step` bytes at a time.
+    /// Creates a window over a file of `size` bytes that reads at least `step` bytes at a time.
     pub fn new(file: &'f F, size: u64, step: u64) -> FileWindow<'f, F> {
         FileWindow { file, size, step, start: 0, bytes: Vec::new(), unreadable: Vec::new(), waited: false }
     }
 
-    /// The bytes from `offset` on: at least `need` of them, or all up to the end of the file. Unreadable blocks are filled as
-    /// [`read`] does it.
+    /// Returns at least `need` bytes starting at `offset`, or all up to the end of the file. Unreadable blocks are
+    /// filled as in [`read`].
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     pub fn at(&mut self, offset: u64, need: usize) -> io::Result<&[u8]> {
         let offset = offset.min(self.size);
         let end = (offset + need as u64).min(self.size);
@@ -157,7 +157,7 @@ impl<'f, F: DiskFile> FileWindow<'f, F> {
         Ok(&self.bytes[(offset - self.start) as usize..])
     }
 
-    /// Whether the disk could read all of these bytes. They must be in the window.
+    /// Returns whether all of these bytes were readable. They must be in the window.
     pub fn is_readable(&self, offset: u64, length: usize) -> bool {
         let end = offset + length as u64;
         self.unreadable.iter().all(|gap| gap.end <= offset || gap.start >= end)
@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_and_positions_belong_together() {
+    fn file_names_round_trip() {
         assert_eq!(file_name(Lsn(4096)), "log/00000000000000004096.seg");
         assert_eq!(base_of("00000000000000004096.seg"), Some(Lsn(4096)));
         for other in ["4096.seg", "00000000000000004096.tmp", "+0000000000000004096.seg", "99999999999999999999.seg"] {

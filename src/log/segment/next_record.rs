@@ -1,4 +1,4 @@
-//! Finds the next record behind a place that holds none.
+//! Finds the next record after an invalid range.
 
 use std::io;
 
@@ -8,17 +8,17 @@ use crate::limits::RECORD_HEADER_BYTES;
 use crate::log::disk::DiskFile;
 use crate::types::{DirectoryId, Lsn};
 
-/// How far a search goes on at once where it finds [`ZEROS`]: no header begins in them.
+/// How far a search skips when it finds [`ZEROS`], in which no header can start.
 pub(in crate::log) const ZEROS_STEP: u64 = 4096;
-/// A step, and a header that may begin at the end of it.
+/// Zeros for one step plus a header that could start at its end.
 pub(in crate::log) const ZEROS: [u8; ZEROS_STEP as usize + RECORD_HEADER_BYTES] =
     [0; ZEROS_STEP as usize + RECORD_HEADER_BYTES];
 const _: () = assert!(ZEROS_STEP.is_multiple_of(ALIGNMENT));
 
-/// The offset of the first header of a record at or behind `from` in a segment.
+/// Returns the offset of the first record header at or after `from` in a segment.
 ///
 /// # Errors
-/// What the disk says.
+/// Returns any disk error.
 pub(in crate::log) fn next_header<F: DiskFile>(
     directory: DirectoryId,
     segment: Segment,
@@ -35,7 +35,7 @@ pub(in crate::log) fn next_header<F: DiskFile>(
         }
         let lsn = Lsn(segment.base.0 + offset);
         match record::parse_header(bytes, lsn, directory) {
-            // One that this program doesn't know is for the walk to complain about.
+            // The walk reports headers of an unknown version or kind.
             ParsedHeader::Good(..) | ParsedHeader::Unknown => return Ok(Some(offset)),
             ParsedHeader::Nothing | ParsedHeader::Bad => offset += ALIGNMENT,
         }

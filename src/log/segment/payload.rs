@@ -1,5 +1,6 @@
-//! The payloads of the log's own records: hard state, seal, and head of a segment. Payloads of entries belong to other rooms.
-//! Each form is a tuple of its own, so that types used elsewhere can change without changing the files.
+//! Payloads of the log's own records: hard state, seal and segment head. Entry payloads are defined by other modules.
+//! Each is serialized through a dedicated tuple type, so that types used elsewhere can change without affecting the
+//! file format.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -9,44 +10,44 @@ use crate::limits::RECORD_PAYLOAD_BYTES_MAX;
 use crate::log::HardState;
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, ServerId, Term};
 
-/// The version of the segment head.
+/// The format version of the segment head record.
 pub const HEAD_VERSION: u16 = 1;
 
-/// The payload of a segment's first record. It makes the segments before it dispensable.
+/// The payload of a segment's first record. It carries enough state that earlier segments can be removed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct SegmentHead {
-    /// Bytes of the segment's file.
+    /// The segment's file size in bytes.
     pub segment_size: u64,
-    /// Where the records of the segment before end; the segment's own position if there is none before.
+    /// The end of the previous segment's records, or this segment's base if there is no previous one.
     pub previous_end: Lsn,
-    /// Ascending.
+    /// Sorted by group.
     pub groups: Vec<GroupHead>,
 }
 
-/// The state of a group at the beginning of a segment.
+/// A group's state at the start of a segment.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct GroupHead {
     pub group: GroupId,
-    /// Its hard state, with the highest commit position known.
+    /// The hard state, with the highest known commit index.
     pub state: HardState,
-    /// The members entries, ascending: the last one that is known to be committed, and those after it.
+    /// Membership entries in ascending order: the last one known to be committed, and all later ones.
     pub members: Vec<Entry>,
     pub last: LogPosition,
-    /// The running check up to and including `last`.
+    /// The running checksum up to and including `last`.
     pub chain: u32,
-    /// Whether the log of the group restarts here, behind a checkpoint that ends with `last`. Earlier records of the group no
-    /// longer count.
+    /// Whether the group's log restarts here, after a checkpoint that ends at `last`. If so, the group's earlier
+    /// records are obsolete.
     pub anew: bool,
 }
 
-/// A group at a seal: as in a segment's head, without the members.
+/// A group's state in a seal: like [`GroupHead`], without the membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct GroupSeal {
     pub group: GroupId,
-    /// Its hard state, with the highest commit position known.
+    /// The hard state, with the highest known commit index.
     pub state: HardState,
     pub last: LogPosition,
-    /// The running check up to and including `last`.
+    /// The running checksum up to and including `last`.
     pub chain: u32,
 }
 
@@ -55,26 +56,26 @@ type SealForm = (GroupId, StateForm, LogPosition, u32);
 type GroupForm = (GroupId, StateForm, Vec<Entry>, LogPosition, u32, bool);
 type HeadForm = (u16, u64, Lsn, Vec<GroupForm>);
 
-/// The payload of a hard state record.
+/// Encodes the payload of a hard state record.
 #[must_use]
 pub fn encode_state(state: &HardState) -> Vec<u8> {
     encode(&state_form(state))
 }
 
-/// The hard state of a payload, or `None` if it is none.
+/// Decodes the payload of a hard state record. Returns `None` if it is invalid.
 #[must_use]
 pub fn decode_state(bytes: &[u8]) -> Option<HardState> {
     decode(bytes).map(state_of)
 }
 
-/// The payload of a seal: where each group stands.
+/// Encodes the payload of a seal.
 #[must_use]
 pub fn encode_seal(groups: &[GroupSeal]) -> Vec<u8> {
     let form = |seal: &GroupSeal| (seal.group, state_form(&seal.state), seal.last, seal.chain);
     encode(&groups.iter().map(form).collect::<Vec<SealForm>>())
 }
 
-/// What a seal says of each group, or `None` if it is none.
+/// Decodes the payload of a seal. Returns `None` if it is invalid.
 #[must_use]
 pub fn decode_seal(bytes: &[u8]) -> Option<Vec<GroupSeal>> {
     let groups: Vec<SealForm> = decode(bytes)?;
@@ -82,7 +83,7 @@ pub fn decode_seal(bytes: &[u8]) -> Option<Vec<GroupSeal>> {
     Some(groups.into_iter().map(seal).collect())
 }
 
-/// The payload of a segment's head.
+/// Encodes the payload of a head record.
 #[must_use]
 pub fn encode_head(head: &SegmentHead) -> Vec<u8> {
     let groups: Vec<GroupForm> = head
@@ -94,7 +95,7 @@ pub fn encode_head(head: &SegmentHead) -> Vec<u8> {
     encode(&form)
 }
 
-/// The head of a payload, or `None` if it is none.
+/// Decodes the payload of a head record. Returns `None` if it is invalid.
 #[must_use]
 pub fn decode_head(bytes: &[u8]) -> Option<SegmentHead> {
     let (version, segment_size, previous_end, groups): HeadForm = decode(bytes)?;
@@ -127,9 +128,9 @@ fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     bincode::serde::encode_to_vec(value, bincode::config::standard()).expect("plain values can always be encoded")
 }
 
-/// Takes the whole of `bytes`, or nothing.
+/// Fails unless the value consumes all of `bytes`.
 fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
-    crate::wire::decode::<T, RECORD_PAYLOAD_BYTES_MAX>(bytes, "payload of the log").ok()
+    crate::wire::decode::<T, RECORD_PAYLOAD_BYTES_MAX>(bytes, "log record payload").ok()
 }
 
 #[cfg(test)]
@@ -172,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_mean_the_same_for_ever() {
+    fn encoding_matches_golden_bytes() {
         assert_eq!(encode_state(&state()), [3, 1, 2, b's', b'1', 9, 251, 44, 1]);
         assert_eq!(encode_state(&HardState::default()), [0, 0, 0]);
         let bytes = [1, 2, 3, 1, 2, b's', b'1', 9, 251, 44, 1, 2, 8, 77];
@@ -183,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_encoded_is_decoded_and_nothing_else() {
+    fn round_trips_and_rejects_invalid_input() {
         assert_eq!(decode_state(&encode_state(&state())), Some(state()));
         assert_eq!(decode_head(&encode_head(&head())), Some(head()));
         assert_eq!(decode_seal(&encode_seal(&[seal(), seal()])), Some(vec![seal(), seal()]));

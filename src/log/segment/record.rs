@@ -1,31 +1,31 @@
-//! The record format, pure: bytes to records and back. A record is a header of 64 bytes and a payload, padded to 8 bytes. Numbers
-//! are little-endian.
+//! Encodes and parses records, without I/O. A record is a 64-byte header and a payload, padded to a multiple of 8
+//! bytes. Integers are little-endian.
 //!
 //! ```text
 //!  0 u32 payload length      16 u64 lsn: the record's own position        40 u64 index   (entries, states)
-//!  4 u32 header check        24 u64 batch                                 48 u64 term    (entries, states)
-//!  8 u32 body check          32 u32 unsynced: lsn − what was synced       56 u32 chain   (entries, states)
+//!  4 u32 header checksum     24 u64 batch                                 48 u64 term    (entries, states)
+//!  8 u32 body checksum       32 u32 unsynced: lsn − what was synced       56 u32 chain   (entries, states)
 //! 12 u8  kind, u8 version, u8 entry kind, u8 flags    36 u32 group        60 u32 reserved
 //! ```
 //!
-//! The index, term and chain of a state record are those of the group's last entry. So it says where the log ends even if records
-//! before it are damaged.
+//! In a state record, the index, term and chain are those of the group's last entry, so it shows where the log ends
+//! even if earlier records are corrupt.
 //!
-//! Both checks are CRC-32C, seeded with the directory's id, so that a record of another directory fails them. The header has a
-//! check of its own, because the next record can only be found if the length is good. The position in the header unmasks a record
-//! at a place where it wasn't written: an old one, or one inside a message.
+//! Both checksums are CRC-32C, seeded with the directory id so that records from another directory fail them. The
+//! header has its own checksum because the next record can only be found from a valid length. The position in the
+//! header exposes a record that was not written at that position, such as a stale one or one embedded in a message.
 
 use crate::cluster::message::{EntryKind, LogPosition};
 use crate::limits::{RECORD_HEADER_BYTES, RECORD_PAYLOAD_BYTES_MAX};
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Term};
 
-/// The version of the record format that this program writes and reads.
+/// The current record format version.
 pub const VERSION: u8 = 1;
 
-/// Records begin at multiples of this.
+/// Records start at multiples of this.
 pub const ALIGNMENT: u64 = 8;
 
-/// What a record is for. The numbers are part of the format.
+/// The type of a record. The discriminants are part of the file format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum RecordKind {
     /// The first record of a segment: the state of every group at that point.
@@ -34,13 +34,13 @@ pub enum RecordKind {
     State = 2,
     /// An entry of a group.
     Entry = 3,
-    /// Written when the writer goes idle: proves that all records before it are synced, and repeats the state of each group.
+    /// Written when the writer goes idle. Proves that all earlier records are synced, and repeats each group's state.
     Seal = 4,
-    /// An entry that replaces an unreadable one of the same index. The entries after it stay.
+    /// Replaces an unreadable entry at the same index without affecting later entries.
     Fill = 5,
 }
 
-/// A record's header, without length and checks, which come from the payload.
+/// A record header, without the length and checksums, which are computed on encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Header {
     pub kind: RecordKind,
@@ -48,59 +48,59 @@ pub struct Header {
     pub entry_kind: EntryKind,
     /// The position of the record.
     pub lsn: Lsn,
-    /// The batch that it was written in; counts up.
+    /// The sequence number of the batch that the record was written in.
     pub batch: u64,
     /// Everything before this position was synced when the batch was written.
     pub synced: Lsn,
-    /// The group, 0 for head and seal.
+    /// The group, or 0 for head and seal records.
     pub group: GroupId,
-    /// Of an entry or fill: its index. Of a state: that of the group's last entry. 0 for others.
+    /// The index of an entry or fill, or of the group's last entry for a state record. Otherwise 0.
     pub index: LogIndex,
     /// The term of the same entry.
     pub term: Term,
-    /// The running check over the group's log up to and including the same entry; 0 if it isn't known.
+    /// The running checksum of the group's log up to and including the same entry, or 0 if unknown.
     pub chain: u32,
 }
 
 impl Header {
-    /// The entry that the record names.
+    /// Returns the term and index of the entry that the record refers to.
     #[must_use]
     pub fn position(&self) -> LogPosition {
         LogPosition { term: self.term, index: self.index }
     }
 }
 
-/// What stands at a position.
+/// The result of parsing a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ParsedRecord<'a> {
-    /// A good record: header, payload, bytes of the whole.
+    /// A valid record: header, payload and total size.
     Record(Header, &'a [u8], usize),
-    /// The header is good, but the record needs so many bytes.
+    /// The header is valid but the input is incomplete. Holds the total size of the record.
     Short(usize),
     /// Zeros where a header would be: nothing was written here.
     Nothing,
-    /// No record begins here.
+    /// No record starts here.
     BadHeader,
-    /// The header is good, but the payload isn't; with the size of the whole record.
+    /// The header is valid but the payload is not. Holds the total size of the record.
     BadBody(Header, usize),
-    /// A good header of a version or kind that this program doesn't know.
+    /// A valid header with an unknown version or kind.
     Unknown,
 }
 
-/// What stands at the place of a header.
+/// The result of parsing a record header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ParsedHeader {
-    /// A good header, and the length of the payload.
+    /// A valid header and the payload length.
     Good(Header, usize),
-    /// Zeros.
+    /// All zeros: nothing was written here.
     Nothing,
-    /// Anything else.
+    /// An invalid header.
     Bad,
-    /// Its check is right, but this program doesn't know its version or kind.
+    /// The checksum matches, but the version or kind is unknown.
     Unknown,
 }
 
-/// Bytes that a record with a payload of that length takes.
+/// Returns the total size of a record with a payload of this length.
 #[must_use]
 pub const fn size(payload: usize) -> usize {
     (RECORD_HEADER_BYTES + payload).next_multiple_of(ALIGNMENT as usize)
@@ -109,10 +109,11 @@ pub const fn size(payload: usize) -> usize {
 /// Appends a record to `out`.
 ///
 /// # Panics
-/// If the payload is longer than [`RECORD_PAYLOAD_BYTES_MAX`], or the synced position 4 GiB or more behind: the writer sees to both.
+/// If the payload exceeds [`RECORD_PAYLOAD_BYTES_MAX`], or the synced position lags by 4 GiB or more. The writer
+/// prevents both.
 pub fn encode(out: &mut Vec<u8>, header: &Header, payload: &[u8], directory: DirectoryId) {
-    assert!(payload.len() <= RECORD_PAYLOAD_BYTES_MAX, "a record's payload is too long");
-    let unsynced = u32::try_from(header.lsn.0 - header.synced.0).expect("a batch is far below 4 GiB");
+    assert!(payload.len() <= RECORD_PAYLOAD_BYTES_MAX, "record payload is too long");
+    let unsynced = u32::try_from(header.lsn.0 - header.synced.0).expect("a batch must be smaller than 4 GiB");
     let body = crc32c::crc32c_append(seed(directory), payload);
     let start = out.len();
     out.extend_from_slice(&(payload.len() as u32).to_le_bytes());
@@ -133,7 +134,8 @@ pub fn encode(out: &mut Vec<u8>, header: &Header, payload: &[u8], directory: Dir
     out.resize(start + size(payload.len()), 0);
 }
 
-/// What the bytes at position `at` are. Fewer than 64 bytes can't hold a header: they are zeros, or bad.
+/// Parses the record at position `at`. Input too short for a header yields `Nothing` if it is all zeros, and otherwise
+/// `BadHeader`.
 #[must_use]
 pub fn parse(bytes: &[u8], at: Lsn, directory: DirectoryId) -> ParsedRecord<'_> {
     let (header, length) = match parse_header(bytes, at, directory) {
@@ -154,7 +156,7 @@ pub fn parse(bytes: &[u8], at: Lsn, directory: DirectoryId) -> ParsedRecord<'_> 
     ParsedRecord::Record(header, payload, whole)
 }
 
-/// What the first 64 of `bytes` are as a header at position `at`.
+/// Parses the first 64 bytes as the header of a record at position `at`.
 #[must_use]
 pub fn parse_header(bytes: &[u8], at: Lsn, directory: DirectoryId) -> ParsedHeader {
     let Some(bytes) = bytes.get(..RECORD_HEADER_BYTES) else {
@@ -164,7 +166,7 @@ pub fn parse_header(bytes: &[u8], at: Lsn, directory: DirectoryId) -> ParsedHead
     if bytes.iter().all(|&b| b == 0) {
         return ParsedHeader::Nothing;
     }
-    // The position first: it is the cheapest of the checks, and a scan fails it nearly everywhere.
+    // Compare the position first: it is the cheapest test, and it fails at nearly every offset of a scan.
     let lsn = Lsn(number(&bytes[16..24]));
     if lsn != at || header_check(bytes, directory) != number(&bytes[4..8]) as u32 {
         return ParsedHeader::Bad;
@@ -206,13 +208,13 @@ fn seed(directory: DirectoryId) -> u32 {
     crc32c::crc32c(&directory.0.to_le_bytes())
 }
 
-/// Over all of the header but the check itself.
+/// Computes the checksum of a header, excluding the checksum field.
 fn header_check(header: &[u8], directory: DirectoryId) -> u32 {
     let check = crc32c::crc32c_append(seed(directory), &header[..4]);
     crc32c::crc32c_append(check, &header[8..RECORD_HEADER_BYTES])
 }
 
-/// A little-endian number of up to 8 bytes.
+/// Reads a little-endian integer of up to 8 bytes.
 fn number(bytes: &[u8]) -> u64 {
     bytes.iter().rev().fold(0, |value, &byte| value << 8 | u64::from(byte))
 }
@@ -250,9 +252,9 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_of_every_kind_mean_the_same_for_ever() {
-        // Made by another program from the description above: head, check, body check and kinds; position, batch, unsynced;
-        // group, index, term, chain; payload and padding.
+    fn every_kind_matches_golden_bytes() {
+        // Generated by an independent program from the format description. The lines are: length, checksums and kinds;
+        // position, batch and unsynced; group, index, term and chain; payload and padding.
         let golden = [
             (
                 RecordKind::Head,
@@ -306,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_encoded_is_parsed() {
+    fn round_trips() {
         for kind in [RecordKind::Head, RecordKind::State, RecordKind::Entry, RecordKind::Seal, RecordKind::Fill] {
             for length in [0, 1, 7, 8, 9, 300] {
                 let payload = vec![b'x'; length];
@@ -321,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn every_flipped_bit_is_noticed() {
+    fn detects_every_bit_flip() {
         let good = encoded(RecordKind::Entry, b"hello");
         for bit in 0..good.len() * 8 {
             let mut bytes = good.clone();
@@ -338,14 +340,14 @@ mod tests {
     }
 
     #[test]
-    fn a_record_counts_only_in_its_place_and_its_directory() {
+    fn record_is_valid_only_at_its_position_and_in_its_directory() {
         let bytes = encoded(RecordKind::Entry, b"hello");
         assert_eq!(parse(&bytes, Lsn(0x1008), DIRECTORY), ParsedRecord::BadHeader);
         assert_eq!(parse(&bytes, Lsn(0x1000), DirectoryId(1)), ParsedRecord::BadHeader);
     }
 
     #[test]
-    fn zeros_and_stumps_are_told_apart() {
+    fn distinguishes_zeros_from_truncated_records() {
         let bytes = encoded(RecordKind::Entry, b"hello");
         assert_eq!(parse(&[0; 64], Lsn(0x1000), DIRECTORY), ParsedRecord::Nothing);
         assert_eq!(parse(&[0; 8], Lsn(0x1000), DIRECTORY), ParsedRecord::Nothing);
@@ -355,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn a_good_record_of_a_kind_to_come_is_not_called_damaged() {
+    fn unknown_kind_is_not_reported_as_corrupt() {
         for (at, value) in [(12, 6), (12, 9), (13, 2), (14, 3), (15, 1)] {
             let mut bytes = encoded(RecordKind::Entry, b"hello");
             bytes[at] = value;

@@ -1,4 +1,5 @@
-//! Shows all records of a segment as they stand, damaged ones too. For tools, and for segments whose index file is lost.
+//! Iterates over the raw records of a segment, including corrupt ones. Used by offline tools and for segments whose
+//! index file is lost.
 
 use std::io;
 
@@ -9,22 +10,22 @@ use crate::limits::RECORD_HEADER_BYTES;
 use crate::log::disk::Disk;
 use crate::types::{DirectoryId, Lsn};
 
-/// A record of a segment, or what stands in its place.
+/// A record or an invalid range in a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Visited<'a> {
-    /// A good record and its offset.
+    /// A valid record and its offset.
     Record(Segment, u64, Header, &'a [u8]),
-    /// Bytes without a good record: segment, offset, length, and the header if that is good. At the end of the log this may be a
+    /// An invalid range: segment, offset, length, and the header if that is valid. At the end of the log, this may be a
     /// torn write.
     Damaged(Segment, u64, u64, Option<Header>),
-    /// A record of a later version of the program. The visit ends there.
+    /// A record written by a newer version of this program. Iteration stops here.
     Newer(Segment, u64),
 }
 
-/// Shows everything in a segment to `visit`, in order, until `visit` returns false.
+/// Calls `visit` for everything in a segment, in order, until it returns false.
 ///
 /// # Errors
-/// What the disk says.
+/// Returns any disk error.
 pub fn visit_records<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -78,7 +79,7 @@ mod tests {
     use crate::log::tests::{DIRECTORY, SEGMENT, TestLog};
 
     #[test]
-    fn all_records_are_shown_and_damage_in_its_place() {
+    fn visits_all_records_and_corrupt_ranges() {
         let mut bench = TestLog::new();
         let long = "x".repeat(3000);
         while bench.log.end().0 < 2 * SEGMENT + 100 {

@@ -1,5 +1,5 @@
-//! Random lives of a log on a disk that fails as disks do: whatever end each life has, the next one finds what was durable,
-//! nothing that wasn't written, and keeps what it has found.
+//! Randomized crash tests on a simulated disk. After any crash, recovery must find everything that was durable, find
+//! nothing that was never written, and preserve what it found.
 
 use crate::cluster::message::{Entry, EntryKind, LogPosition};
 use crate::log::disk::Disk;
@@ -13,23 +13,23 @@ use crate::log::{Append, Record, Recovered};
 use crate::rng::Rng;
 use crate::types::{AppendId, Blob, LogIndex, Lsn, Term};
 
-/// What was handed to the log, and how much of it must survive.
+/// Tracks what was appended to the log and how much of it must survive.
 struct World {
     rng: Rng,
     disk: SimDisk,
     segment_size: u64,
     history: Vec<Record>,
-    /// What the history comes to.
+    /// The state that results from `history`.
     model: LogModel,
-    /// So many of the history must survive.
+    /// The length of the prefix of `history` that must survive.
     durable: usize,
-    /// The highest commit position handed over.
+    /// The highest commit index passed to the log.
     commit: LogIndex,
-    /// The commit position that must survive, as far as entries are left.
+    /// The commit index that must survive, capped by the surviving entries.
     commit_durable: LogIndex,
-    /// The position behind which the log begins, for certain.
+    /// A position at or after which the log is known to start.
     base_lsn: Lsn,
-    /// The last checkpoint that is durable.
+    /// The latest durable checkpoint.
     checkpoint: Option<LogPosition>,
     appends: u64,
     cuts: u32,
@@ -66,10 +66,10 @@ impl World {
         Log::open(self.disk.clone(), DIRECTORY, &options)
     }
 
-    /// One life of the log: opened, checked, written to, ended.
+    /// Runs one cycle: open, check, write, crash.
     fn life(&mut self) {
         if self.rng.chance(30) {
-            // Ended while it is opened, perhaps.
+            // Possibly crash during recovery.
             self.disk.stop_after(self.rng.below(12));
             if let Ok(opened) = self.open() {
                 drop(opened);
@@ -87,7 +87,7 @@ impl World {
             drop(opened);
             let before = files(&self.disk);
             let again = self.open().unwrap_or_else(|error| panic!("{error}"));
-            assert_eq!(before, files(&self.disk), "opening twice changes nothing the second time");
+            assert_eq!(before, files(&self.disk), "a second recovery must change nothing");
             assert_eq!(again.report.cut_bytes, 0);
             opened = again;
             self.check(&mut opened);
@@ -100,7 +100,7 @@ impl World {
         let mut log = opened.log;
         for _ in 0..self.rng.below(40) {
             if self.act(&mut log).is_err() {
-                assert!(log.flush().is_err(), "nothing is taken after an error");
+                assert!(log.flush().is_err(), "the log must reject writes after an error");
                 break;
             }
         }
@@ -119,13 +119,13 @@ impl World {
             0 => log.seal().inspect(|()| self.commit_durable = self.commit_durable.max(LogIndex(0))),
             1 => {
                 let prewriter = log.prewriter();
-                // That may fail without harm.
+                // A failure here is harmless.
                 let _ = prewriter.step();
                 Ok(())
             }
             2 if self.rng.chance(30) => self.begin_anew(log),
             3 => {
-                // What stands before the beginning is of no use any more. That may fail without harm.
+                // Segments before the start of the log are obsolete. A failure here is harmless.
                 let _ = remove_segments(&self.disk, &log.index(), self.base_lsn);
                 Ok(())
             }
@@ -147,10 +147,10 @@ impl World {
         }
     }
 
-    /// A checkpoint from elsewhere takes the place of the log, with what comes before and after it in the same append.
+    /// Replaces the log with a checkpoint from another server, in an append with other records before and after it.
     fn begin_anew(&mut self, log: &mut Log<SimDisk>) -> std::io::Result<()> {
         let mut append = self.make_append();
-        append.items = 0; // the segment that this begins is the last one below
+        append.items = 0; // the code below assumes that the restart's segment is the last one
         let at = LogPosition {
             term: self.model.term.max(Term(1)),
             index: LogIndex(self.rng.between(self.commit.0, self.model.last() + 5).max(1)),
@@ -213,12 +213,12 @@ impl World {
             records,
             commits: vec![(ROOT, self.commit)],
             sync: true,
-            // Now and then so many that the segment ends early.
+            // Occasionally report enough events to end the segment early.
             items: if self.rng.chance(3) { 1_000_000 } else { 1 },
         }
     }
 
-    /// What was found is what some beginning of the history comes to, and all that was durable is in it.
+    /// Checks that the recovered state matches a prefix of the history that includes everything durable.
     fn check(&mut self, opened: &mut OpenedLog<SimDisk>) {
         let found = &opened.groups[0].1;
         self.cuts += u32::from(opened.report.cut_bytes > 0);
@@ -235,7 +235,7 @@ impl World {
         assert_eq!(opened.report.damages, 0);
         let least = self.commit_durable.min(found.last.index);
         assert!(least <= commit && commit <= self.commit, "{least} <= {commit} <= {}", self.commit);
-        // All of it is durable from here on.
+        // Everything recovered is durable from here on.
         self.durable = kept;
         (self.commit, self.commit_durable) = (commit, commit);
         self.appends = 0;
@@ -256,7 +256,7 @@ fn files(disk: &SimDisk) -> Vec<(String, Option<Vec<u8>>)> {
 }
 
 #[test]
-fn what_was_durable_survives_every_end() {
+fn durable_data_survives_any_crash() {
     let (mut cuts, mut records, mut begun) = (0, 0, 0);
     for seed in 0..300 {
         let outcome = std::panic::catch_unwind(|| {
@@ -273,8 +273,8 @@ fn what_was_durable_survives_every_end() {
         records += length;
         begun += beginnings;
     }
-    // So that it is known that the disks did fail.
-    assert!(cuts > 200, "{cuts} torn ends");
+    // Make sure that the faults were actually exercised.
+    assert!(cuts > 200, "{cuts} torn tails");
     assert!(records > 20_000, "{records} records");
-    assert!(begun > 200, "{begun} new beginnings");
+    assert!(begun > 200, "{begun} log restarts");
 }

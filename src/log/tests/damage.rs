@@ -1,5 +1,5 @@
-//! Random damage to logs of random lives. Whatever is done to the disk below what was synced: what is found is right, or is named as
-//! a hole, or the log isn't trusted at all.
+//! Randomized corruption tests. However synced data is corrupted, each recovered entry must be correct or reported as a
+//! hole, or else the whole log must be rejected as untrusted.
 
 use crate::cluster::message::EntryKind;
 use crate::log::disk::simulated::SimDisk;
@@ -19,10 +19,11 @@ struct World {
     segment_size: u64,
     model: LogModel,
     commit: LogIndex,
-    /// Whether damage behind the last seal is damage, too.
+    /// The recorded end of the log, which makes corruption after the last seal detectable.
     reached: Lsn,
     appends: u64,
-    /// Whether pages that are damaged can't be read, or are zeros. Both in one log could hide that anything ever stood there.
+    /// Whether corrupted pages become unreadable rather than zeroed. Mixing both in one log could hide that data was
+    /// ever there.
     loses_pages: bool,
 }
 
@@ -55,7 +56,7 @@ impl World {
         Log::open(self.disk.clone(), DIRECTORY, &options)
     }
 
-    /// Appends a little that doesn't touch what is committed, and makes it durable.
+    /// Durably appends a few records that leave committed entries untouched.
     fn write(&mut self, log: &mut Log<SimDisk>) {
         let mut records = Vec::new();
         for _ in 0..self.rng.between(1, 4) {
@@ -99,7 +100,7 @@ impl World {
         names.iter().filter_map(|name| base_of(name)).collect()
     }
 
-    /// All that is proved to have been synced: (segment, bytes).
+    /// Returns the ranges proven to be synced, as (segment, length).
     fn proved(&self) -> Vec<(Lsn, u64)> {
         let (mut synced, mut ends) = (self.reached, Vec::new());
         for base in self.bases() {
@@ -112,7 +113,7 @@ impl World {
                         synced = synced.max(header.synced);
                         at += size;
                     }
-                    // Damage from before.
+                    // Skip corruption from an earlier round.
                     ParsedRecord::BadHeader | ParsedRecord::Unknown | ParsedRecord::Short(_) => at += 8,
                     ParsedRecord::Nothing => {
                         let good = |at: &usize| {
@@ -170,7 +171,7 @@ impl World {
         }
     }
 
-    /// What was found is right as far as it is said to be.
+    /// Checks that everything recovered and not reported as a hole is correct.
     fn check(&mut self, opened: &mut OpenedLog<SimDisk>) -> Recovered {
         let found = opened.groups[0].1.clone();
         let truth = self.model.recovered(LogIndex(0));
@@ -188,7 +189,7 @@ impl World {
                 _ => None,
             };
             if is_hole(entry.index) {
-                assert_eq!(read, None, "a hole isn't served");
+                assert_eq!(read, None, "a hole must not be served");
                 continue;
             }
             assert_eq!(read.as_ref(), Some(entry));
@@ -196,7 +197,7 @@ impl World {
             assert_eq!(found.terms[run - 1].1, entry.term, "of {}", entry.index);
         }
         for hole in &found.holes {
-            let entry = self.model.get(hole.index).expect("a hole is within the log");
+            let entry = self.model.get(hole.index).expect("a hole must be within the log");
             assert!(hole.term.is_none_or(|term| term == entry.term));
         }
         for members in &found.members {
@@ -228,7 +229,11 @@ impl World {
                 Err(OpenError::Untrusted { .. }) => {
                     for base in self.bases() {
                         let name = file_name(base);
-                        assert_eq!(before.contents(&name), self.disk.contents(&name), "nothing is changed");
+                        assert_eq!(
+                            before.contents(&name),
+                            self.disk.contents(&name),
+                            "an untrusted log must not be modified"
+                        );
                     }
                     counts.untrusted += 1;
                     return;
@@ -239,7 +244,7 @@ impl World {
             let found = self.check(&mut opened);
             self.commit = self.commit.max(found.state.commit);
             counts.holes += found.holes.len() as u64;
-            // Twice the same; then others give what is missing, or some of it.
+            // A second recovery gives the same result. Then fill some or all holes, as peers would.
             drop(opened);
             opened = self.open().unwrap();
             assert_eq!(self.check(&mut opened), found);
@@ -261,7 +266,7 @@ impl World {
 }
 
 #[test]
-fn what_damage_leaves_is_right_or_a_hole_or_not_trusted() {
+fn corrupted_entries_are_correct_or_holes_or_log_is_untrusted() {
     let mut counts = Counts::default();
     let seeds = std::env::var("SYNCNET_DAMAGE_SEEDS").ok().and_then(|text| text.parse().ok());
     for seed in 0..seeds.unwrap_or(2000) {
@@ -274,13 +279,13 @@ fn what_damage_leaves_is_right_or_a_hole_or_not_trusted() {
         counts.filled += of_this.filled;
     }
     println!("{counts:?}");
-    // So that it is known that both happen, and that most damage can be repaired.
+    // Make sure that both outcomes occur and that most corruption is repairable.
     assert!(counts.opened > 3 * counts.untrusted && counts.untrusted > 20, "{counts:?}");
     assert!(counts.holes > counts.opened && counts.filled > 500, "{counts:?}");
 }
 
 #[test]
-fn a_filled_entry_takes_the_place_of_its_hole_alone() {
+fn fill_replaces_only_its_hole() {
     let mut world = World::new(3);
     let mut opened = world.open().unwrap();
     let mut records = vec![world.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members")];
@@ -298,13 +303,13 @@ fn a_filled_entry_takes_the_place_of_its_hole_alone() {
     world.hand_over(&mut opened.log, vec![fill]);
     let found = world.check(&mut world.open().unwrap());
     assert_eq!(found, world.model.recovered(LogIndex(0)));
-    // A later entry at or below makes it void like any other.
+    // A later entry at or below its index overwrites a fill like any other entry.
     let mut opened = world.open().unwrap();
     let other = world.model.entry(LogIndex(4), Term(2), EntryKind::Command, b"other");
     world.hand_over(&mut opened.log, vec![other]);
     let found = world.check(&mut world.open().unwrap());
     assert_eq!((found.last.index, found.holes.len()), (LogIndex(4), 0));
-    // Damaged, a fill is a hole again.
+    // A corrupt fill becomes a hole again.
     let mut opened = world.open().unwrap();
     let fill = world.model.fill(LogIndex(2));
     world.hand_over(&mut opened.log, vec![fill]);
@@ -320,13 +325,13 @@ fn a_filled_entry_takes_the_place_of_its_hole_alone() {
 }
 
 #[test]
-fn an_entry_whose_check_was_not_known_is_no_damage() {
+fn entry_with_unknown_running_checksum_is_not_corruption() {
     let mut bench = TestLog::new();
     bench.say(&["one", "two", "three"]);
-    // Two entries that were written without knowing the check, and one after the leader had told it.
+    // Two entries written with an unknown checksum, then one after the leader supplied it.
     let unknown = [4, 5].map(|index| {
         let record = bench.model.entry(LogIndex(index), Term(3), EntryKind::Command, b"unknown");
-        let Record::Entry { group, entry, .. } = record else { panic!("an entry was made") };
+        let Record::Entry { group, entry, .. } = record else { panic!("expected an entry record") };
         Record::Entry { group, entry, chain: 0 }
     });
     let known = bench.model.entry(LogIndex(6), Term(3), EntryKind::Command, b"known");
@@ -336,11 +341,11 @@ fn an_entry_whose_check_was_not_known_is_no_damage() {
     let mut bench = bench.again();
     assert_eq!(bench.texts(), ["one", "two", "three", "unknown", "unknown", "known"]);
     bench.say(&["seven"]);
-    // A segment that begins while the check isn't known.
+    // Start a new segment while the checksum is unknown.
     let long = "y".repeat(SEGMENT as usize / 3);
     for index in 8..=11 {
         let record = bench.model.entry(LogIndex(index), Term(4), EntryKind::Command, long.as_bytes());
-        let Record::Entry { group, entry, .. } = record else { panic!("an entry was made") };
+        let Record::Entry { group, entry, .. } = record else { panic!("expected an entry record") };
         bench.append(vec![Record::Entry { group, entry, chain: 0 }], 0);
     }
     bench.log.flush().unwrap();

@@ -1,4 +1,4 @@
-//! What the log's tests have in common: a small group that is written, ended, opened again and compared with what was written.
+//! Shared fixtures for the log's tests: a small log that can be written, reopened and compared with a reference model.
 
 mod crashes;
 mod damage;
@@ -26,7 +26,7 @@ pub(super) fn try_open<D: Disk>(disk: &D) -> Result<OpenedLog<D>, OpenError> {
     )
 }
 
-/// A log that is open, and what was handed to it.
+/// An open log and a model of what was appended to it.
 pub(super) struct TestLog<D: Disk> {
     pub disk: D,
     pub log: Log<D>,
@@ -38,14 +38,14 @@ pub(super) struct TestLog<D: Disk> {
 }
 
 impl TestLog<SimDisk> {
-    /// An empty log on a simulated disk.
+    /// Creates an empty log on a simulated disk.
     pub fn new() -> TestLog<SimDisk> {
         TestLog::open(&SimDisk::new(), LogModel::default())
     }
 }
 
 impl<D: Disk> TestLog<D> {
-    /// Opens a log that holds what the model says.
+    /// Opens a log whose contents match `model`.
     pub fn open(disk: &D, model: LogModel) -> TestLog<D> {
         let opened = try_open(disk).unwrap_or_else(|error| panic!("{error}"));
         let mut groups = opened.groups;
@@ -63,12 +63,12 @@ impl<D: Disk> TestLog<D> {
         bench
     }
 
-    /// Opens the log once more, as after a kill.
+    /// Reopens the log, as after a process crash.
     pub fn again(self) -> TestLog<D> {
         TestLog::open(&self.disk, self.model)
     }
 
-    /// Hands over records and commit positions, without writing.
+    /// Appends records and a commit index without flushing.
     pub fn append(&mut self, records: Vec<Record>, commit: u64) {
         self.appends += 1;
         let append = Append {
@@ -81,7 +81,7 @@ impl<D: Disk> TestLog<D> {
         self.log.append(&append).unwrap();
     }
 
-    /// Appends and makes durable entries with these texts.
+    /// Durably appends entries with these texts.
     pub fn say(&mut self, texts: &[&str]) {
         let records = texts.iter().map(|text| self.model.say(text.as_bytes())).collect();
         self.append(records, 0);
@@ -89,7 +89,7 @@ impl<D: Disk> TestLog<D> {
         assert_eq!(self.log.sync().unwrap(), Some(AppendId(self.appends)));
     }
 
-    /// The texts of all entries, read back.
+    /// Reads back the texts of all entries.
     pub fn texts(&mut self) -> Vec<String> {
         let entries = read_all(&mut self.reader);
         let texts = entries.iter().map(|entry| String::from_utf8_lossy(&entry.payload).into_owned());
@@ -97,12 +97,12 @@ impl<D: Disk> TestLog<D> {
     }
 }
 
-/// All entries of the group, read a bit at a time.
+/// Reads all entries of the group in small batches.
 pub(super) fn read_all<D: Disk>(reader: &mut LogReader<D>) -> Vec<Entry> {
     read_from(reader, LogIndex(1))
 }
 
-/// All entries of the group from one on, up to the end or a hole.
+/// Reads the group's entries from `first` up to the end or the first hole.
 pub(super) fn read_from<D: Disk>(reader: &mut LogReader<D>, first: LogIndex) -> Vec<Entry> {
     let mut all: Vec<Entry> = Vec::new();
     loop {
@@ -120,13 +120,13 @@ pub(super) fn read_from<D: Disk>(reader: &mut LogReader<D>, first: LogIndex) -> 
     }
 }
 
-/// What a sequence of records comes to, in the plainest way.
+/// A simple reference model of the state that a sequence of records produces.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LogModel {
     pub base: LogPosition,
     pub base_chain: u32,
     pub base_members: Option<Entry>,
-    /// Those after the base.
+    /// The entries after the base.
     pub entries: Vec<Entry>,
     pub chains: Vec<u32>,
     pub state: HardState,
@@ -151,7 +151,9 @@ impl LogModel {
                 self.chains.push(*chain);
                 self.term = entry.term;
             }
-            Record::Fill { entry, .. } => assert_eq!(Some(entry), self.get(entry.index), "a fill is what was there"),
+            Record::Fill { entry, .. } => {
+                assert_eq!(Some(entry), self.get(entry.index), "a fill must match the original entry")
+            }
             Record::Base { at, chain, members, .. } => {
                 (self.base, self.base_chain, self.base_members) = (*at, *chain, Some(members.clone()));
                 self.entries.clear();
@@ -161,17 +163,17 @@ impl LogModel {
         }
     }
 
-    /// The entry of an index.
+    /// Returns the entry at an index.
     pub fn get(&self, index: LogIndex) -> Option<&Entry> {
         self.entries.get(index.0.checked_sub(self.base.index.0 + 1)? as usize)
     }
 
-    /// The index of the last entry.
+    /// Returns the index of the last entry.
     pub fn last(&self) -> u64 {
         self.base.index.0 + self.entries.len() as u64
     }
 
-    /// A vote in the next term.
+    /// Records a vote in the next term.
     pub fn vote(&mut self) -> Record {
         let vote = ServerId::new("server1").map(|server| (server, DIRECTORY));
         let state = HardState { term: Term(self.state.term.0 + 1), vote, commit: LogIndex(0) };
@@ -180,14 +182,14 @@ impl LogModel {
         record
     }
 
-    /// The next entry, which is a message of the present term.
+    /// Appends a command entry in the current term.
     pub fn say(&mut self, payload: &[u8]) -> Record {
         let index = LogIndex(self.last() + 1);
         let (term, kind) = (self.term.max(Term(1)), EntryKind::Command);
         self.entry(index, term, kind, payload)
     }
 
-    /// An entry in the place of whatever is at its index and above.
+    /// Appends an entry, overwriting any entries at or after its index.
     pub fn entry(&mut self, index: LogIndex, term: Term, kind: EntryKind, payload: &[u8]) -> Record {
         let before = ((index.0 - self.base.index.0) as usize).checked_sub(2);
         let before = before.map_or(self.base_chain, |before| self.chains[before]);
@@ -200,13 +202,13 @@ impl LogModel {
         record
     }
 
-    /// What brings an entry back.
+    /// Returns the fill record that restores an entry.
     pub fn fill(&self, index: LogIndex) -> Record {
         let at = (index.0 - self.base.index.0) as usize - 1;
         Record::Fill { group: ROOT, entry: self.entries[at].clone(), chain: self.chains[at] }
     }
 
-    /// What recovery should find, but for the commit position.
+    /// Returns what recovery should find, given the commit index.
     pub fn recovered(&self, commit: LogIndex) -> Recovered {
         let mut terms: Vec<(LogIndex, Term)> = Vec::new();
         if self.base.index > LogIndex(0) {

@@ -1,4 +1,4 @@
-//! The end of a group's log: last entry, terms, members, holes. Writer and recovery both keep it up to date.
+//! The tail of a group's log: its last entry, terms, membership and holes. Maintained by both the writer and recovery.
 
 use std::collections::BTreeMap;
 
@@ -9,35 +9,36 @@ use crate::types::{Blob, GroupId, LogIndex, Term};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::log) struct GroupTail {
-    /// The hard state, with the highest known commit position.
+    /// The hard state, with the highest known commit index.
     pub state: HardState,
-    /// The highest commit position that a record holds.
+    /// The highest commit index written to a record.
     pub commit_recorded: LogIndex,
-    /// The entry before the first that the log holds.
+    /// The entry just before the first retained one.
     pub base: LogPosition,
-    /// The running check up to and including that entry.
+    /// The running checksum up to and including `base`.
     pub base_chain: u32,
     /// The last entry.
     pub last: LogPosition,
-    /// The running check up to and including that entry.
+    /// The running checksum up to and including `last`.
     pub chain: u32,
-    /// First index of each term, ascending. A hole of unknown term counts to the term before it.
+    /// The first index of each term, in ascending order. A hole of unknown term is attributed to the preceding term.
     pub terms: Vec<(LogIndex, Term)>,
-    /// Members entries, ascending. The last is in force; if it is replaced, the one before is again.
+    /// Membership entries in ascending order. The last is in effect; if it is overwritten, the previous one applies
+    /// again.
     pub members: Vec<Entry>,
     /// Unreadable entries, with their terms if known.
     pub holes: BTreeMap<LogIndex, Option<Term>>,
 }
 
 impl GroupTail {
-    /// Restarts the log behind `base`, the last entry of a checkpoint.
+    /// Restarts the log after `base`, the last entry of a checkpoint.
     pub fn begin(&mut self, base: LogPosition, chain: u32, members: Vec<Entry>) {
         self.void(LogIndex(0));
         (self.base, self.base_chain) = (base, chain);
         self.start(base, chain, members);
     }
 
-    /// Begins a walk behind `last`. Of the terms before it only the last is known.
+    /// Starts a walk after `last`. Only the latest of the earlier terms is known.
     pub fn start(&mut self, last: LogPosition, chain: u32, members: Vec<Entry>) {
         (self.last, self.chain, self.members) = (last, chain, members);
         for at in [self.base, last] {
@@ -47,7 +48,7 @@ impl GroupTail {
         }
     }
 
-    /// Appends an entry. It replaces all entries from its index on.
+    /// Appends an entry, overwriting any entries at or after its index.
     pub fn entry(&mut self, at: LogPosition, kind: EntryKind, payload: &[u8], chain: u32) {
         self.place(at, chain);
         if kind == EntryKind::Members {
@@ -55,13 +56,13 @@ impl GroupTail {
         }
     }
 
-    /// Appends an entry whose payload can't be read.
+    /// Appends an entry whose payload is unreadable.
     pub fn unreadable(&mut self, at: LogPosition, chain: u32) {
         self.place(at, chain);
         self.holes.insert(at.index, Some(at.term));
     }
 
-    /// Replaces all entries from `from` on by holes up to `to`.
+    /// Truncates the log at `from` and appends holes up to `to`.
     pub fn lost(&mut self, from: LogIndex, to: LogIndex) {
         self.void(from);
         self.holes.extend((from.0..=to.0).map(|index| (LogIndex(index), None)));
@@ -69,7 +70,7 @@ impl GroupTail {
         (self.last, self.chain) = (LogPosition { term, index: to }, 0);
     }
 
-    /// Fills the hole at an index. False if the term doesn't fit between its neighbours.
+    /// Fills a hole. Returns false if the term is inconsistent with the neighboring entries.
     pub fn fill(&mut self, at: LogPosition, kind: EntryKind, payload: &[u8], chain: u32) -> bool {
         let run = self.terms.partition_point(|&(first, _)| first <= at.index);
         let before = run.checked_sub(1).map_or(Term(0), |run| self.terms[run].1);
@@ -78,7 +79,7 @@ impl GroupTail {
             return false;
         }
         if at.term > before {
-            // Up to now the hole counted to the term before it, and so did the holes behind it.
+            // This hole and the ones after it were attributed to the preceding term until now.
             if after.is_some_and(|(_, term)| term == at.term) {
                 self.terms.remove(run);
             }
@@ -96,7 +97,7 @@ impl GroupTail {
         true
     }
 
-    /// Drops all entries from this index on. The caller sets `last`.
+    /// Removes all entries at or after `from`. The caller must update `last`.
     pub fn void(&mut self, from: LogIndex) {
         while self.terms.last().is_some_and(|&(first, _)| first >= from) {
             self.terms.pop();
@@ -107,7 +108,7 @@ impl GroupTail {
         self.holes.split_off(&from);
     }
 
-    /// The term of an entry; none if it stands before the base.
+    /// Returns an entry's term, or `None` if it precedes the base.
     pub fn term_of(&self, index: LogIndex) -> Option<Term> {
         let after = self.terms.partition_point(|&(first, _)| first <= index);
         Some(self.terms.get(after.checked_sub(1)?)?.1)
@@ -117,7 +118,7 @@ impl GroupTail {
         self.state.commit = self.state.commit.max(commit);
     }
 
-    /// Takes a recorded hard state. The commit position never goes back.
+    /// Applies a recorded hard state. The commit index never decreases.
     pub fn hard_state(&mut self, state: &HardState) {
         let commit = self.state.commit.max(state.commit);
         self.state = HardState { commit, ..*state };
@@ -140,7 +141,8 @@ impl GroupTail {
         GroupSeal { group, state: self.state, last: self.last, chain: self.chain }
     }
 
-    /// The state that the node starts with. The commit position may lie behind the last entry if later entries were torn.
+    /// Returns the state that the node starts with. The commit index is clamped, because it may be past the last entry
+    /// if later entries were torn.
     pub fn recovered(&self) -> Recovered {
         let commit = self.state.commit.min(self.last.index);
         Recovered {

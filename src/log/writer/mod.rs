@@ -1,7 +1,7 @@
-//! Appending to the log. Appends are gathered in one buffer, written with one call, and made durable with one sync. While a batch
-//! syncs, the next one is gathered.
+//! Appends to the log with group commit: appends are collected in one buffer, written with one call and made durable
+//! with one sync. The next batch accumulates while the current one syncs.
 //!
-//! `group_tail` is the end of each group's log, [`prewriter`] makes the next segment ahead. This room calls the
+//! `group_tail` tracks the tail of each group's log, and [`prewriter`] preallocates the next segment. Depends on
 //! [segments](super::segment), the [index](super::index) and the [disk](super::disk).
 
 pub(super) mod group_tail;
@@ -22,11 +22,11 @@ use crate::cluster::message::{Entry, EntryKind, LogPosition};
 use crate::limits::{BLOCK_BYTES, LOG_BATCH_BYTES_MAX, SEGMENT_BYTES_PER_ITEM};
 use crate::types::{AppendId, DirectoryId, GroupId, LogIndex, Lsn, Term};
 
-/// The log of one server, open for appending.
+/// The write handle to a server's log.
 ///
-/// [`append`](Log::append) gathers, [`flush`](Log::flush) writes, and [`sync`](Log::sync) makes durable and returns the last
-/// durable append. After the first error every call fails: what is on the disk is then unknown, and only recovery can tell. The
-/// exception is a lack of space ([`is_full`]): nothing is lost, and the same call may be repeated.
+/// [`append`](Log::append) buffers, [`flush`](Log::flush) writes, and [`sync`](Log::sync) makes the writes durable.
+/// After the first error every call fails, because only recovery can tell what is on disk. The exception is a full disk
+/// ([`is_full`]): nothing is lost, and the call can be retried.
 #[derive(Debug)]
 pub struct Log<D: Disk> {
     pub(super) directory: DirectoryId,
@@ -36,41 +36,41 @@ pub struct Log<D: Disk> {
     pub(super) tails: BTreeMap<GroupId, GroupTail>,
     pub(super) segment: Segment,
     pub(super) file: D::File,
-    /// The position of the next record, behind those in the buffer.
+    /// The position of the next record, after those in the buffer.
     pub(super) end: Lsn,
     /// Everything before this position is durable.
     pub(super) synced: Lsn,
     pub(super) batch: u64,
-    /// Encoded records that aren't written yet. They end at `end`.
+    /// Encoded records that are not written yet. They end at `end`.
     pub(super) buffer: Vec<u8>,
-    /// The entries in `buffer`, for the index.
+    /// The entries in `buffer`, to be indexed once written.
     pub(super) entries: Vec<PlacedEntry>,
-    /// Room items that were applied while this segment was filled.
+    /// The number of room events applied while this segment was active.
     pub(super) items: usize,
-    /// Whether records were written and not synced. A seal alone needs no sync.
+    /// Whether there are written but unsynced records. A seal alone needs no sync.
     pub(super) unsynced: bool,
     /// Whether a record was written after the last seal.
     pub(super) unsealed: bool,
     pub(super) taken: Option<AppendId>,
-    /// The append that stopped for lack of space, and how many of its records are in the buffer or written.
+    /// The append interrupted by a full disk, and how many of its records are already buffered or written.
     pub(super) cut_short: Option<(AppendId, usize)>,
-    /// The last append that is completely written.
+    /// The last fully written append.
     pub(super) written: Option<AppendId>,
     /// The first error.
     pub(super) failed: Option<String>,
 }
 
-/// An entry, and the position of its record.
+/// An entry and the position of its record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct PlacedEntry {
     group: GroupId,
     index: LogIndex,
     lsn: Lsn,
-    /// A fill leaves the entries after it; an ordinary entry replaces them.
+    /// A fill preserves later entries, while an ordinary entry overwrites them.
     fill: bool,
 }
 
-/// The fields of a header that only the caller knows.
+/// The header fields that the caller supplies.
 struct HeaderFields {
     kind: RecordKind,
     entry_kind: EntryKind,
@@ -96,22 +96,22 @@ impl HeaderFields {
 }
 
 impl<D: Disk> Log<D> {
-    /// Takes an append into the buffer. Writes and syncs when the buffer or the segment is full. After a lack of space, call this
-    /// again with the same append: it goes on where it stopped.
+    /// Buffers an append, writing and syncing when the buffer or the segment is full. After a disk-full error, call
+    /// this again with the same append to resume it.
     ///
     /// # Errors
-    /// What the disk says; the log is then closed, unless [`is_full`].
+    /// Returns any disk error. The log is then closed, unless the disk is merely full ([`is_full`]).
     ///
     /// # Panics
-    /// If an entry doesn't follow the group's entries, or is larger than a payload may be: the node has checked both.
+    /// If an entry would leave a gap in the group's log or exceeds the payload limit. The node checks both.
     pub fn append(&mut self, append: &Append) -> io::Result<()> {
         self.guarded(|log| log.append_records(append))
     }
 
-    /// Writes what is in the buffer. Readers find it from now on.
+    /// Writes the buffer, making its entries visible to readers.
     ///
     /// # Errors
-    /// What the disk says; the log is then closed, unless [`is_full`].
+    /// Returns any disk error. The log is then closed, unless the disk is merely full ([`is_full`]).
     pub fn flush(&mut self) -> io::Result<()> {
         self.guarded(|log| {
             if !log.buffer.is_empty() {
@@ -123,10 +123,10 @@ impl<D: Disk> Log<D> {
         })
     }
 
-    /// Makes durable what was written. Returns the last append that is completely durable.
+    /// Syncs everything written and returns the last fully durable append.
     ///
     /// # Errors
-    /// What the disk says; the log is then closed, and must not be tried again.
+    /// Returns any disk error. The log is then closed, and the sync must not be retried.
     pub fn sync(&mut self) -> io::Result<Option<AppendId>> {
         self.guarded(|log| {
             if log.unsynced {
@@ -136,17 +136,18 @@ impl<D: Disk> Log<D> {
         })
     }
 
-    /// Whether [`seal`](Log::seal) would write something.
+    /// Returns whether [`seal`](Log::seal) would write anything.
     #[must_use]
     pub fn wants_seal(&self) -> bool {
         self.unsealed || self.tails.values().any(|tail| tail.state.commit > tail.commit_recorded)
     }
 
-    /// Writes and syncs what is left, then writes a seal, which proves that everything before it is synced. Without a seal,
-    /// damage in the last batch would look like a torn write. The seal itself needs no sync: losing it loses only this proof.
+    /// Flushes and syncs, then writes a seal, which proves that everything before it is synced. Without a seal,
+    /// corruption in the last batch would look like a torn write. The seal itself needs no sync, since losing it loses
+    /// only that proof.
     ///
     /// # Errors
-    /// What the disk says; the log is then closed, unless [`is_full`].
+    /// Returns any disk error. The log is then closed, unless the disk is merely full ([`is_full`]).
     pub fn seal(&mut self) -> io::Result<()> {
         self.flush()?;
         self.sync()?;
@@ -165,10 +166,10 @@ impl<D: Disk> Log<D> {
         })
     }
 
-    /// Writes a seal and syncs it, for an orderly end. Without space for a seal, it only syncs.
+    /// Writes and syncs a seal for a clean shutdown. If there is no space for the seal, only syncs.
     ///
     /// # Errors
-    /// What the disk says; the log is then closed.
+    /// Returns any disk error. The log is then closed.
     pub fn close(&mut self) -> io::Result<()> {
         match self.seal() {
             Err(error) if !is_full(&error) => return Err(error),
@@ -177,40 +178,40 @@ impl<D: Disk> Log<D> {
         self.guarded(Log::sync_file)
     }
 
-    /// Bytes in the buffer.
+    /// Returns the number of buffered bytes.
     #[must_use]
     pub fn buffered(&self) -> usize {
         self.buffer.len()
     }
 
-    /// Where the next record will stand.
+    /// Returns the position of the next record.
     #[must_use]
     pub fn end(&self) -> Lsn {
         self.end
     }
 
-    /// The segment that is being filled.
+    /// Returns the active segment.
     #[must_use]
     pub fn segment(&self) -> Segment {
         self.segment
     }
 
-    /// The index that writer, reader and housekeeper share.
+    /// Returns the index shared by the writer, the reader and the maintenance worker.
     #[must_use]
     pub fn index(&self) -> SharedIndex {
         self.shared.clone()
     }
 
-    /// Makes the next segment ahead of time. If nobody drives it, the log makes segments when it needs them.
+    /// Returns the handle that preallocates the next segment. If nothing drives it, the log creates segments on demand.
     #[must_use]
     pub fn prewriter(&self) -> Prewriter<D> {
         self.prewriter.clone()
     }
 
-    /// Runs `act` unless the log has failed, and remembers its failure.
+    /// Runs `act` unless the log has already failed, and records any fatal error.
     fn guarded<T>(&mut self, act: impl FnOnce(&mut Self) -> io::Result<T>) -> io::Result<T> {
         if let Some(text) = &self.failed {
-            return Err(io::Error::other(format!("the log is closed since: {text}")));
+            return Err(io::Error::other(format!("the log is closed after an earlier error: {text}")));
         }
         let outcome = act(self).map_err(|error| {
             let text = format!("{}: {error}", self.segment.file());
@@ -228,9 +229,9 @@ impl<D: Disk> Log<D> {
         let taken = self.cut_short.take().filter(|&(id, _)| id == append.id);
         let first = taken.map_or(0, |(_, taken)| taken);
         for (number, record) in append.records.iter().enumerate().skip(first) {
-            // Steps that ran before a lack of space was found may run again.
+            // After a disk-full error, the steps for this record may run again.
             self.cut_short = Some((append.id, number));
-            // The append is confirmed as a whole later: its first part may be durable early.
+            // The append is acknowledged as a whole later, so part of it may become durable early.
             if self.buffer.len() >= LOG_BATCH_BYTES_MAX {
                 self.write()?;
                 self.sync_file()?;
@@ -247,8 +248,8 @@ impl<D: Disk> Log<D> {
         }
         self.cut_short = None;
         self.items += append.items;
-        // Last, so that no record names a commit position before the entries up to it are written: recovery relies on the commit
-        // position before a damaged place.
+        // Do this last, so that no record carries a commit index before the entries it covers are written. Recovery
+        // relies on the commit index that precedes a corrupt range.
         for &(group, commit) in &append.commits {
             self.tails.entry(group).or_default().committed(commit);
         }
@@ -260,7 +261,7 @@ impl<D: Disk> Log<D> {
         let last = self.tails.get(&group).map_or(LogIndex(0), |tail| tail.last.index);
         assert!(
             entry.index > LogIndex(0) && entry.index <= last.next(),
-            "an entry follows the group's last or takes the place of one"
+            "an entry must follow the group's last entry or overwrite an existing one"
         );
         let fields = HeaderFields::entry(RecordKind::Entry, group, entry, chain);
         let lsn = self.put(&fields, &entry.payload)?;
@@ -274,7 +275,7 @@ impl<D: Disk> Log<D> {
         let tail = self.tails.entry(group).or_default();
         assert!(
             entry.index > tail.base.index && entry.index <= tail.last.index,
-            "a fill takes the place of an entry that the group has"
+            "a fill must replace an existing entry"
         );
         let fields = HeaderFields::entry(RecordKind::Fill, group, entry, chain);
         let lsn = self.put(&fields, &entry.payload)?;
@@ -284,9 +285,10 @@ impl<D: Disk> Log<D> {
         Ok(())
     }
 
-    /// Restarts the log of the group in the next segment. The old log stands until the head of that segment is durable.
+    /// Restarts the group's log in the next segment. The old log remains valid until that segment's head record is
+    /// durable.
     fn begin_group(&mut self, group: GroupId, at: LogPosition, chain: u32, members: &Entry) -> io::Result<()> {
-        // First, because this may fail for lack of space.
+        // Do this first, because it can fail on a full disk.
         self.complete_next()?;
         let tail = self.tails.entry(group).or_default();
         tail.begin(at, chain, vec![members.clone()]);
@@ -301,16 +303,16 @@ impl<D: Disk> Log<D> {
         Ok(())
     }
 
-    /// Restarts the log of a group behind a durable checkpoint, durably. The same as [`Record::Base`], for a start that finds
-    /// that the log doesn't reach its checkpoint.
+    /// Durably restarts a group's log after a durable checkpoint. Equivalent to [`Record::Base`], for use at startup
+    /// when the log ends before its checkpoint.
     ///
     /// # Errors
-    /// What the disk says; the log is then closed.
+    /// Returns any disk error. The log is then closed.
     pub fn begin_anew(&mut self, group: GroupId, at: LogPosition, chain: u32, members: &Entry) -> io::Result<()> {
         self.guarded(|log| log.begin_group(group, at, chain, members))
     }
 
-    /// Writes new commit positions at the end of a batch, behind the entries that they cover.
+    /// Writes new commit indexes at the end of a batch, after the entries they cover.
     fn record_commits(&mut self) -> io::Result<()> {
         let advanced = |tail: &GroupTail| tail.state.commit > tail.commit_recorded;
         let groups: Vec<GroupId> = self.tails.iter().filter(|(_, t)| advanced(t)).map(|(&g, _)| g).collect();
@@ -328,7 +330,7 @@ impl<D: Disk> Log<D> {
         Ok(())
     }
 
-    /// Puts a record into the buffer; into the next segment if this one has no room for it.
+    /// Buffers a record, moving to the next segment if it does not fit in this one.
     fn put(&mut self, fields: &HeaderFields, payload: &[u8]) -> io::Result<Lsn> {
         let size = record::size(payload.len()) as u64;
         let items_max = self.segment.size / SEGMENT_BYTES_PER_ITEM;
@@ -336,7 +338,7 @@ impl<D: Disk> Log<D> {
             self.next_segment(None)?;
         }
         if self.end.0 + size > self.segment.end().0 {
-            let text = format!("a record of {size} bytes doesn't fit into a segment");
+            let text = format!("a record of {size} bytes does not fit in a segment");
             return Err(io::Error::new(io::ErrorKind::InvalidInput, text));
         }
         Ok(self.encode(fields, payload))
@@ -361,12 +363,12 @@ impl<D: Disk> Log<D> {
         lsn
     }
 
-    /// Goes on in the next segment. The current one is synced first: no batch spans two segments, and the next head names the
-    /// final end of this one.
+    /// Switches to the next segment. The current one is synced first, so that no batch spans two segments and the next
+    /// head record stores this one's final end.
     fn next_segment(&mut self, anew: Option<GroupId>) -> io::Result<()> {
         self.complete_next()?;
         let (segment, file) = self.prewriter.take()?;
-        assert_eq!(segment.base, self.segment.end(), "segments follow each other");
+        assert_eq!(segment.base, self.segment.end(), "segments must be contiguous");
         let head = SegmentHead {
             segment_size: segment.size,
             previous_end: self.end,
@@ -384,14 +386,14 @@ impl<D: Disk> Log<D> {
         Ok(())
     }
 
-    /// Syncs the current segment and completes the next one: the steps that may fail for lack of space.
+    /// Syncs the current segment and finishes preallocating the next. These are the steps that can fail on a full disk.
     fn complete_next(&mut self) -> io::Result<()> {
         self.write()?;
         self.sync_file()?;
         self.prewriter.complete()
     }
 
-    /// Asks for the segment after this one.
+    /// Requests preallocation of the next segment.
     pub(super) fn want_next(&mut self) {
         self.prewriter.used(self.end.0 - self.segment.base.0);
         self.prewriter.want(Segment { base: self.segment.end(), size: self.segment_size });
@@ -402,7 +404,7 @@ impl<D: Disk> Log<D> {
             return Ok(());
         }
         let (end, length) = (self.end.0 - self.segment.base.0, self.buffer.len());
-        // Pad with zeros to the end of the block: for a partial block the system would have to read it first.
+        // Pad with zeros to the block boundary, because the OS would have to read a partial block first.
         let padded = end.next_multiple_of(BLOCK_BYTES as u64).min(self.segment.size);
         self.buffer.resize(length + (padded - end) as usize, 0);
         let written = self.file.write_at(&self.buffer, end - length as u64);
@@ -433,7 +435,7 @@ impl<D: Disk> Log<D> {
     }
 }
 
-/// The first record of the first segment.
+/// Encodes the first record of the first segment.
 pub(super) fn first_head(directory: DirectoryId, segment: Segment, groups: &[GroupId]) -> Vec<u8> {
     let head = SegmentHead {
         segment_size: segment.size,

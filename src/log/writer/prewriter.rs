@@ -1,6 +1,6 @@
-//! Makes the next segment before it is needed, in small steps, so that no sync of the writer waits long behind it or has to touch
-//! metadata. The segment has a temporary name until it is complete. A thread drives the steps; the writer does itself what is
-//! left when it needs the segment.
+//! Preallocates the next segment in small steps, so that the writer's syncs neither wait long behind it nor have to
+//! update file metadata. The segment has a temporary name until it is complete. A background thread drives the steps,
+//! and the writer finishes any that remain when it needs the segment.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,13 +12,13 @@ use crate::log::segment::{FOLDER, Segment, temporary_name};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum PrewriteStep {
-    /// There is nothing to do until the writer moves on.
+    /// There is nothing to do until the writer moves to the next segment.
     Idle,
-    /// There is more to do; `behind` says that the current segment fills faster than the next one is made.
+    /// There is more to do. `behind` means that the active segment is filling faster than the next is preallocated.
     More { behind: bool },
 }
 
-/// Makes the next segment. Clones share it.
+/// Preallocates the next segment. Clones share their state.
 #[derive(Debug)]
 pub struct Prewriter<D: Disk> {
     shared: Arc<Shared<D>>,
@@ -35,16 +35,16 @@ struct Shared<D: Disk> {
     disk: D,
     state: Mutex<PrewriteState<D::File>>,
     wake: Condvar,
-    /// Bytes of the current segment that are in use.
+    /// The number of bytes used in the active segment.
     used: AtomicU64,
 }
 
 #[derive(Debug)]
 struct PrewriteState<F> {
     wanted: Option<Segment>,
-    /// The unfinished file, and how many bytes of it are written.
+    /// The unfinished file and the number of bytes written to it.
     making: Option<(F, u64)>,
-    /// The complete segment.
+    /// The finished segment.
     ready: Option<F>,
     stopped: bool,
 }
@@ -57,40 +57,40 @@ impl<D: Disk> Prewriter<D> {
         }
     }
 
-    /// Asks for the next segment.
+    /// Requests the next segment.
     pub(in crate::log) fn want(&self, segment: Segment) {
         self.lock().wanted = Some(segment);
         self.shared.wake.notify_all();
     }
 
-    /// Tells how many bytes of the current segment are in use.
+    /// Reports how many bytes of the active segment are used.
     pub(in crate::log) fn used(&self, bytes: u64) {
         self.shared.used.store(bytes, Ordering::Relaxed);
     }
 
-    /// Completes the wanted segment at once.
+    /// Finishes the requested segment synchronously.
     ///
     /// # Errors
-    /// What the system says. If there is no space ([`is_full`]), nothing is left of it, and it may be tried again.
+    /// Returns any I/O error. On a full disk ([`is_full`]), the partial file is removed and the call can be retried.
     ///
     /// # Panics
-    /// If none is wanted: the writer wants the next when it takes one.
+    /// If no segment was requested. The writer requests the next one whenever it takes one.
     pub(in crate::log) fn complete(&self) -> io::Result<()> {
         let mut state = self.lock();
-        let segment = state.wanted.expect("the writer wants a segment before it takes it");
+        let segment = state.wanted.expect("the writer must request a segment before taking it");
         while state.ready.is_none() {
             self.advance(&mut state, segment.size)?;
         }
         Ok(())
     }
 
-    /// Takes the wanted segment, completed.
+    /// Finishes and returns the requested segment.
     ///
     /// # Errors
-    /// As [`complete`](Prewriter::complete).
+    /// See [`complete`](Prewriter::complete).
     ///
     /// # Panics
-    /// As [`complete`](Prewriter::complete).
+    /// See [`complete`](Prewriter::complete).
     pub(in crate::log) fn take(&self) -> io::Result<(Segment, D::File)> {
         loop {
             self.complete()?;
@@ -105,13 +105,13 @@ impl<D: Disk> Prewriter<D> {
     /// Writes the next part of the segment.
     ///
     /// # Errors
-    /// What the system says. The next step begins anew, under the temporary name.
+    /// Returns any I/O error. The next step then starts over under the temporary name.
     pub fn step(&self) -> io::Result<PrewriteStep> {
         let mut state = self.lock();
         self.advance(&mut state, PREWRITE_STEP_BYTES as u64)
     }
 
-    /// Waits until there is something to do; false if the log was closed.
+    /// Blocks until there is work. Returns false if the log was closed.
     pub(in crate::log) fn wait(&self) -> bool {
         let mut state = self.lock();
         loop {
@@ -125,14 +125,14 @@ impl<D: Disk> Prewriter<D> {
         }
     }
 
-    /// Rests for so long, or until the log is closed.
+    /// Sleeps for `time` or until the log is closed.
     pub(in crate::log) fn rest(&self, time: std::time::Duration) {
         let state = self.lock();
         let rested = self.shared.wake.wait_timeout_while(state, time, |state| !state.stopped);
         drop(rested);
     }
 
-    /// The log is closed: ends the waiting thread.
+    /// Stops the preallocation thread because the log is closed.
     pub(in crate::log) fn stop(&self) {
         self.lock().stopped = true;
         self.shared.wake.notify_all();
@@ -151,13 +151,13 @@ impl<D: Disk> Prewriter<D> {
         let (file, done) = match state.making.take() {
             Some(making) => making,
             None => {
-                // Left over from a step that failed.
+                // Remove any file left by a failed step.
                 match disk.remove(&temporary) {
                     Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                     _ => {}
                 }
-                // Check first: a segment that doesn't fit would fill the disk on each try, and nothing else could be written
-                // meanwhile.
+                // Check first: a segment that does not fit would fill the disk on every attempt and block all other
+                // writes.
                 if disk.space()?.free < segment.size + DISK_KEPT_FREE_BYTES {
                     let text = "no space left for another segment";
                     return Err(io::Error::new(io::ErrorKind::StorageFull, text));
@@ -165,11 +165,11 @@ impl<D: Disk> Prewriter<D> {
                 (disk.create(&temporary)?, 0)
             }
         };
-        // What follows may fail: the file is dropped then, and made anew.
+        // If anything below fails, the file is dropped and later recreated.
         let end = (done + bytes).min(segment.size);
         if let Err(error) = file.prewrite(done, end) {
             if is_full(&error) {
-                // Give the space back: other files need it.
+                // Free the space for other files.
                 disk.remove(&temporary)?;
             }
             return Err(error);
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_has_its_name_only_when_all_of_it_is_durable() {
+    fn segment_is_renamed_only_when_fully_durable() {
         let (disk, prewriter) = prewriter();
         for _ in 0..2 {
             assert_eq!(prewriter.step().unwrap(), PrewriteStep::More { behind: false });
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_done_when_the_segment_is_needed_is_done_then() {
+    fn take_finishes_remaining_steps() {
         for steps in 0..4 {
             let (disk, prewriter) = prewriter();
             for _ in 0..steps {
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_that_failed_is_begun_anew() {
+    fn failed_step_starts_over() {
         let (disk, prewriter) = prewriter();
         prewriter.step().unwrap();
         prewriter.step().unwrap();
@@ -243,7 +243,7 @@ mod tests {
         assert!(prewriter.step().is_err());
         disk.set_space(Some(PREWRITE_STEP_BYTES as u64));
         assert!(is_full(&prewriter.take().unwrap_err()));
-        // Nothing is kept of it that others could use, before the first byte or when others take the space meanwhile.
+        // No space stays in use, whether the disk was full from the start or filled up midway.
         assert_eq!(disk.used(), 0);
         disk.set_space(Some(SEGMENT.size + DISK_KEPT_FREE_BYTES));
         prewriter.step().unwrap();
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_that_fills_fast_leaves_no_time_to_rest() {
+    fn reports_behind_when_active_segment_fills_faster() {
         let (_, prewriter) = prewriter();
         prewriter.used(PREWRITE_STEP_BYTES as u64 + 1);
         assert_eq!(prewriter.step().unwrap(), PrewriteStep::More { behind: true });

@@ -1,6 +1,6 @@
-//! A disk in memory that fails like real ones, for the simulator and for tests. A power cut loses, keeps or tears unsynced
-//! changes, page by page and name by name. After a failed sync, pages look written that aren't. The same calls with the same
-//! generator give the same disk.
+//! An in-memory disk with realistic failure modes, for the simulator and for tests. A power cut loses, keeps or tears
+//! unsynced changes independently for each page and directory entry. After a failed sync, pages appear written but are
+//! not. The result is deterministic for the same calls and random number generator.
 
 mod test_controls;
 
@@ -13,13 +13,13 @@ use rustix::io::Errno;
 use crate::log::disk::{Disk, DiskFile, Space};
 use crate::rng::Rng;
 
-/// Bytes of a page: what the system's cache holds and writes as one.
+/// The page size: the unit in which the OS caches and writes data.
 const PAGE: usize = 4096;
 static ZEROS: [u8; PAGE] = [0; PAGE];
-/// Bytes of a sector: what a disk writes whole or not at all.
+/// The sector size: the unit that a disk writes atomically.
 const SECTOR: usize = 512;
 
-/// The disk. A clone is the same disk.
+/// A simulated disk. Clones refer to the same disk.
 #[derive(Clone, Debug, Default)]
 pub struct SimDisk {
     state: Arc<Mutex<DiskState>>,
@@ -37,22 +37,22 @@ struct DiskState {
     inodes: BTreeMap<u64, Inode>,
     inodes_made: u64,
     folders: BTreeSet<String>,
-    /// As the running system sees them.
+    /// Directory entries as the running system sees them.
     names: BTreeMap<String, u64>,
-    /// As they are after a power cut that loses all it may.
+    /// Directory entries after a worst-case power cut.
     durable_names: BTreeMap<String, u64>,
-    /// What happened to names since their folder was synced.
+    /// Directory changes since the last sync of their directory.
     name_changes: Vec<NameChange>,
     syncs_to_fail: u32,
-    /// How many reads succeed, and how many fail after them.
+    /// The number of reads that succeed, and the number that fail after those.
     reads_to_fail: (u32, u32),
-    /// How many changes still succeed before everything fails.
+    /// The number of changes that still succeed before everything fails.
     changes_left: Option<u64>,
     stopped: bool,
     space: Option<u64>,
     syncs: u64,
     bytes_written: u64,
-    /// The most files that were open at once, and clones of the disk.
+    /// The peak number of handles: open files plus clones of the disk.
     handles_max: usize,
 }
 
@@ -63,42 +63,42 @@ enum NameChange {
     Renamed(String, String, u64),
 }
 
-/// The bytes of a page. Empty if all are zeros, as in most pages of a log.
+/// The contents of a page. Empty if all zeros, which is true of most pages in a log.
 type Page = Vec<u8>;
 
 #[derive(Clone, Debug, Default)]
 struct Inode {
     size: u64,
     durable_size: u64,
-    /// Pages of zeros are left out.
+    /// All-zero pages are omitted.
     durable: BTreeMap<u64, Page>,
-    /// Pages that differ from `durable`, or may.
+    /// Pages that may differ from `durable`.
     cached: BTreeMap<u64, Cached>,
-    /// Pages that the disk can't read any more.
+    /// Pages that fail with `EIO` when read.
     unreadable: BTreeSet<u64>,
 }
 
 #[derive(Clone, Debug)]
 struct Cached {
     bytes: Page,
-    /// Whether the next sync writes it. False after a failed sync: the system then takes the page for written.
+    /// Whether the next sync writes this page. False after a failed sync, because the OS then considers it written.
     dirty: bool,
 }
 
 impl SimDisk {
-    /// An empty disk.
+    /// Creates an empty disk.
     #[must_use]
     pub fn new() -> SimDisk {
         SimDisk::default()
     }
 
-    /// The process ends, and the machine goes on: written bytes stay, and become no more durable. Clears planned faults.
+    /// Simulates a process crash: written bytes stay in the cache but do not become durable. Clears scheduled faults.
     pub fn kill(&self) {
         self.lock().disarm();
     }
 
-    /// The machine loses power. Each page that isn't durable is lost, kept or torn, each change of a name or size lost or kept.
-    /// Handles from before must not be used again.
+    /// Simulates a power cut. Each non-durable page is lost, kept or torn, and each name or size change is lost or
+    /// kept. Existing handles must not be used afterwards.
     pub fn power_cut(&self, rng: &mut Rng) {
         let mut state = self.lock();
         state.disarm();
@@ -115,13 +115,13 @@ impl SimDisk {
         }
     }
 
-    /// The next `count` syncs of files or folders fail, and what they should have written is taken for written.
+    /// Makes the next `count` file or directory syncs fail. Their pages are marked clean without being written.
     pub fn fail_syncs(&self, count: u32) {
         self.lock().syncs_to_fail = count;
     }
 
-    /// After so many more changes (writes, syncs, names) every change fails, a write in its middle, until [`kill`](SimDisk::kill)
-    /// or [`power_cut`](SimDisk::power_cut). So a process can be ended at any point.
+    /// Makes every change (write, sync or directory change) fail after `changes` more, until [`kill`](SimDisk::kill) or
+    /// [`power_cut`](SimDisk::power_cut). A write fails halfway through. This simulates a crash at any point.
     pub fn stop_after(&self, changes: u64) {
         self.lock().changes_left = Some(changes);
     }
@@ -131,25 +131,25 @@ impl SimDisk {
         self.lock().space = bytes;
     }
 
-    /// How many bytes the files take together.
+    /// Returns the total size of all files.
     #[must_use]
     pub fn used(&self) -> u64 {
         self.lock().used()
     }
 
-    /// How many syncs there were, of files and folders.
+    /// Returns the number of file and directory syncs so far.
     #[must_use]
     pub fn syncs(&self) -> u64 {
         self.lock().syncs
     }
 
-    /// How many bytes were written.
+    /// Returns the number of bytes written so far.
     #[must_use]
     pub fn bytes_written(&self) -> u64 {
         self.lock().bytes_written
     }
 
-    /// The bytes of a file as a process sees them.
+    /// Returns a file's contents as a process sees them.
     #[must_use]
     pub fn contents(&self, name: &str) -> Option<Vec<u8>> {
         let state = self.lock();
@@ -159,7 +159,7 @@ impl SimDisk {
         Some(bytes)
     }
 
-    /// A disk of its own with the same contents, synced or not.
+    /// Returns an independent disk with the same contents, both synced and unsynced.
     #[must_use]
     pub fn copy(&self) -> SimDisk {
         let mut state = self.lock().clone();
@@ -188,7 +188,7 @@ fn not_found(name: &str) -> io::Error {
     io::Error::new(io::ErrorKind::NotFound, format!("{name}: no such file"))
 }
 
-/// The page with all its bytes, to be changed.
+/// Expands a page to its full size for modification.
 fn whole(page: &mut Page) -> &mut Page {
     if page.is_empty() {
         page.resize(PAGE, 0);
@@ -228,7 +228,7 @@ impl DiskState {
         self.stopped = false;
     }
 
-    /// Counts a change; an error if it doesn't happen any more.
+    /// Counts a change, and fails if the disk has stopped.
     fn begin_change(&mut self) -> io::Result<()> {
         if let Some(left) = &mut self.changes_left {
             self.stopped = *left == 0;
@@ -240,7 +240,7 @@ impl DiskState {
         Ok(())
     }
 
-    /// Counts a sync; an error if it was to fail.
+    /// Counts a sync, and fails if a failure is scheduled.
     fn begin_sync(&mut self) -> io::Result<()> {
         self.begin_change()?;
         self.syncs += 1;
@@ -258,7 +258,7 @@ impl DiskState {
         Ok(())
     }
 
-    /// The folder moves durably at once; its files stay as durable as they were.
+    /// Renames a directory, immediately and durably. The durability of its files is unchanged.
     fn rename_folder(&mut self, from: &str, to: &str) {
         let inside = format!("{from}/");
         let moved = |name: &String| match name.strip_prefix(&inside) {
@@ -295,13 +295,13 @@ impl DiskState {
 }
 
 impl Inode {
-    /// `None` is a page of zeros.
+    /// Returns `None` for an all-zero page.
     fn page(&self, page: u64) -> Option<&Page> {
         let cached = self.cached.get(&page).map(|c| &c.bytes);
         cached.or_else(|| self.durable.get(&page)).filter(|bytes| !bytes.is_empty())
     }
 
-    /// What is there, whether the disk can read it or not.
+    /// Copies the contents, even from unreadable pages.
     fn read(&self, buffer: &mut [u8], offset: u64) {
         let mut done = 0;
         for (page, from, to) in pages(offset, buffer.len()) {
@@ -314,7 +314,7 @@ impl Inode {
         }
     }
 
-    /// Writes a part of a page into the cache.
+    /// Writes part of a page to the cache.
     fn write(&mut self, page: u64, from: usize, bytes: &[u8]) {
         let durable = self.durable.get(&page);
         let cached = self
@@ -466,7 +466,7 @@ impl SimFile {
     fn with<T>(&self, act: impl FnOnce(&mut Inode) -> T) -> io::Result<T> {
         let mut state = lock(&self.state);
         let inode = state.inodes.get_mut(&self.inode);
-        inode.map(act).ok_or_else(|| io::Error::other("a handle from before the power cut"))
+        inode.map(act).ok_or_else(|| io::Error::other("file handle was opened before the power cut"))
     }
 
     fn reserve(&self, size: u64) -> io::Result<()> {
@@ -475,7 +475,7 @@ impl SimFile {
     }
 }
 
-/// The parts of a range of bytes, page by page: (page, from, to) within the page.
+/// Splits a byte range by page, yielding (page, from, to) with offsets relative to the page.
 fn pages(offset: u64, length: usize) -> impl Iterator<Item = (u64, usize, usize)> {
     let end = offset + length as u64;
     let mut at = offset;
@@ -495,7 +495,7 @@ impl DiskFile for SimFile {
         lock(&self.state).begin_read()?;
         self.with(|inode| {
             if offset + buffer.len() as u64 > inode.size {
-                return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the file ends before"));
+                return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "unexpected end of file"));
             }
             if pages(offset, buffer.len()).any(|(page, _, _)| inode.unreadable.contains(&page)) {
                 return Err(io::Error::from(Errno::IO));
@@ -514,7 +514,7 @@ impl DiskFile for SimFile {
         };
         let bytes = match (running, &begun) {
             (true, Ok(())) => bytes,
-            // This is where it ends: in the middle of what isn't padding.
+            // The crash happens here: write half of the data, not counting trailing padding.
             (true, Err(_)) => {
                 let end = bytes.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1);
                 &bytes[..end / 2]
@@ -525,7 +525,8 @@ impl DiskFile for SimFile {
         self.with(|inode| {
             let mut done = 0;
             for (page, from, to) in pages(offset, bytes.len()) {
-                // The system reads the rest of a page of which it writes a part. A disk puts one that it can't read elsewhere when it is written.
+                // A partial page write makes the OS read the page first, which fails. A full write succeeds, because
+                // the disk remaps the bad sector.
                 if to - from < PAGE && inode.unreadable.contains(&page) {
                     return Err(io::Error::from(Errno::IO));
                 }
@@ -547,7 +548,7 @@ impl DiskFile for SimFile {
                 Ok(())
             }
             Err(error) => {
-                // As Linux does it: the pages stay in the cache, and nobody will try again to write them.
+                // Like Linux, keep the pages in the cache and never retry writing them.
                 inode.cached.values_mut().for_each(|cached| cached.dirty = false);
                 Err(error)
             }

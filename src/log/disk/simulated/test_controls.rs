@@ -1,4 +1,4 @@
-//! What a test may see of a simulated disk and do to it, and a process may not: its durable contents, and rare failures.
+//! Test-only access to a simulated disk: inspecting its durable contents and injecting rare faults.
 
 use std::io;
 
@@ -8,7 +8,7 @@ use super::{Cached, DiskState, Inode, PAGE, Page, SimDisk, ZEROS, whole};
 use crate::rng::Rng;
 
 impl SimDisk {
-    /// The size of a file as a process sees it.
+    /// Returns a file's size as a process sees it.
     #[must_use]
     pub fn size_of(&self, name: &str) -> Option<u64> {
         let state = self.lock();
@@ -16,7 +16,7 @@ impl SimDisk {
         Some(state.inodes.get(inode)?.size)
     }
 
-    /// Whether a power cut now leaves a file under its name, and its first `bytes` as a process sees them.
+    /// Returns whether the file's name and its first `bytes` bytes would survive a power cut now.
     #[must_use]
     pub fn is_durable(&self, name: &str, bytes: u64) -> bool {
         let state = self.lock();
@@ -25,7 +25,7 @@ impl SimDisk {
         named == state.durable_names.get(name) && inode.is_some_and(|inode| inode.is_durable(bytes))
     }
 
-    /// Whether a file has anything but zeros from `offset` on, for a process or after a power cut.
+    /// Returns whether a file has non-zero bytes at or after `offset`, in the cache or on disk.
     #[must_use]
     pub fn has_data_from(&self, name: &str, offset: u64) -> bool {
         let state = self.lock();
@@ -33,25 +33,26 @@ impl SimDisk {
         inode.is_some_and(|inode| inode.has_data_from(offset))
     }
 
-    /// The most files that were open at once, and clones of this disk: each takes a handle.
+    /// Returns the peak number of handles: open files plus clones of this disk.
     #[must_use]
     pub fn handles_max(&self) -> usize {
         self.lock().handles_max
     }
 
-    /// The system needs its memory: of what a failed sync has left in its cache some is gone, and then the old bytes are seen.
+    /// Simulates memory pressure: evicts some of the pages that a failed sync left in the cache, exposing the old
+    /// bytes.
     pub fn forget_unwritten(&self, rng: &mut Rng) {
         for inode in self.lock().inodes.values_mut() {
             inode.cached.retain(|_, cached| cached.dirty || rng.chance(50));
         }
     }
 
-    /// The system had time to write what was written to files, as it does by itself sooner or later.
+    /// Simulates background writeback of all file data.
     pub fn write_back(&self) {
         self.lock().inodes.values_mut().for_each(Inode::sync);
     }
 
-    /// Nothing is left but what was synced: the worst that a power cut makes of it.
+    /// Discards everything unsynced, as a worst-case power cut would.
     pub fn lose_unsynced(&self) {
         let mut state = self.lock();
         state.name_changes.clear();
@@ -62,7 +63,7 @@ impl SimDisk {
         }
     }
 
-    /// Flips one bit of the byte at `offset`, on the disk and in the cache. False if there is no such byte.
+    /// Flips one bit of the byte at `offset`, on disk and in the cache. Returns false if there is no such byte.
     pub fn flip_bit(&self, name: &str, offset: u64, bit: u32) -> bool {
         let mut state = self.lock();
         let inode = state.names.get(name).copied();
@@ -80,7 +81,8 @@ impl SimDisk {
         true
     }
 
-    /// The disk can't read any more what is around `offset`, up to a write of the whole page. False if there is no such byte.
+    /// Makes the page containing `offset` unreadable until it is fully overwritten. Returns false if there is no such
+    /// byte.
     pub fn lose_page(&self, name: &str, offset: u64) -> bool {
         let mut state = self.lock();
         let inode = state.names.get(name).copied();
@@ -94,12 +96,12 @@ impl SimDisk {
         offset < inode.size
     }
 
-    /// After `first` more reads `count` fail as if the disk couldn't read what is there; after them it can.
+    /// Lets `first` reads succeed, then fails the next `count` with `EIO`.
     pub fn fail_reads(&self, first: u32, count: u32) {
         self.lock().reads_to_fail = (first, count);
     }
 
-    /// Of what isn't synced the first page of each file is lost, and those after it are on the disk.
+    /// Loses the first unsynced page of each file and persists the others.
     pub fn lose_first_pages(&self) {
         for inode in self.lock().inodes.values_mut() {
             inode.cached.pop_first();
@@ -111,7 +113,7 @@ impl SimDisk {
 }
 
 impl DiskState {
-    /// Counts a read; an error if it was to fail.
+    /// Counts a read, and fails if a failure is scheduled.
     pub(super) fn begin_read(&mut self) -> io::Result<()> {
         let (first, count) = &mut self.reads_to_fail;
         if *first > 0 || *count == 0 {

@@ -1,4 +1,4 @@
-//! A simulated disk fails as it says, and only so.
+//! Tests that the simulated disk fails exactly as documented.
 
 use super::*;
 
@@ -12,7 +12,7 @@ fn written() -> (SimDisk, SimFile) {
 }
 
 #[test]
-fn what_is_synced_survives_every_power_cut() {
+fn synced_data_survives_power_cuts() {
     for seed in 0..50 {
         let (disk, _) = written();
         disk.power_cut(&mut Rng::new(seed));
@@ -21,7 +21,7 @@ fn what_is_synced_survives_every_power_cut() {
 }
 
 #[test]
-fn a_page_that_is_lost_can_be_written_as_a_whole_and_not_be_read_before() {
+fn lost_page_is_unreadable_until_fully_overwritten() {
     let (disk, file) = written();
     assert!(disk.lose_page("a", PAGE as u64 + 5));
     let mut bytes = [0; PAGE];
@@ -35,7 +35,7 @@ fn a_page_that_is_lost_can_be_written_as_a_whole_and_not_be_read_before() {
 }
 
 #[test]
-fn what_is_not_synced_is_lost_kept_or_torn_at_a_sector() {
+fn unsynced_page_is_lost_kept_or_torn_at_a_sector() {
     let (mut lost, mut kept, mut torn) = (0, 0, 0);
     for seed in 0..100 {
         let (disk, file) = written();
@@ -59,7 +59,7 @@ fn what_is_not_synced_is_lost_kept_or_torn_at_a_sector() {
 }
 
 #[test]
-fn names_are_durable_only_after_the_folder_is_synced() {
+fn names_are_durable_only_after_directory_sync() {
     let (mut lost, mut kept) = (0, 0);
     for seed in 0..50 {
         let (disk, _) = written();
@@ -79,7 +79,7 @@ fn names_are_durable_only_after_the_folder_is_synced() {
 }
 
 #[test]
-fn pages_of_a_failed_sync_look_written_and_are_not() {
+fn failed_sync_leaves_pages_visible_but_not_durable() {
     let mut lost = 0;
     for seed in 0..50 {
         let (disk, file) = written();
@@ -95,7 +95,7 @@ fn pages_of_a_failed_sync_look_written_and_are_not() {
 }
 
 #[test]
-fn the_same_generator_gives_the_same_disk() {
+fn same_seed_gives_same_disk() {
     let outcome = |seed| {
         let (disk, file) = written();
         file.write_at(&[2; 5 * PAGE], 100).unwrap();
@@ -106,7 +106,7 @@ fn the_same_generator_gives_the_same_disk() {
 }
 
 #[test]
-fn an_end_can_come_in_the_middle_of_a_write() {
+fn crash_can_interrupt_a_write() {
     let (disk, file) = written();
     disk.stop_after(1);
     file.write_at(&[2; 10], 0).unwrap();
@@ -121,7 +121,7 @@ fn an_end_can_come_in_the_middle_of_a_write() {
 }
 
 #[test]
-fn a_full_disk_takes_no_more() {
+fn full_disk_rejects_growth() {
     let (disk, file) = written();
     disk.set_space(Some(4 * PAGE as u64));
     file.write_at(&[2; PAGE], 3 * PAGE as u64).unwrap();
@@ -131,14 +131,14 @@ fn a_full_disk_takes_no_more() {
 }
 
 #[test]
-fn it_can_be_seen_what_a_power_cut_would_leave() {
+fn reports_what_would_survive_a_power_cut() {
     let (disk, file) = written();
     assert_eq!(disk.size_of("a"), Some(3 * PAGE as u64));
     assert!(disk.is_durable("a", 3 * PAGE as u64) && !disk.is_durable("b", 0));
     let middle = PAGE as u64 + 100;
     file.write_at(&[2], middle).unwrap();
     assert!(disk.is_durable("a", middle) && !disk.is_durable("a", middle + 1));
-    // A failed sync doesn't write it, and neither does the one after it.
+    // Neither the failed sync nor the next one writes the page.
     disk.fail_syncs(1);
     file.sync_data().unwrap_err();
     file.sync_data().unwrap();
@@ -146,7 +146,7 @@ fn it_can_be_seen_what_a_power_cut_would_leave() {
     file.write_at(&[2], middle).unwrap();
     file.sync_data().unwrap();
     assert!(disk.is_durable("a", 3 * PAGE as u64));
-    // Nor is a longer file durable, or one whose name isn't.
+    // An unsynced size change or name is not durable either.
     file.set_size(4 * PAGE as u64).unwrap();
     assert!(disk.is_durable("a", 3 * PAGE as u64) && !disk.is_durable("a", 4 * PAGE as u64));
     disk.create("b").unwrap();
@@ -154,12 +154,12 @@ fn it_can_be_seen_what_a_power_cut_would_leave() {
 }
 
 #[test]
-fn data_behind_an_offset_is_seen_in_the_cache_and_on_the_disk() {
+fn finds_data_after_offset_in_cache_and_on_disk() {
     let (disk, file) = written();
     let last = 3 * PAGE as u64 - 1;
     assert!(disk.has_data_from("a", last) && !disk.has_data_from("a", last + 1));
     file.write_at(&[0; PAGE], 2 * PAGE as u64).unwrap();
-    // A process doesn't see it any more; a power cut may bring it back.
+    // A process no longer sees the data, but a power cut could bring it back.
     assert!(disk.has_data_from("a", last));
     file.sync_data().unwrap();
     assert!(!disk.has_data_from("a", 2 * PAGE as u64));
@@ -168,7 +168,7 @@ fn data_behind_an_offset_is_seen_in_the_cache_and_on_the_disk() {
 }
 
 #[test]
-fn pages_of_a_failed_sync_may_be_forgotten_and_others_not() {
+fn only_pages_of_a_failed_sync_can_be_evicted() {
     let (mut old, mut new) = (0, 0);
     for seed in 0..50 {
         let (disk, file) = written();
@@ -189,7 +189,7 @@ fn pages_of_a_failed_sync_may_be_forgotten_and_others_not() {
 }
 
 #[test]
-fn the_first_page_is_lost_and_the_others_stay() {
+fn loses_first_page_and_keeps_the_rest() {
     let (disk, file) = written();
     file.write_at(&[2; 2 * PAGE], PAGE as u64).unwrap();
     disk.lose_first_pages();

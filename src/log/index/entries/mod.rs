@@ -1,6 +1,6 @@
-//! The index of entries: (group, index) → position in the log. Writer and recovery add entries once they are written; the reader
-//! looks them up; the housekeeper moves them to index files. Of a segment that has an index file only an [`IndexedSegment`] stays
-//! in memory.
+//! The entry index, which maps (group, index) to a log position (LSN). The writer and recovery add entries once they
+//! are written, the reader looks them up, and the maintenance worker moves them to index files. For a segment with an
+//! index file, only an [`IndexedSegment`] stays in memory.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -11,65 +11,65 @@ use crate::log::segment::Segment;
 use crate::log::segment::record::ALIGNMENT;
 use crate::types::{GroupId, LogIndex, Lsn};
 
-/// The index of all entries, and the segments that they are in.
+/// The index of all entries and their segments.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct EntryIndex {
     segments: BTreeMap<Lsn, u64>,
     groups: BTreeMap<GroupId, GroupEntries>,
-    /// Segments whose index files can't be read.
+    /// Segments whose index files are unreadable.
     lost: BTreeSet<Lsn>,
-    /// All groups were restarted at this position: earlier segments hold nothing that counts.
+    /// The position at which all groups were restarted. Earlier segments are obsolete.
     void_before: Lsn,
-    /// Counts fills and lost entries.
+    /// Incremented for each filled or lost entry.
     changes: u64,
-    /// Counts indexed and removed segments.
+    /// Incremented whenever a segment is indexed or removed.
     shape: u64,
 }
 
-/// What stays in memory of a segment that has an index file.
+/// The in-memory summary of a segment that has an index file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct IndexedSegment {
     pub segment: Segment,
     pub group: GroupId,
-    /// The first entry in it that no later one has replaced; the one after `last` if there is none.
+    /// The first entry in the segment that was not overwritten, or `last + 1` if there is none.
     pub first: LogIndex,
-    /// The last such entry. All between stand in the segment too, or stood there before they were filled.
+    /// The last such entry. All entries in between are in the segment too, or were until a fill replaced them.
     pub last: LogIndex,
 }
 
 impl IndexedSegment {
-    /// Whether the segment holds an entry that still counts.
+    /// Returns whether the segment holds any live entry.
     #[must_use]
     pub fn has_entries(&self) -> bool {
         self.first <= self.last
     }
 }
 
-/// The answer to a look-up: a run of entries that stand in the same kind of place.
+/// The result of a lookup: a run of consecutive entries that are located the same way.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Lookup {
-    /// The first entry isn't in the log: not written yet, or trimmed.
+    /// The first entry is not in the log, because it is not written yet or was trimmed.
     Nothing,
-    /// The positions of the entries, one after the other.
+    /// The positions of consecutive entries.
     Places(Vec<Lsn>),
-    /// These entries can't be read. The first should stand at this position or behind it.
+    /// These entries are unreadable. The first should be at or after the given position.
     Holes(Vec<LogIndex>, Lsn),
-    /// Look into the index file of this segment. It doesn't know entries that were filled (`Some`) or lost (`None`) since it was
-    /// written.
+    /// The entries are in this segment's index file. The map overrides it for entries that were filled (`Some`) or lost
+    /// (`None`) after the file was written.
     InFile(IndexedSegment, BTreeMap<LogIndex, Option<Lsn>>),
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct GroupEntries {
-    /// The segments with index files, ascending; their entries follow each other.
+    /// The segments with index files, in ascending order. Their entry ranges are contiguous.
     indexed: Vec<IndexedSegment>,
     /// The index of the first entry in `places`.
     first: LogIndex,
-    /// Positions, divided by the alignment of records: later entries stand later.
+    /// Entry positions divided by the record alignment, in ascending order.
     places: PackedNumbers,
-    /// Entries that were filled or lost since `places` or an index file got them, and the number of the change.
+    /// Entries that were filled or lost after being added to `places` or an index file, with the change number.
     changed: BTreeMap<LogIndex, (Option<Lsn>, u64)>,
-    /// The first entry that is held.
+    /// The first retained entry.
     floor: LogIndex,
 }
 
@@ -97,34 +97,34 @@ impl EntryIndex {
         self.segments.get(&segment.base) == Some(&segment.size)
     }
 
-    /// Adds an entry at `lsn`. It replaces all entries from its index on.
+    /// Adds an entry at `lsn`, overwriting any entries at or after its index.
     ///
     /// # Panics
-    /// If there is a gap between the group's last entry and this one: both callers have checked that.
+    /// If the entry would leave a gap after the group's last entry. Both callers check this first.
     pub fn put(&mut self, group: GroupId, index: LogIndex, lsn: Lsn) {
         self.entries(group, index).put(index, lsn);
     }
 
-    /// Records a fill: the entry stands at `lsn` now, and those after it stay.
+    /// Records a fill: the entry is now at `lsn`, and later entries are unaffected.
     pub fn fill(&mut self, group: GroupId, index: LogIndex, lsn: Lsn) {
         self.change(group, index, Some(lsn));
     }
 
-    /// Marks a known entry, or the next one, as unreadable.
+    /// Marks an existing entry, or the next one, as unreadable.
     ///
     /// # Panics
-    /// If there is a gap between the group's last entry and this one.
+    /// If the entry would leave a gap after the group's last entry.
     pub fn lose(&mut self, group: GroupId, index: LogIndex) {
         let entries = self.entries(group, index);
         if index >= entries.next() {
-            // Add a position for it: the next entry must not leave a gap.
+            // Add a placeholder position, so that the next entry does not leave a gap.
             let lsn = entries.places.last().map_or(Lsn(0), |place| Lsn(place * ALIGNMENT));
             entries.put(index, lsn);
         }
         self.change(group, index, None);
     }
 
-    /// Drops all entries from this index on.
+    /// Removes all entries at or after `from`.
     pub fn void(&mut self, group: GroupId, from: LogIndex) {
         if let Some(entries) = self.groups.get_mut(&group)
             && from < entries.next()
@@ -133,20 +133,20 @@ impl EntryIndex {
         }
     }
 
-    /// The oldest full segment without an index file, with its first and last entry. The last is before the first if the segment
-    /// has none.
+    /// Returns the oldest full segment without an index file, with its first and last entry. If it has no entries, the
+    /// last precedes the first.
     #[must_use]
     pub fn next_unindexed(&self, group: GroupId) -> Option<(Segment, LogIndex, LogIndex)> {
         let entries = self.groups.get(&group)?;
         let segments = self.segments();
         let (_, full) = segments.split_last()?;
         let segment = *full.iter().find(|segment| self.indexed_segment(**segment).is_none())?;
-        // Memory forgets entries in blocks, so it may still hold some of the segment before.
+        // Positions are evicted in chunks, so memory may still hold some from the previous segment.
         let indexed = self.last_indexed(group).unwrap_or(LogIndex(0));
         Some((segment, entries.first.max(indexed.next()), entries.last_until(segment.end())))
     }
 
-    /// The last entry of a group up to the end of a full segment.
+    /// Returns a group's last entry at the end of a full segment.
     #[must_use]
     pub fn last_in(&self, group: GroupId, segment: Segment) -> LogIndex {
         match self.indexed_segment(segment) {
@@ -158,7 +158,7 @@ impl EntryIndex {
     fn change(&mut self, group: GroupId, index: LogIndex, lsn: Option<Lsn>) {
         let known = self.groups.get(&group).and_then(|entries| entries.changed.get(&index));
         if lsn.is_none() && matches!(known, Some((None, _))) {
-            return; // known already
+            return; // already marked as lost
         }
         self.changes += 1;
         let changes = self.changes;
@@ -178,40 +178,40 @@ impl EntryIndex {
         })
     }
 
-    /// Restarts the log of a group behind entry `last`: forgets all its entries and index files.
+    /// Restarts a group's log after entry `last`, forgetting all its entries and index files.
     pub fn begin(&mut self, group: GroupId, last: LogIndex) {
         self.shape += 1;
         let anew = GroupEntries { first: last.next(), floor: last.next(), ..GroupEntries::default() };
         self.groups.insert(group, anew);
     }
 
-    /// All groups were restarted durably with the segment at this position: earlier ones may be removed.
+    /// Records that all groups were durably restarted in the segment at `base`, so earlier segments can be removed.
     pub fn put_beginning(&mut self, base: Lsn) {
         self.void_before = base;
     }
 
-    /// Where all groups were restarted, if earlier segments still exist.
+    /// Returns the position at which all groups were restarted, if earlier segments still exist.
     #[must_use]
     pub fn void_before(&self) -> Option<Lsn> {
         let (&oldest, _) = self.segments.first_key_value()?;
         (oldest < self.void_before).then_some(self.void_before)
     }
 
-    /// The number of fills and losses up to now. Ask for it before you read the positions for an index file.
+    /// Returns the number of fills and losses so far. Read it before reading the positions for an index file.
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.changes
     }
 
-    /// Changes whenever a segment is indexed or removed.
+    /// Returns a counter that changes whenever a segment is indexed or removed.
     #[must_use]
     pub fn shape(&self) -> u64 {
         self.shape
     }
 
-    /// Records that a segment has an index file, which knows the changes up to number `as_of`. The positions of its entries leave
-    /// memory. Segments are indexed in order, but an index file may be written again. Does nothing if all entries of the segment
-    /// are gone because the group was restarted.
+    /// Records that a segment has an index file covering the changes up to number `as_of`, and evicts the positions of
+    /// its entries from memory. Segments are indexed in order, but an index file may be rewritten. Does nothing if a
+    /// restart of the group has made all of the segment's entries obsolete.
     pub fn put_indexed(&mut self, indexed: IndexedSegment, as_of: u64) {
         let held = self.groups.get(&indexed.group).map_or(LogIndex(0), |entries| entries.floor);
         if indexed.has_entries() && indexed.last < held {
@@ -244,14 +244,14 @@ impl EntryIndex {
         }
     }
 
-    /// Marks the index file of a segment as unreadable, until it is written again.
+    /// Marks a segment's index file as unreadable until it is rewritten.
     pub fn lost_index(&mut self, segment: Segment) {
         if self.indexed_segment(segment).is_some() {
             self.lost.insert(segment.base);
         }
     }
 
-    /// Forgets the segments that begin before `lsn`, and their entries.
+    /// Forgets the segments that start before `lsn`, and their entries.
     pub fn remove_before(&mut self, lsn: Lsn) {
         self.shape += 1;
         self.segments = self.segments.split_off(&lsn);
@@ -261,7 +261,7 @@ impl EntryIndex {
             let gone: Vec<IndexedSegment> = entries.indexed.drain(..gone).collect();
             let indexed = gone.iter().filter(|indexed| indexed.has_entries());
             let last = indexed.map(|indexed| indexed.last).max().unwrap_or(LogIndex(0));
-            // The first entry in memory that stands behind `lsn`.
+            // Find the first in-memory entry at or after `lsn`.
             let below = entries.places.lower_bound(lsn.0.div_ceil(ALIGNMENT));
             let in_memory = LogIndex(entries.first.0 + below as u64);
             if entries.indexed.iter().all(|indexed| !indexed.has_entries()) {
@@ -278,7 +278,7 @@ impl EntryIndex {
         self.groups.keys().copied()
     }
 
-    /// The first entry of a group that the log holds, or the next one to come.
+    /// Returns a group's first retained entry, or the next index if there is none.
     #[must_use]
     pub fn first(&self, group: GroupId) -> LogIndex {
         self.groups.get(&group).map_or(LogIndex(1), |entries| entries.floor)
@@ -291,7 +291,7 @@ impl EntryIndex {
         with_entries.map(|indexed| indexed.last)
     }
 
-    /// The indexed segments with entries of a group after `after`, ascending.
+    /// Returns the indexed segments that hold entries of the group after `after`, in ascending order.
     #[must_use]
     pub fn indexed_after(&self, group: GroupId, after: LogIndex) -> Vec<IndexedSegment> {
         let Some(entries) = self.groups.get(&group) else {
@@ -302,7 +302,7 @@ impl EntryIndex {
         later.filter(|indexed| indexed.has_entries()).copied().collect()
     }
 
-    /// The entry for a segment, if it has an index file.
+    /// Returns a segment's summary, if it has an index file.
     #[must_use]
     pub fn indexed_segment(&self, segment: Segment) -> Option<IndexedSegment> {
         let mut found = self.groups.values().filter_map(|entries| {
@@ -312,8 +312,8 @@ impl EntryIndex {
         found.next().copied()
     }
 
-    /// Segments with fills that their index files don't know yet. Write these files again before a newer segment gets its first
-    /// one: a start looks for fills only in segments without an index file.
+    /// Returns the segments whose index files lack recent fills. Rewrite these files before indexing a newer segment,
+    /// because startup looks for fills only in segments without an index file.
     #[must_use]
     pub fn stale(&self) -> Vec<IndexedSegment> {
         let mut stale = Vec::new();
@@ -342,7 +342,7 @@ impl EntryIndex {
             return Lookup::Nothing;
         }
         let to = LogIndex(to.0.min(from.0.saturating_add(count as u64 - 1)));
-        // Index files first: they know fills that leftovers in memory don't.
+        // Prefer index files: they include fills that positions not yet evicted from memory may lack.
         let at = entries.indexed.partition_point(|indexed| indexed.last < from);
         let mut later = entries.indexed.get(at..).unwrap_or(&[]).iter();
         match later.find(|indexed| indexed.has_entries()) {
@@ -356,13 +356,13 @@ impl EntryIndex {
         }
     }
 
-    /// The position of an entry, if memory holds it.
+    /// Returns an entry's position, if it is in memory.
     #[must_use]
     pub fn find(&self, group: GroupId, index: LogIndex) -> Option<Lsn> {
         self.range(group, index, index, 1).first().copied()
     }
 
-    /// The positions of the entries `from..=to`, at most `count`, as far as memory holds them without a gap.
+    /// Returns the positions of up to `count` entries in `from..=to`, stopping at the first that is not in memory.
     fn range(&self, group: GroupId, from: LogIndex, to: LogIndex, count: usize) -> Vec<Lsn> {
         match self.look(group, from, to, count) {
             Lookup::Places(places) => places,
@@ -370,7 +370,7 @@ impl EntryIndex {
         }
     }
 
-    /// Approximate size in memory, in bytes.
+    /// Returns the approximate memory usage in bytes.
     #[must_use]
     pub fn memory(&self) -> usize {
         let groups = self.groups.values().map(|entries| {
@@ -386,7 +386,7 @@ impl GroupEntries {
         LogIndex(self.first.0 + self.places.len() as u64)
     }
 
-    /// The last entry in memory that stands before position `end`.
+    /// Returns the last in-memory entry before position `end`.
     fn last_until(&self, end: Lsn) -> LogIndex {
         let within = self.places.lower_bound(end.0 / ALIGNMENT) as u64;
         LogIndex((self.first.0 + within).saturating_sub(1))
@@ -397,17 +397,17 @@ impl GroupEntries {
         let at = (index.0 - self.first.0) as usize;
         assert!(
             at <= self.places.len(),
-            "the entries of a group follow each other: {index} after {} of {}",
+            "entries of a group must be contiguous: got {index} after {} entries starting at {}",
             self.places.len(),
             self.first
         );
         self.places.push(lsn.0 / ALIGNMENT);
     }
 
-    /// Drops all entries from this index on.
+    /// Removes all entries at or after `index`.
     fn void(&mut self, index: LogIndex) {
         if index < self.first {
-            // Applied entries are never replaced. If the disk says otherwise, the caller complains.
+            // Applied entries are never overwritten. If the disk says otherwise, the caller reports it.
             self.indexed.retain(|indexed| indexed.first < index || !indexed.has_entries());
             for indexed in &mut self.indexed {
                 indexed.last = indexed.last.min(index.previous());
@@ -451,7 +451,7 @@ impl GroupEntries {
     }
 }
 
-/// The index that writer, reader and housekeeper share.
+/// The entry index shared by the writer, the reader and the maintenance worker.
 #[derive(Clone, Debug, Default)]
 pub struct SharedIndex {
     index: Arc<RwLock<EntryIndex>>,
@@ -463,7 +463,7 @@ impl SharedIndex {
         SharedIndex { index: Arc::new(RwLock::new(index)) }
     }
 
-    /// Locks it for reading. Hold the lock for a short time: the writer waits for it.
+    /// Locks the index for reading. Hold the lock only briefly, because it blocks the writer.
     pub fn read(&self) -> RwLockReadGuard<'_, EntryIndex> {
         self.index.read().unwrap_or_else(PoisonError::into_inner)
     }
@@ -482,7 +482,7 @@ impl SharedIndex {
         self.write().lost_index(segment);
     }
 
-    /// The segments whose index files must be written again, ascending.
+    /// Returns the segments whose index files must be rebuilt, in ascending order.
     #[must_use]
     pub fn indexes_lost(&self) -> Vec<Segment> {
         let index = self.read();
@@ -490,7 +490,7 @@ impl SharedIndex {
         lost.collect()
     }
 
-    /// The known unreadable entries of a group, ascending.
+    /// Returns a group's known unreadable entries in ascending order.
     #[must_use]
     pub fn holes(&self, group: GroupId) -> Vec<LogIndex> {
         let index = self.read();

@@ -1,11 +1,11 @@
-//! What the index promises.
+//! Tests for the entry index.
 
 use super::*;
 
 const ROOT: GroupId = GroupId::ROOT;
 
 #[test]
-fn an_entry_voids_what_was_at_its_index_and_above() {
+fn entry_overwrites_its_index_and_later_ones() {
     let mut index = EntryIndex::default();
     for i in 1..=8 {
         index.put(ROOT, LogIndex(i), Lsn(i * 80));
@@ -19,7 +19,7 @@ fn an_entry_voids_what_was_at_its_index_and_above() {
 }
 
 #[test]
-fn a_range_is_without_gaps_and_bounded() {
+fn range_is_contiguous_and_bounded() {
     let mut index = EntryIndex::default();
     for i in 1..=300 {
         index.put(ROOT, LogIndex(i), Lsn(i * 80));
@@ -35,7 +35,7 @@ fn a_range_is_without_gaps_and_bounded() {
 }
 
 #[test]
-fn a_position_belongs_to_the_segment_around_it() {
+fn finds_segment_containing_a_position() {
     let mut index = EntryIndex::default();
     let (a, b) = (Segment { base: Lsn(0), size: 100 }, Segment { base: Lsn(200), size: 50 });
     index.put_segment(a);
@@ -54,7 +54,7 @@ fn segment_with(number: u64, first: u64, last: u64) -> IndexedSegment {
     IndexedSegment { segment: segment(number), group: ROOT, first: LogIndex(first), last: LogIndex(last) }
 }
 
-/// Three segments of a hundred entries each.
+/// Returns an index of three segments with 100 entries each.
 fn three() -> EntryIndex {
     let mut index = EntryIndex::default();
     for number in 0..3 {
@@ -67,8 +67,8 @@ fn three() -> EntryIndex {
 }
 
 #[test]
-fn the_next_segment_to_be_sealed_begins_behind_the_last_that_was() {
-    // Places leave memory in blocks, and no segment ends where a block does.
+fn next_unindexed_segment_follows_the_last_indexed() {
+    // Positions are evicted in chunks, and no segment here ends on a chunk boundary.
     let mut index = three();
     assert_eq!(index.next_unindexed(ROOT), Some((segment(0), LogIndex(1), LogIndex(100))));
     index.put_indexed(segment_with(0, 1, 100), 0);
@@ -82,7 +82,7 @@ fn look(index: &EntryIndex, from: u64, count: usize) -> Lookup {
 }
 
 #[test]
-fn a_sealed_segment_leaves_memory_and_is_found_by_its_file() {
+fn indexed_segment_is_evicted_and_found_via_its_file() {
     let mut index = three();
     index.put_indexed(segment_with(0, 1, 100), 0);
     index.put_indexed(segment_with(1, 101, 200), 0);
@@ -92,7 +92,7 @@ fn a_sealed_segment_leaves_memory_and_is_found_by_its_file() {
     assert_eq!(look(&index, 301, 9), Lookup::Nothing);
     assert_eq!(look(&index, 0, 9), Lookup::Nothing);
     assert_eq!((index.first(ROOT), index.last_indexed(ROOT)), (LogIndex(1), Some(LogIndex(200))));
-    // As recovery does it: what is indexed first, then what it walks.
+    // Use the same order as recovery: indexed segments first, then the walked entries.
     let mut again = EntryIndex::default();
     again.put_indexed(segment_with(0, 1, 100), 0);
     again.put_indexed(segment_with(1, 101, 200), 0);
@@ -105,7 +105,7 @@ fn a_sealed_segment_leaves_memory_and_is_found_by_its_file() {
 }
 
 #[test]
-fn a_fill_replaces_one_place_and_a_loss_stops_a_range() {
+fn fill_replaces_one_position_and_hole_ends_a_range() {
     let mut index = three();
     index.lose(ROOT, LogIndex(210));
     index.lose(ROOT, LogIndex(211));
@@ -116,11 +116,11 @@ fn a_fill_replaces_one_place_and_a_loss_stops_a_range() {
     index.fill(ROOT, LogIndex(211), Lsn(29_000));
     assert_eq!(look(&index, 211, 9), Lookup::Places(vec![Lsn(29_000), Lsn(20_960)]));
     assert_eq!(SharedIndex::new(index.clone()).holes(ROOT), [LogIndex(210), LogIndex(213)]);
-    // What voids an entry voids what was said of it.
+    // Overwriting an entry also discards its fills and losses.
     index.put(ROOT, LogIndex(210), Lsn(29_104));
     assert_eq!(look(&index, 210, 9), Lookup::Places(vec![Lsn(29_104)]));
     assert_eq!(look(&index, 213, 9), Lookup::Nothing);
-    // A hole at the end, as a walk finds it.
+    // A hole at the end, as recovery would find it.
     index.lose(ROOT, LogIndex(211));
     index.put(ROOT, LogIndex(212), Lsn(29_200));
     assert_eq!(look(&index, 211, 9), Lookup::Holes(vec![LogIndex(211)], Lsn(29_104)));
@@ -128,7 +128,7 @@ fn a_fill_replaces_one_place_and_a_loss_stops_a_range() {
 }
 
 #[test]
-fn a_fill_behind_an_index_file_is_kept_until_the_file_knows_of_it() {
+fn fill_stays_in_memory_until_the_index_file_has_it() {
     let mut index = three();
     index.put_indexed(segment_with(0, 1, 100), 0);
     index.lose(ROOT, LogIndex(5));
@@ -139,7 +139,7 @@ fn a_fill_behind_an_index_file_is_kept_until_the_file_knows_of_it() {
     let as_of = index.changes();
     index.fill(ROOT, LogIndex(5), Lsn(29_104));
     index.put_indexed(segment_with(0, 1, 100), as_of);
-    // The fill came after the places for the file were read.
+    // This fill happened after the positions for the file were read.
     let changed = BTreeMap::from([(LogIndex(5), Some(Lsn(29_104)))]);
     assert_eq!(look(&index, 1, 300), Lookup::InFile(segment_with(0, 1, 100), changed));
     index.put_indexed(segment_with(0, 1, 100), index.changes());
@@ -148,7 +148,7 @@ fn a_fill_behind_an_index_file_is_kept_until_the_file_knows_of_it() {
 }
 
 #[test]
-fn what_was_removed_is_not_there() {
+fn removed_entries_are_not_found() {
     let mut index = three();
     index.put_indexed(segment_with(0, 1, 100), 0);
     index.remove_before(Lsn(10_000));
@@ -156,7 +156,7 @@ fn what_was_removed_is_not_there() {
     assert_eq!(look(&index, 100, 9), Lookup::Nothing);
     assert_eq!(look(&index, 101, 1), Lookup::Places(vec![Lsn(10_080)]));
     assert_eq!(index.segments(), [segment(1), segment(2)]);
-    // Without an index file too.
+    // Removal also works without an index file.
     index.remove_before(Lsn(20_000));
     assert_eq!(index.first(ROOT), LogIndex(201));
     assert_eq!(look(&index, 200, 9), Lookup::Nothing);
@@ -169,13 +169,13 @@ fn what_was_removed_is_not_there() {
 }
 
 #[test]
-fn a_log_that_begins_behind_a_checkpoint_has_nothing_before() {
+fn restart_after_checkpoint_drops_earlier_entries() {
     let mut index = three();
     index.put_indexed(segment_with(0, 1, 100), 0);
     index.begin(ROOT, LogIndex(5000));
     assert_eq!((index.first(ROOT), index.last_indexed(ROOT)), (LogIndex(5001), None));
     assert_eq!(look(&index, 50, 9), Lookup::Nothing);
-    // An index file that was being written comes too late.
+    // An index file that finishes after the restart is ignored.
     index.put_indexed(segment_with(1, 101, 200), 0);
     assert_eq!((index.first(ROOT), index.last_indexed(ROOT)), (LogIndex(5001), None));
     index.put(ROOT, LogIndex(5001), Lsn(30_000));
@@ -197,10 +197,10 @@ fn a_segment_without_live_entries_changes_nothing() {
 }
 
 #[test]
-fn a_lost_index_file_is_remembered_until_it_is_made_anew() {
+fn lost_index_file_is_tracked_until_rebuilt() {
     let shared = SharedIndex::new(three());
     shared.lost_index(segment(0));
-    assert!(shared.indexes_lost().is_empty(), "it has none");
+    assert!(shared.indexes_lost().is_empty(), "the segment has no index file");
     shared.write().put_indexed(segment_with(0, 1, 100), 0);
     shared.lost_index(segment(0));
     assert_eq!(shared.indexes_lost(), [segment(0)]);
@@ -225,7 +225,7 @@ fn memory_does_not_grow_with_history() {
 }
 
 #[test]
-fn the_next_segment_without_an_index_begins_where_the_last_one_with_one_ends() {
+fn next_unindexed_segment_starts_where_the_indexed_ones_end() {
     let mut index = EntryIndex::default();
     let segments = [0, 800, 1600, 2400].map(|base| Segment { base: Lsn(base), size: 800 });
     segments.iter().for_each(|&segment| index.put_segment(segment));

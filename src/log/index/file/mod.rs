@@ -1,24 +1,25 @@
-//! The index file of a full segment, `log/<LSN>.idx`: the positions of its entries, and the room items that they made. It is
-//! written once all entries of the segment are applied. All rows have a fixed width, so that a binary search finds a page of
-//! history.
+//! The index file of a full segment, `log/<LSN>.idx`: the positions of its entries and the room events they produced.
+//! It is written once all of the segment's entries are applied. Rows have a fixed width, so a page of history can be
+//! found by binary search.
 //!
 //! ```text
 //! block 0, 4096 bytes:
-//!  0 8 bytes "SYNCIDX\n"    16 u64 position of the segment   40 u64 first entry   72 u64 places elsewhere
-//!  8 u32 version: 2         24 u64 bytes of the segment      48 u64 last entry    80 u64 rooms
-//! 12 u32 check              32 u32 group, u32 0              56 u64 digest        88 u64 items
+//!  0 8 bytes "SYNCIDX\n"    16 u64 segment base LSN          40 u64 first entry   72 u64 relocated entries
+//!  8 u32 version: 2         24 u64 segment size              48 u64 last entry    80 u64 rooms
+//! 12 u32 checksum           32 u32 group, u32 0              56 u64 digest        88 u64 events
 //!                                                            64 u64 log age in ms
-//! then blocks of 4096 bytes, each: u32 check, u32 messages, 4088 bytes of
-//!  places     u32 for each entry: (position − that of the segment) / 8; FFFFFFFF: elsewhere       1022 in a block
-//!  elsewhere  u64 entry, u64 position                                                               255
-//!  rooms      u64 room, u64 position and u64 messages before the segment, u32 items, u32 the first    127
-//!  items      u32 for each item of the first room, then of the next: bit 0 a message,
-//!             6 bits which command of its entry, 25 bits entry − first                             1022
+//! then blocks of 4096 bytes, each: u32 checksum, u32 messages, 4088 bytes of
+//!  positions  u32 per entry: (position − segment base) / 8, or FFFFFFFF if relocated     1022 per block
+//!  relocated  u64 entry, u64 position                                                     255
+//!  rooms      u64 room, u64 position and u64 messages before the segment,                 127
+//!             u32 number of events, u32 index of the first event
+//!  events     u32 per event, grouped by room: bit 0 set for a message,                   1022
+//!             6 bits command number within the entry, 25 bits entry − first entry
 //! ```
 //!
-//! Each kind of row begins with a new block. *messages* is used only in blocks of items: if the items of a room continue from the
-//! block before, it is the number of the room's messages in earlier blocks. A check covers its block except itself; see
-//! [`crate::log::checked_file`].
+//! Each kind of row starts in a new block. *messages* is used only in event blocks: if a room's events continue from
+//! the previous block, it is the number of that room's messages in earlier blocks. A checksum covers the rest of its
+//! block; see [`crate::log::checked_file`].
 
 mod renewal;
 mod writer;
@@ -39,9 +40,9 @@ use crate::log::segment::record::ALIGNMENT;
 use crate::log::segment::{FOLDER, Segment};
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Part, Position, RoomId, Seq};
 
-/// The version of the format that this program writes and reads.
+/// The current file format version.
 pub const VERSION: u32 = 2;
-/// Files of version 1 are readable. Each of their items comes from the first command of its entry.
+/// Version 1 is still readable. All its events come from the first command of their entry.
 const ONE_COMMAND: u32 = 1;
 
 const MAGIC: &[u8; 8] = b"SYNCIDX\n";
@@ -54,16 +55,16 @@ const ROOM: usize = 32;
 const ROOMS: u64 = ((BLOCK - BLOCK_HEAD) / ROOM) as u64;
 const ITEM: usize = 4;
 const ITEMS: u64 = ((BLOCK - BLOCK_HEAD) / ITEM) as u64;
-/// Marks an entry that stands in another segment, as a fill.
+/// Marks an entry that a fill relocated to another segment.
 const MARK: u32 = u32::MAX;
 
-/// The index file of the segment that begins at `base`, relative to the data directory.
+/// Returns the path, relative to the data directory, of the index file for the segment at `base`.
 #[must_use]
 pub fn file_name(base: Lsn) -> String {
     format!("{FOLDER}/{:020}{SUFFIX}", base.0)
 }
 
-/// The segment whose index file has that name (without folder); `None` if it is no index file.
+/// Parses the segment base from a bare file name. Returns `None` if it is not an index file name.
 #[must_use]
 pub fn base_of(name: &str) -> Option<Lsn> {
     let digits = name.strip_suffix(SUFFIX)?;
@@ -74,9 +75,9 @@ pub fn base_of(name: &str) -> Option<Lsn> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct IndexFileHead {
     pub indexed: IndexedSegment,
-    /// The digest of the state after the last entry, 0 if unknown.
+    /// The state digest after the last entry, or 0 if unknown.
     pub digest: u64,
-    /// The log's age there, in milliseconds.
+    /// The log age at the last entry, in milliseconds.
     pub age_ms: u64,
     elsewhere: u64,
     rooms: u64,
@@ -84,24 +85,24 @@ pub struct IndexFileHead {
     version: u32,
 }
 
-/// The row of a room.
+/// A room's row in an index file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct RoomRow {
     pub room: RoomId,
-    /// The position of its last item before the segment.
+    /// The position of the room's last event before the segment.
     pub position: Position,
-    /// The number of its last message before the segment.
+    /// The number of the room's last message before the segment.
     pub messages: Seq,
     pub items: u32,
-    /// Index of the first of them among all items of the file.
+    /// The index of the room's first event among all events in the file.
     start: u32,
 }
 
-/// The row of an item.
+/// An event's row in an index file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct IndexFileItem {
     pub index: LogIndex,
-    /// The command in the entry that made it.
+    /// The command within the entry that produced the event.
     pub part: Part,
     pub message: bool,
 }
@@ -117,7 +118,7 @@ impl IndexFileHead {
         (self.indexed.last.0 + 1).saturating_sub(self.indexed.first.0)
     }
 
-    /// The first block of each of the four kinds of rows, and the end.
+    /// Returns the first block of each of the four kinds of rows, followed by the total number of blocks.
     fn starts(&self) -> [u64; 5] {
         let places = 1;
         let elsewhere = places + self.entries().div_ceil(PLACES);
@@ -162,7 +163,7 @@ impl IndexFileHead {
         if first == 0 || last == u64::MAX || last + 1 < first || head.entries() > possible {
             return bad(40, "it can't have these entries");
         }
-        // After this no sum below can overflow.
+        // These bounds ensure that no later sum overflows.
         if head.elsewhere > head.entries() || head.rooms > size || head.items > u64::from(u32::MAX) {
             return bad(72, "it can't have so many rows");
         }
@@ -175,7 +176,7 @@ impl IndexFileHead {
 
 impl<F: DiskFile> IndexFile<F> {
     /// # Errors
-    /// [`FileError`]: it is missing or damaged, or belongs to another segment or directory.
+    /// [`FileError`] if the file is missing or corrupt, or belongs to another segment or directory.
     pub fn open<D: Disk<File = F>>(
         disk: &D,
         directory: DirectoryId,
@@ -195,7 +196,7 @@ impl<F: DiskFile> IndexFile<F> {
         &self.head
     }
 
-    /// Reads and checks the whole file.
+    /// Reads and verifies the whole file.
     ///
     /// # Errors
     /// [`FileError`]: the first error found.
@@ -225,7 +226,7 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(())
     }
 
-    /// The positions of the entries from `from` on, at most `count`; none if the segment doesn't have the entry.
+    /// Returns the positions of up to `count` entries starting at `from`, or none if `from` is not in the segment.
     ///
     /// # Errors
     /// [`FileError`].
@@ -256,7 +257,7 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(places)
     }
 
-    /// The position of an entry that was filled in another segment.
+    /// Returns the position of an entry that a fill relocated to another segment.
     fn elsewhere(&mut self, index: LogIndex) -> Result<Lsn, FileError> {
         let start = self.head.starts()[1];
         let (mut low, mut high) = (0, self.head.elsewhere);
@@ -273,7 +274,7 @@ impl<F: DiskFile> IndexFile<F> {
         Err(self.wrong(start, "the place of an entry is missing"))
     }
 
-    /// The row of a room; `None` if it had no item up to the end of the segment.
+    /// Returns a room's row, or `None` if the room had no events by the end of the segment.
     ///
     /// # Errors
     /// [`FileError`].
@@ -291,7 +292,7 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(None)
     }
 
-    /// The row with that index; rows are sorted by room.
+    /// Returns the room row at this index. Rows are sorted by room.
     fn row(&mut self, number: u64) -> Result<RoomRow, FileError> {
         let start = self.head.starts()[2];
         let block = self.block(start + number / ROOMS)?;
@@ -311,7 +312,7 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(row)
     }
 
-    /// All rooms after the segment, ascending: room, last position, last message number.
+    /// Returns (room, last position, last message number) for all rooms at the end of the segment, sorted by room.
     ///
     /// # Errors
     /// [`FileError`].
@@ -325,7 +326,7 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(rooms)
     }
 
-    /// The items of a room from index `from` on (from 0 within the segment), at most `count`.
+    /// Returns up to `count` of a room's events, starting at `from` (zero-based within the segment).
     ///
     /// # Errors
     /// [`FileError`].
@@ -361,7 +362,7 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(IndexFileItem { index: LogIndex(self.head.indexed.first.0 + within), part, message: value & 1 == 1 })
     }
 
-    /// The number of messages among the room's first `count` items in the segment.
+    /// Returns the number of messages among the room's first `count` events in the segment.
     ///
     /// # Errors
     /// [`FileError`].
@@ -376,7 +377,7 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(before.saturating_add(items.iter().filter(|item| item.message).count() as u32))
     }
 
-    /// The index of the room's item that is its message number `which` (from 1 within the segment).
+    /// Returns the event index of the room's `which`-th message in the segment, counting from 1.
     ///
     /// # Errors
     /// [`FileError`].
@@ -396,7 +397,7 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(None)
     }
 
-    /// The number of the room's items in the segment from entries up to `index`.
+    /// Returns how many of the room's events in the segment come from entries up to `index`.
     ///
     /// # Errors
     /// [`FileError`].
@@ -411,8 +412,8 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(from + up_to as u32)
     }
 
-    /// Finds, by halving, the last block with items of the room that satisfies `holds`. Returns its number, and the index of the
-    /// room's first item in it.
+    /// Binary searches the room's event blocks for the last one that satisfies `holds`. Returns its number and the
+    /// index of the room's first event in it.
     fn last_block(
         &mut self,
         row: &RoomRow,
@@ -435,19 +436,19 @@ impl<F: DiskFile> IndexFile<F> {
         Ok((low > first).then(|| (low - 1, self.first_in(row, low - 1))))
     }
 
-    /// The block with an item of the room, and the index of the room's first item in it.
+    /// Returns the block containing a room's event, and the index of the room's first event in that block.
     fn block_of(&self, row: &RoomRow, item: u32) -> (u64, u32) {
         let number = self.head.starts()[3] + (u64::from(row.start) + u64::from(item)) / ITEMS;
         (number, self.first_in(row, number))
     }
 
-    /// The index of the room's first item in a block.
+    /// Returns the index of the room's first event in a block.
     fn first_in(&self, row: &RoomRow, number: u64) -> u32 {
         let slot = (number - self.head.starts()[3]) * ITEMS;
         slot.saturating_sub(u64::from(row.start)) as u32
     }
 
-    /// The number of the room's messages in earlier blocks.
+    /// Returns the number of the room's messages in earlier blocks.
     fn carried(&mut self, row: &RoomRow, number: u64) -> Result<u32, FileError> {
         if self.first_in(row, number) == 0 {
             return Ok(0);

@@ -1,4 +1,4 @@
-//! Writes an index file again after entries of its segment were filled: from the old file, and the fills that memory knows.
+//! Rewrites an index file after entries of its segment were filled, by merging the old file with the fills in memory.
 
 use super::{ITEMS, IndexFile, IndexFileWriter};
 use crate::log::ItemRef;
@@ -7,10 +7,11 @@ use crate::log::disk::Disk;
 use crate::log::index::entries::{IndexedSegment, Lookup, SharedIndex};
 use crate::types::{DirectoryId, Position, Seq};
 
-/// Writes the index file of a segment again, with the positions of all fills, and updates the index.
+/// Rewrites a segment's index file with the positions of all fills, and updates the index.
 ///
 /// # Errors
-/// [`FileError`] of the old file or the disk; the old file is then unchanged. If it is damaged, build a new one from the log.
+/// [`FileError`] from the old file or the disk, leaving the old file unchanged. If it is corrupt, the caller must
+/// rebuild it from the log.
 pub fn renew<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -39,7 +40,7 @@ pub fn renew<D: Disk>(
     let mut next = head.indexed.first;
     while next <= head.indexed.last {
         for lsn in file.places(next, super::PLACES as usize)? {
-            // An unreadable entry keeps its position: another read may succeed.
+            // An unreadable entry keeps its position, since a later read may succeed.
             let filled = changed.get(&next).copied().flatten();
             writer.entry(next, filled.unwrap_or(lsn));
             next = next.next();

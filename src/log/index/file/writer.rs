@@ -1,5 +1,5 @@
-//! Writes an index file. Entries and items are added in the order of the log and held in memory, some 8 bytes an entry; then the
-//! file is written as a whole.
+//! Writes an index file. Entries and events are added in log order and buffered in memory, at about 8 bytes per entry,
+//! until the whole file is written.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -29,17 +29,17 @@ pub struct IndexFileWriter {
 
 #[derive(Clone, Debug)]
 struct RoomRows {
-    /// Before the segment.
+    /// The room's last position before the segment.
     position: Position,
     messages: Seq,
-    /// Of the segment.
+    /// The room's events in the segment.
     items: Vec<u32>,
     count: u64,
 }
 
 impl IndexFileWriter {
-    /// `first` is the first entry of the segment that still counts, or the next of the group if there is none. `rooms` are all
-    /// rooms with earlier items: room, last position, last message number.
+    /// Starts an index file. `first` is the segment's first live entry, or the group's next index if there is none.
+    /// `rooms` lists (room, last position, last message number) for all rooms with earlier events.
     #[must_use]
     pub fn new(
         segment: Segment,
@@ -63,16 +63,16 @@ impl IndexFileWriter {
         }
     }
 
-    /// Adds the next entry and its position: in the segment, or in a later one if it was filled.
+    /// Adds the next entry and its position, which is in a later segment if the entry was filled.
     ///
     /// # Panics
-    /// If it isn't the next entry, or the position isn't aligned.
+    /// If the entry is out of order or the position is not aligned.
     pub fn entry(&mut self, index: LogIndex, lsn: Lsn) {
-        assert_eq!(index.0, self.first.0 + self.places.len() as u64, "the entries of a segment follow each other");
-        assert!(lsn.0.is_multiple_of(ALIGNMENT), "records are aligned");
+        assert_eq!(index.0, self.first.0 + self.places.len() as u64, "entries of a segment must be contiguous");
+        assert!(lsn.0.is_multiple_of(ALIGNMENT), "records must be aligned");
         if lsn >= self.segment.base && lsn < self.segment.end() {
             let place = (lsn.0 - self.segment.base.0) / ALIGNMENT;
-            assert!(place < u64::from(MARK), "segments are far below 32 GiB");
+            assert!(place < u64::from(MARK), "segments must be smaller than 32 GiB");
             self.places.push(place as u32);
         } else {
             self.places.push(MARK);
@@ -80,10 +80,10 @@ impl IndexFileWriter {
         }
     }
 
-    /// Adds the next item from an entry of the segment.
+    /// Adds the next event produced by an entry of the segment.
     ///
     /// # Panics
-    /// If items are missing or out of order.
+    /// If events are missing or out of order.
     pub fn item(&mut self, item: &ItemRef) {
         let room = self.rooms.entry(item.room).or_insert(RoomRows {
             position: Position(0),
@@ -92,26 +92,20 @@ impl IndexFileWriter {
             count: 0,
         });
         let next = room.position.0 + room.items.len() as u64 + 1;
-        assert_eq!(item.position.0, next, "the items of a room are told in order");
+        assert_eq!(item.position.0, next, "room events must be added in order");
         let message = item.seq != Seq(0);
         room.count += u64::from(message);
-        assert!(
-            !message || item.seq.0 == room.messages.0 + room.count,
-            "the messages of a room are numbered without gaps"
-        );
-        assert!(item.index >= self.first, "an item of an entry before the segment");
+        assert!(!message || item.seq.0 == room.messages.0 + room.count, "message numbers of a room must be contiguous");
+        assert!(item.index >= self.first, "event comes from an entry before the segment");
         let place = pack(LogIndex(item.index.0 - self.first.0), item.part);
-        assert!(place < 1 << 31, "a segment has far below 2^25 entries");
+        assert!(place < 1 << 31, "a segment must have fewer than 2^25 entries");
         let value = place as u32 * 2 + u32::from(message);
-        assert!(
-            room.items.last().is_none_or(|&last| u64::from(last >> 1) < place),
-            "the items of a room stand in ascending entries"
-        );
+        assert!(room.items.last().is_none_or(|&last| u64::from(last >> 1) < place), "room events must be in log order");
         room.items.push(value);
         self.items += 1;
     }
 
-    /// Last position and message number of each room with an item up to here.
+    /// Returns the last position and message number of each room that has events so far.
     #[must_use]
     pub fn ends(&self) -> BTreeMap<RoomId, (Position, Seq)> {
         let end = |room: &RoomRows| {
@@ -126,14 +120,14 @@ impl IndexFileWriter {
         self.places.len()
     }
 
-    /// Writes the file durably, replacing an older one. `digest` is that of the state after the last entry, 0 if unknown;
-    /// `age_ms` is the log's age there.
+    /// Writes the file durably, replacing any older one. `digest` (0 if unknown) and `age_ms` are the state digest and
+    /// the log age after the last entry.
     ///
     /// # Errors
-    /// What the disk says. An older file is then unchanged.
+    /// Returns any disk error, leaving an older file unchanged.
     ///
     /// # Panics
-    /// If an item comes from an entry that wasn't added.
+    /// If an event comes from an entry that was not added.
     pub fn finish<D: Disk>(
         self,
         disk: &D,
@@ -142,7 +136,7 @@ impl IndexFileWriter {
         age_ms: u64,
     ) -> io::Result<IndexedSegment> {
         if self.items > u64::from(u32::MAX) {
-            return Err(io::Error::other("a segment with more items than an index file can hold"));
+            return Err(io::Error::other("cannot write index file: the segment has too many events"));
         }
         let head = self.head(digest, age_ms);
         let name = file_name(self.segment.base);
@@ -163,7 +157,7 @@ impl IndexFileWriter {
         let items = self.rooms.values().filter_map(|room| room.items.last());
         assert!(
             items.map(|&item| unpack(u64::from(item >> 1)).0.0).max().is_none_or(|last| last < entries),
-            "items are of entries of the segment"
+            "events must come from entries of the segment"
         );
         IndexFileHead {
             indexed: IndexedSegment {
