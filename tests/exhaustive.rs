@@ -1,42 +1,46 @@
-//! The small, explored exhaustively. The shipped `Cluster` of three servers, in every order in which frames arrive, disks sync,
-//! time-outs fire, links break and processes crash, breadth first to a stated depth, for both nominations. After every step:
+//! Bounded model checking of the real `Cluster` with three servers. A breadth-first search explores every order of
+//! frame deliveries, syncs, timeouts, link failures and crashes up to a given depth, for both election modes. These
+//! invariants are checked after every step:
 //!
 //! - figure 3 of the Raft paper (Ongaro and Ousterhout, 2014): election safety, leader append-only, log matching, leader
 //!   completeness, state machine safety;
-//! - a vote is on the disk before it is answered, a leader's own before it leads, and no crash takes one back;
-//! - what a follower says of its log, received or durable, is so, and no crash takes it back;
-//! - what is committed is on the disks of a majority; no server complains of another, and none panics.
+//! - a vote is durable before it is granted, a leader's own vote before it leads, and both survive a crash;
+//! - a follower's received and durable indexes are true, and durable entries survive a crash;
+//! - committed entries are durable on a majority, and no server logs an error or panics.
 //!
-//! The simulator goes far with few orders of events; this goes a short way with all of them. So that the short way leads
-//! somewhere, searches begin at several places (`roots`), and what could happen without end is bounded (`Bounds`).
+//! The simulator explores few event orders in depth; this explores all of them, but only for a few steps. To reach
+//! interesting states, searches start from several `roots`, and actions that could repeat forever are limited by
+//! `Bounds`.
 //!
-//! What is simplified: clocks are independent and only move when a server's time-out or timer fires (so any clock may be the
-//! fastest). Links are first in, first out and lose only by breaking; the receiver may still get some of what was on it before.
-//! A link comes up at both ends at once. Pings are left out, and empty appends that only repeat the one before them in the
-//! queue; what a server sends while it waits for a time-out is lost. Of the heartbeats and of the tokens on each way only the last can arrive, once, at
-//! any later time, or never. Entries that a leader reads from its disk come at once. A crash keeps any prefix of the records that
-//! weren't synced. The members never change, and nothing is so large that a bound of `limits` is met.
+//! Simplifications:
 //!
-//! `scripts/explore.sh` goes deeper.
+//! - Clocks are independent and advance only when a server's timeout or timer fires, so any clock may be the fastest.
+//! - Links are FIFO and lose data only by breaking, after which some of it may still arrive. Both ends connect at once.
+//! - Pings and repeated empty appends are omitted. Messages sent while a server waits for a timeout are lost.
+//! - Only the latest heartbeat and token per direction can arrive: at most once, at any later time.
+//! - A leader's disk reads complete immediately. A crash keeps an arbitrary prefix of the unsynced records.
+//! - Membership never changes, and no bound in `limits` is reached.
 //!
-//! # What it finds
+//! `scripts/explore.sh` searches deeper.
 //!
-//! Rules that were broken by hand in `src/cluster`, and after how many states a search from that root noticed (`highest`, `lcr`):
+//! # Mutation testing
 //!
-//! | broken rule | how | noticed as | root | states | depth |
+//! Bugs introduced into `src/cluster`, and the number of states after which a search detected them (`highest`, `lcr`):
+//!
+//! | violated rule | mutation | detected as | root | states | depth |
 //! |---|---|---|---|---|---|
-//! | an older term's entry is never committed by counting | `advance_commit` doesn't ask for `term_start` | leader completeness | figure8 | 1,534,280, 1,008,745 | 14, 14 |
-//! | a vote is durable before it is answered | `pay_vote` doesn't look at the disk | that | gathered | 48, 264 | 3, 4 |
-//! | entries are taken only where the logs agree | `take_entries` takes any `prev` that it has | histories differ | settled | 245,229, 247,465 | 13, 14 |
+//! | an older term's entry is never committed by counting | `advance_commit` ignores `term_start` | leader completeness | figure8 | 1,534,280, 1,008,745 | 14, 14 |
+//! | a vote is durable before it is granted | `pay_vote` ignores the disk | vote not durable | gathered | 48, 264 | 3, 4 |
+//! | entries are accepted only where the logs match | `take_entries` takes any `prev` that it has | histories differ | settled | 245,229, 247,465 | 13, 14 |
 //! | | | | divergent | 2, 2 | 1, 1 |
 //! | a candidate's own vote must be durable | it votes for itself at once | a leader without its vote | gathered | 663, 1,865 | 5, 6 |
-//! | its own vote must be among them | `count_votes` doesn't ask for it | a leader without its vote | gathered | 42,550, 81,053 | 10, 11 |
-//! | a cut log is cut | `take_entries` leaves out `truncate` | a panic: entries are appended without gaps | settled | 394,344, 394,228 | 14, 15 |
+//! | the majority includes its own vote | `count_votes` does not require it | a leader without its vote | gathered | 42,550, 81,053 | 10, 11 |
+//! | conflicting entries are removed | `take_entries` omits `truncate` | a panic: entries are appended without gaps | settled | 394,344, 394,228 | 14, 15 |
 //! | | | | divergent | 106, 107 | 3, 3 |
-//! | votes go to complete logs only | `on_vote` doesn't compare | not noticed within 700,000 states of any search: the pre-vote compares too | | | |
+//! | votes go to up-to-date logs only | `on_vote` does not compare logs | not detected within 700,000 states of any search: the pre-vote compares too | | | |
 //!
-//! The figures are those of one day's code. What is broken at the edge of the model (`Sabotage`) is noticed by the tests below; logs
-//! that are forged for pre-vote and vote alike are among it.
+//! The exact numbers change with the code. The tests below check that each `Sabotage` is detected, including log
+//! positions forged in both the pre-vote and the vote.
 
 #[path = "exhaustive/model.rs"]
 mod model;
@@ -59,7 +63,7 @@ use search::{Finding, Limits, Report};
 use state::{Bounds, Sabotage};
 use syncnet::config::Election;
 
-/// A search: where it begins, what it may do, and how far `cargo test` takes it.
+/// A search: its start state, its bounds, and its depth under `cargo test`.
 struct Search {
     root: Root,
     bounds: Bounds,
@@ -68,7 +72,7 @@ struct Search {
 
 const NOTHING: Bounds = Bounds { crashes: 0, resets: 0, timeouts: 0, timers: 0, proposals: 0, stops: 0, heartbeats: 0 };
 
-/// The depths cost each nomination some seconds in all.
+/// The depths are chosen so that each election mode takes a few seconds.
 const SEARCHES: &[Search] = &[
     Search { root: Root::Gathered, bounds: Bounds { crashes: 1, timeouts: 1, proposals: 1, ..NOTHING }, depth: 14 },
     Search { root: Root::Gathered, bounds: Bounds { timeouts: 2, timers: 1, heartbeats: 2, ..NOTHING }, depth: 9 },
@@ -89,14 +93,14 @@ fn text(name: &str) -> Option<String> {
 
 fn number(name: &str) -> Option<usize> {
     let text = text(name)?;
-    Some(text.trim().parse().unwrap_or_else(|_| panic!("{name} isn't a number: {text}")))
+    Some(text.trim().parse().unwrap_or_else(|_| panic!("{name} is not a number: {text}")))
 }
 
 fn limits(depth: usize) -> Limits {
     Limits { depth, states: usize::MAX, time: Duration::MAX }
 }
 
-/// Does a search; a broken promise comes with its story.
+/// Runs a search. A violation is returned with its trace.
 fn search(
     election: Election,
     (root, bounds): (Root, Bounds),
@@ -127,43 +131,46 @@ fn every_promise_holds(election: Election) {
         }
     }
     println!("{election:?}: {} states, {} transitions\n  {}", all.states, all.transitions, all.met());
-    // What it must have met, or its being green proves nothing: about half of what it meets today.
+    // Minimum coverage, without which a pass proves nothing: about half of the measured counts.
     let met = [
         ("states", all.states, 5_000_000),
         ("leaders elected", all.elected, 3_000),
         ("leaders elected after a commit", all.elected_after_commit, 300),
         ("entries committed", all.committed, 20_000),
-        ("logs cut", all.cut, 1_000),
+        ("logs truncated", all.cut, 1_000),
         ("unsynced records lost", all.lost, 4_500),
-        ("votes refused", all.refused_votes, 160),
-        ("logs that didn't match", all.mismatches, 80_000),
-        ("hand-overs", all.handed_over, 2_700),
+        ("votes rejected", all.refused_votes, 160),
+        ("log mismatches", all.mismatches, 80_000),
+        ("leadership transfers", all.handed_over, 2_700),
     ];
     for (what, times, minimum) in met {
-        assert!(times >= minimum, "{what}: only {times}");
+        assert!(times >= minimum, "{what}: {times} is below the coverage minimum");
     }
 }
 
 #[test]
-fn in_every_order_of_events_promises_hold_when_the_highest_stands() {
+fn invariants_hold_in_every_event_order_with_highest_election() {
     every_promise_holds(Election::Highest);
 }
 
 #[test]
-fn in_every_order_of_events_promises_hold_when_the_ring_elects() {
+fn invariants_hold_in_every_event_order_with_ring_election() {
     every_promise_holds(Election::Lcr);
 }
 
-/// The sabotage must be noticed within so many states, and by what it breaks.
+/// Asserts that the sabotage is detected within `states` states, as one of the violations in `broken`.
 fn caught(sabotage: Sabotage, root: Root, bounds: Bounds, states: usize, broken: &[&str]) {
     for election in [Election::Highest, Election::Lcr] {
         let limits = Limits { states, ..limits(usize::MAX) };
         match search(election, (root, bounds), Some(sabotage), limits) {
-            Ok(report) => panic!("{sabotage:?} isn't noticed: {report}"),
+            Ok(report) => panic!("{sabotage:?} was not detected: {report}"),
             Err((_, story)) => {
                 println!("{election:?}, {sabotage:?}: {story}");
                 let first = story.lines().next().unwrap_or_default();
-                assert!(broken.iter().any(|broken| first.contains(broken)), "not by one of {broken:?}");
+                assert!(
+                    broken.iter().any(|broken| first.contains(broken)),
+                    "expected one of the violations {broken:?}"
+                );
             }
         }
     }
@@ -176,24 +183,24 @@ fn forged_votes_are_caught() {
 }
 
 #[test]
-fn forged_answers_to_appends_are_caught() {
+fn forged_append_responses_are_caught() {
     let bounds = Bounds { proposals: 2, ..NOTHING };
-    caught(Sabotage::ForgedDurable, Root::Settled, bounds, 1_000, &["a majority hasn't got on disk"]);
+    caught(Sabotage::ForgedDurable, Root::Settled, bounds, 1_000, &["not durable on a majority"]);
 }
 
 #[test]
-fn candidates_that_boast_of_their_logs_are_caught() {
+fn forged_candidate_logs_are_caught() {
     let bounds = Bounds { crashes: 1, timeouts: 1, ..NOTHING };
     caught(Sabotage::ForgedLogs, Root::Committed, bounds, 1_000_000, &["leader completeness"]);
 }
 
 #[test]
-fn disks_that_lie_about_a_sync_are_caught() {
+fn skipped_syncs_are_caught() {
     let bounds = Bounds { crashes: 1, timeouts: 1, ..NOTHING };
-    caught(Sabotage::LyingDisks, Root::Gathered, bounds, 2_000_000, &["a majority hasn't got on disk", "votes for"]);
+    caught(Sabotage::LyingDisks, Root::Gathered, bounds, 2_000_000, &["not durable on a majority", "votes for"]);
 }
 
-/// What `scripts/explore.sh` asks for.
+/// The entry point for `scripts/explore.sh`.
 #[test]
 fn deeper() {
     let Some(depth) = number("SYNCNET_EXPLORE_DEPTH") else {
@@ -203,7 +210,7 @@ fn deeper() {
         None => &[Election::Highest, Election::Lcr],
         Some("highest") => &[Election::Highest],
         Some("lcr") => &[Election::Lcr],
-        Some(other) => panic!("--election is highest or lcr, not {other}"),
+        Some(other) => panic!("--election must be highest or lcr, not {other}"),
     };
     let wanted = text("SYNCNET_EXPLORE_ROOT").map(|root| root.to_lowercase());
     let given = text("SYNCNET_EXPLORE_BOUNDS").map(|given| Bounds::parse(&given).unwrap_or_else(|e| panic!("{e}")));
@@ -233,6 +240,6 @@ fn deeper() {
             }
         }
     }
-    assert!(roots > 0, "no such root: gathered, settled, committed, divergent or figure8");
-    assert!(stories.is_empty(), "{} searches found something", stories.len());
+    assert!(roots > 0, "unknown root: expected gathered, settled, committed, divergent or figure8");
+    assert!(stories.is_empty(), "{} searches found a violation", stories.len());
 }

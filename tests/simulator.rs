@@ -1,7 +1,7 @@
-//! The simulator over many seeds. See `sim` for how it works.
+//! Runs the simulator over many seeds. See `sim` for how it works.
 //!
-//! `cargo test` runs a fixed set of seeds of each mix, those that once failed (`sim/seeds.txt`), and a few that the commit's hash draws,
-//! so that each commit tries something new. `scripts/simulate.sh` runs as many as wanted.
+//! `cargo test` runs a fixed set of seeds per mix, the regression seeds in `sim/seeds.txt`, and a few seeds derived
+//! from the commit hash, so that every commit tries something new. `scripts/simulate.sh` runs any number of seeds.
 
 mod sim;
 
@@ -15,13 +15,13 @@ use sim::sabotage::Sabotage;
 use sim::shrink;
 use syncnet::types::Tick;
 
-/// Seeds of the standard mix that every run begins with.
+/// The number of fixed seeds of the standard mix.
 const FIXED_STANDARD: u64 = 200;
-/// Seeds of the swarm.
+/// The number of fixed seeds of the swarm.
 const FIXED_SWARM: u64 = 40;
-/// Seeds of the authorization mix.
+/// The number of fixed seeds of the authorization mix.
 const FIXED_AUTHORIZATION: u64 = 50;
-/// Seeds that the commit draws, of each mix.
+/// The number of seeds derived from the commit hash.
 const DRAWN: u64 = 5;
 
 fn number(name: &str) -> Option<u64> {
@@ -33,7 +33,7 @@ fn fail_with(failures: &[Failure]) -> ! {
     panic!("{} seeds failed:\n{}", failures.len(), lines.join("\n"));
 }
 
-/// Seeds that once failed: a line of `seeds.txt` is `SEED` or `MIX SEED`; one without a mix is of the early swarm.
+/// Parses the regression seeds. A line of `seeds.txt` is `MIX SEED`, or just `SEED` for the early swarm.
 fn kept_cases() -> Vec<Case> {
     let mut cases = Vec::new();
     for line in include_str!("sim/seeds.txt").lines() {
@@ -47,7 +47,7 @@ fn kept_cases() -> Vec<Case> {
     cases
 }
 
-/// A few seeds that follow from the commit. Without a repository there are none.
+/// Derives a few seeds from the commit hash. Returns none outside a repository.
 fn commit_seeds() -> Vec<u64> {
     let from_git = || {
         let mut git = std::process::Command::new("git");
@@ -61,7 +61,7 @@ fn commit_seeds() -> Vec<u64> {
     (0..DRAWN).map(|n| (first << 8) + n).collect()
 }
 
-/// Runs so many seeds of a mix from one on, says what they saw, and fails if a seed does or if they haven't seen enough.
+/// Runs `count` seeds of a mix and prints their coverage. Panics if a seed fails or coverage is too low.
 fn all_hold(mix: Mix, from: u64, count: u64, threads: usize, failures_max: usize) {
     let cases: Vec<Case> = (from..from + count).map(|seed| Case::new(mix, seed)).collect();
     let began = Instant::now();
@@ -70,8 +70,8 @@ fn all_hold(mix: Mix, from: u64, count: u64, threads: usize, failures_max: usize
     let seconds = counts.get("virtual milliseconds") as f64 / 1000.0;
     print!("{}", counts.lines());
     println!(
-        "{} mix: {count} seeds, {} failed; {seconds:.0} virtual seconds in {real:.1} s on {threads} threads: {:.1} seeds a second, \
-         {:.0} times real time; {:.1} ms of a core a seed, {:.0} times real time on a core of its own",
+        "{} mix: {count} seeds, {} failed; {seconds:.0} virtual seconds in {real:.1} s on {threads} threads: {:.1} seeds/s, \
+         {:.0} times real time; {:.1} ms CPU per seed, {:.0} times real time per core",
         mix.name(),
         failures.len(),
         count as f64 / real,
@@ -83,16 +83,16 @@ fn all_hold(mix: Mix, from: u64, count: u64, threads: usize, failures_max: usize
         fail_with(&failures);
     }
     let missing = counts.missing(&minimums(mix, count));
-    assert!(missing.is_empty(), "{count} seeds of the {} mix have not seen enough: {missing:#?}", mix.name());
+    assert!(missing.is_empty(), "{count} seeds of the {} mix missed coverage minimums: {missing:#?}", mix.name());
 }
 
 #[test]
-fn in_the_standard_mix_every_promise_holds() {
+fn invariants_hold_in_the_standard_mix() {
     all_hold(Mix::Standard, 1, FIXED_STANDARD, 1, 3);
 }
 
 #[test]
-fn in_the_swarm_every_promise_holds() {
+fn invariants_hold_in_the_swarm() {
     all_hold(Mix::Swarm, 1, FIXED_SWARM, 1, 3);
 }
 
@@ -102,7 +102,7 @@ fn the_reference_model_permits_every_credential_write_and_read() {
 }
 
 #[test]
-fn seeds_that_once_failed_and_those_of_the_commit_hold() {
+fn regression_seeds_and_commit_seeds_pass() {
     let drawn = commit_seeds().into_iter();
     let drawn = drawn.flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
     let cases: Vec<Case> = kept_cases().into_iter().chain(drawn).collect();
@@ -113,16 +113,16 @@ fn seeds_that_once_failed_and_those_of_the_commit_hold() {
 }
 
 #[test]
-fn a_seed_means_the_same_every_time() {
+fn runs_are_deterministic() {
     for mix in [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization] {
         let case = Case::new(mix, 7);
         assert_eq!(case.run().counts, case.run().counts);
     }
 }
 
-/// A turn that is planned for a deadline must find it due, or the server would turn for ever; and no clock may go back.
+/// An iteration scheduled for a deadline must find it due, or the server would spin forever.
 #[test]
-fn clocks_at_any_rate_never_go_back_and_wake_nobody_early() {
+fn clocks_are_monotonic_and_never_wake_early_at_any_rate() {
     let mut rng = syncnet::rng::Rng::new(5);
     let (mut clock, mut now) = (Clock::new(), Tick(0));
     clock.start_at(1 << 39, now);
@@ -139,7 +139,7 @@ fn clocks_at_any_rate_never_go_back_and_wake_nobody_early() {
     }
 }
 
-/// The sabotage must be noticed within so many seeds.
+/// Asserts that the sabotage is detected within the given number of seeds.
 fn caught(mix: Mix, sabotage: Sabotage, within: u64) {
     for seed in 1..=within {
         if let Some(failure) = Case::new(mix, seed).sabotaged(sabotage).run().failure {
@@ -147,11 +147,11 @@ fn caught(mix: Mix, sabotage: Sabotage, within: u64) {
             return;
         }
     }
-    panic!("{sabotage:?} isn't noticed within {within} seeds");
+    panic!("{sabotage:?} was not detected within {within} seeds");
 }
 
 #[test]
-fn disks_that_lie_about_a_sync_are_caught() {
+fn skipped_syncs_are_caught() {
     caught(Mix::Swarm, Sabotage::LyingDisks, 5);
 }
 
@@ -161,22 +161,22 @@ fn forged_votes_are_caught() {
 }
 
 #[test]
-fn forged_answers_to_appends_are_caught() {
+fn forged_append_responses_are_caught() {
     caught(Mix::Swarm, Sabotage::ForgedAppends, 20);
 }
 
 #[test]
-fn retries_under_new_numbers_are_caught() {
+fn renumbered_retries_are_caught() {
     caught(Mix::Swarm, Sabotage::RenumberedRetries, 3);
 }
 
 #[test]
-fn disks_that_are_restored_from_a_backup_are_caught() {
+fn disks_restored_from_a_backup_are_caught() {
     caught(Mix::Swarm, Sabotage::RestoredDisks, 20);
 }
 
 #[test]
-fn items_that_are_read_with_other_bytes_are_caught() {
+fn corrupted_reads_are_caught() {
     caught(Mix::Standard, Sabotage::AlteredItems, 5);
 }
 
@@ -186,23 +186,23 @@ fn replicas_that_forget_a_session_are_caught() {
 }
 
 #[test]
-fn items_for_those_who_may_not_read_are_caught() {
+fn unauthorized_deliveries_are_caught() {
     caught(Mix::Standard, Sabotage::MixedUpReaders, 30);
 }
 
-/// It must be noticed by the server itself, before anything comes of it.
+/// The server itself must detect the divergence before it has any effect.
 #[test]
-fn a_live_state_that_the_log_does_not_make_is_said_by_the_server() {
+fn server_reports_live_state_that_diverges_from_the_log() {
     for seed in 1..=10 {
         let case = Case::new(Mix::Standard, seed).sabotaged(Sabotage::OtherStates);
         let Some(failure) = case.run().failure else { continue };
         assert!(failure.text.contains("is not the one in memory"), "{}", failure.text);
         return;
     }
-    panic!("no server compares its live state with its checkpoints");
+    panic!("no server detected that its live state differs from its checkpoint");
 }
 
-/// The case that `SYNCNET_MIX`, `SYNCNET_SEED`, `SYNCNET_SABOTAGE` and `SYNCNET_FAULTS` name.
+/// Returns the case specified by `SYNCNET_MIX`, `SYNCNET_SEED`, `SYNCNET_SABOTAGE` and `SYNCNET_FAULTS`.
 fn named_case() -> Option<Case> {
     let seed = number("SYNCNET_SEED")?;
     let mix = std::env::var("SYNCNET_MIX").unwrap_or_else(|_| "swarm".to_string());
@@ -212,13 +212,13 @@ fn named_case() -> Option<Case> {
     }
     if let Ok(faults) = std::env::var("SYNCNET_FAULTS") {
         let numbers = faults.split(',').map(str::trim).filter(|number| !number.is_empty());
-        let numbers = numbers.map(|number| number.parse().expect("SYNCNET_FAULTS: numbers of faults"));
+        let numbers = numbers.map(|number| number.parse().expect("SYNCNET_FAULTS: comma-separated fault numbers"));
         case.only = Some(numbers.collect());
     }
     Some(case)
 }
 
-/// Runs the one case that is named, with a trace if `SYNCNET_TRACE` is set.
+/// Runs the case specified in the environment, with a trace if `SYNCNET_TRACE` is set.
 #[test]
 fn replay() {
     let Some(mut case) = named_case() else { return };
@@ -230,7 +230,7 @@ fn replay() {
     }
 }
 
-/// Leaves out faults of the case that is named for as long as it still fails: `scripts/simulate.sh --shrink`.
+/// Minimizes the faults of the case specified in the environment. Used by `scripts/simulate.sh --shrink`.
 #[test]
 fn shrink() {
     if std::env::var_os("SYNCNET_SHRINK").is_none() {
@@ -239,11 +239,12 @@ fn shrink() {
     let Some(case) = named_case() else { return };
     match shrink::shrink(&case) {
         Some(shrunk) => println!("{}", shrunk.lines()),
-        None => println!("this seed keeps every promise"),
+        None => println!("this seed passes"),
     }
 }
 
-/// Runs the `SYNCNET_SEEDS` seeds of `SYNCNET_MIX` from `SYNCNET_FROM` on, on `SYNCNET_JOBS` threads: what `scripts/simulate.sh` calls.
+/// Runs `SYNCNET_SEEDS` seeds of `SYNCNET_MIX`, starting at `SYNCNET_FROM`, on `SYNCNET_JOBS` threads. Used by
+/// `scripts/simulate.sh`.
 #[test]
 fn many() {
     let Some(count) = number("SYNCNET_SEEDS") else { return };
@@ -260,15 +261,15 @@ fn many() {
 
 /// A failure shrinks to a few faults, and the shorter list still fails.
 #[test]
-fn a_failure_shrinks_to_the_faults_that_it_needs() {
+fn shrinking_keeps_only_the_necessary_faults() {
     let failing = (1..=5)
         .map(|seed| Case::new(Mix::Swarm, seed).sabotaged(Sabotage::LyingDisks))
         .find_map(|case| shrink::shrink(&case));
-    let shrunk = failing.expect("disks that lie are caught");
+    let shrunk = failing.expect("skipped syncs should be detected");
     println!("{}", shrunk.lines());
     let kept = shrunk.failure.case.only.as_ref().map_or(usize::MAX, |only| only.len());
     assert!(kept < shrunk.before, "{kept} of {} faults", shrunk.before);
-    assert!(kept <= 3, "{kept} faults for disks that lie");
-    let again = shrunk.failure.case.run().failure.expect("it still fails");
+    assert!(kept <= 3, "shrinking left {kept} faults, expected at most 3");
+    let again = shrunk.failure.case.run().failure.expect("the minimized case should still fail");
     assert_eq!(again.text, shrunk.failure.text);
 }

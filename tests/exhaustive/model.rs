@@ -1,8 +1,8 @@
-//! The whole model: three servers, their links, the datagrams on their way, and what history must not contradict. Everything that
-//! could happen next is an [`Action`]; [`Model::next`] does one and judges what came of it.
+//! The model: three servers, their links, the datagrams in flight, and the history needed by the invariants. Every
+//! possible transition is an [`Action`]; [`Model::next`] applies one and checks the result.
 //!
-//! Servers, queues and messages are numbered, so that a state is a hundred bytes; and a step of one server, being pure, is
-//! taken once and looked up from then on, however many states of the world it occurs in.
+//! Servers, queues and messages are interned, so a state takes about a hundred bytes. A server's step is a pure
+//! function, so it is computed once and memoized across all global states.
 
 use std::collections::{HashMap, HashSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -17,7 +17,7 @@ use super::server::{Disk, Done, Input, SERVERS, Server, id};
 use super::state::{Action, Bounds, Facts, History, PAIRS, Sabotage, Seen, State, Step, WAYS, forge, pair, way};
 use super::table::Table;
 
-/// An input in numbers: kind, two arguments, a message.
+/// The memoization key of a step: server state, input kind, two arguments and message.
 type Key = (u32, u8, u8, u8, u32);
 
 pub struct Model {
@@ -33,7 +33,7 @@ pub struct Model {
     logs: Table<Vec<u32>>,
     histories: Table<History>,
     steps: HashMap<Key, Option<Rc<Step>>>,
-    /// Pairs of logs that match.
+    /// Caches the pairs of logs known to satisfy log matching.
     matching: HashSet<(u32, u32)>,
 }
 
@@ -58,7 +58,7 @@ impl Model {
         model
     }
 
-    /// All servers are down; the members entry is on their disks.
+    /// Returns the initial state: all servers are down, with the membership entry on disk.
     pub fn first(&mut self) -> State {
         let disk = Disk::formed(&self.config);
         let servers = [0, 1, 2].map(|at| self.put_server(Server::new(at, disk.clone())));
@@ -77,7 +77,7 @@ impl Model {
         }
     }
 
-    /// How many states of single servers, and steps between them, were met.
+    /// Returns the number of distinct single-server states and steps seen.
     pub fn local(&self) -> (usize, usize) {
         (self.servers.len(), self.steps.len())
     }
@@ -108,20 +108,20 @@ impl Model {
         &self.facts[state.servers[at] as usize]
     }
 
-    /// Who leads, the highest term last.
+    /// Returns the leaders in ascending term order.
     pub fn leaders(&self, state: &State) -> Vec<(Term, usize)> {
         let mut leaders: Vec<_> = (0..SERVERS).filter_map(|at| Some((self.of(state, at).leads?, at))).collect();
         leaders.sort_unstable();
         leaders
     }
 
-    /// The frame that arrives next on a way.
+    /// Returns the next frame in flight from one server to another.
     pub fn next_frame(&self, state: &State, from: usize, to: usize) -> Option<&ClusterMessage> {
         let queue = self.queues.get(state.queues[way(from, to)]);
         Some(&**self.messages.get(*queue.first()?))
     }
 
-    /// Everything that can happen next, within the bounds.
+    /// Returns all actions enabled within the bounds.
     pub fn actions(&self, state: &State) -> Vec<Action> {
         let (used, bounds) = (state.used, self.bounds);
         let mut actions = Vec::with_capacity(24);
@@ -177,7 +177,7 @@ impl Model {
         actions
     }
 
-    /// The state after an action; `None` if nothing comes of it. The error says which promise is broken.
+    /// Returns the state after an action, or `None` if it has no effect. An error describes the violated invariant.
     pub fn next(&mut self, state: &State, action: Action) -> Result<Option<(State, Seen)>, String> {
         let mut next = *state;
         let mut seen = Seen::default();
@@ -241,7 +241,7 @@ impl Model {
         Ok((next != *state).then_some((next, seen)))
     }
 
-    /// A process has died: what is on its way to it is lost, what it has sent may still arrive.
+    /// Handles a crash: messages to the process are lost, while those that it sent may still arrive.
     fn ended(&self, state: &mut State, at: usize) {
         for (number, &(from, to)) in WAYS.iter().enumerate() {
             if to == at {
@@ -269,7 +269,7 @@ impl Model {
             let input = Input::LinkUp { other, boot };
             self.step(state, at, (8, other as u8, boot.0 as u8), input, seen)?;
         }
-        // The greetings are part of it.
+        // Deliver the hello messages as part of connecting.
         for way in ways {
             let first = self.queues.get(state.queues[way]).first();
             if first.is_some_and(|&first| matches!(**self.messages.get(first), ClusterMessage::Hello { .. })) {
@@ -325,7 +325,7 @@ impl Model {
         self.step_of(state, at, (kind, one, two, 0), input, seen)
     }
 
-    /// One server takes a step, and what it sends is on its way.
+    /// Steps one server and enqueues its messages.
     fn step_of(
         &mut self,
         state: &mut State,
@@ -375,7 +375,7 @@ impl Model {
 
     fn enqueue(&mut self, state: &mut State, way: usize, message: u32) {
         let queue = self.queues.get(state.queues[way]);
-        // The same sign of life twice says no more than once.
+        // A repeated empty append adds no information.
         let is_empty =
             matches!(&**self.messages.get(message), ClusterMessage::Append { entries, .. } if entries.is_empty());
         if is_empty && queue.last() == Some(&message) {
@@ -389,7 +389,7 @@ impl Model {
         let server = Rc::clone(self.servers.get(before));
         let lies = self.sabotage == Some(Sabotage::LyingDisks);
         let result = catch_unwind(AssertUnwindSafe(|| server.step(&self.config, input, lies)));
-        let result = result.unwrap_or_else(|_| Err(format!("{} panics", id(server.at))));
+        let result = result.unwrap_or_else(|_| Err(format!("{} panicked", id(server.at))));
         let Some((after, done)) = result? else {
             return Ok(None);
         };
@@ -407,9 +407,9 @@ impl Model {
         }))
     }
 
-    // --- What must hold ---------------------------------------------------------------------------
+    // --- Invariants --- ---------------------------------------------------------------------------
 
-    /// What a follower says of its log must be so, compared with that of the leader it says it to.
+    /// Checks a follower's append response against the log of the leader that receives it.
     fn judge_answer(&self, state: &State, at: usize, to: usize, message: u32) -> Result<(), String> {
         let ClusterMessage::AppendAnswer { term, result: AppendResult::Matched { received, durable }, .. } =
             **self.messages.get(message)
@@ -424,12 +424,14 @@ impl Model {
         let (received, durable) = (received.0 as usize, durable.0 as usize);
         if theirs.get(..received) != ours.get(..received) || theirs.get(..durable) != follower.disk.get(..durable) {
             let (at, to) = (id(at), id(to));
-            return Err(format!("{at} tells {to} of entries up to {received}, {durable} of them durable: not so"));
+            return Err(format!(
+                "{at} falsely reported to {to} entries received up to {received} and durable up to {durable}"
+            ));
         }
         Ok(())
     }
 
-    /// Figure 3 of the paper, for the server that has just moved.
+    /// Checks figure 3 of the Raft paper for the server that just stepped.
     fn judge(&mut self, state: &mut State, at: usize, before: u32, seen: &mut Seen) -> Result<(), String> {
         let me = id(at);
         let facts = &self.facts[state.servers[at] as usize];
@@ -459,13 +461,13 @@ impl Model {
         for (index, &entry) in log.iter().enumerate().take(facts.commit) {
             match history.committed.get(index) {
                 Some(&(known, _)) if known != entry => {
-                    return Err(format!("state machine safety: {me} has another entry committed at {}", index + 1));
+                    return Err(format!("state machine safety: {me} committed a different entry at {}", index + 1));
                 }
                 Some(_) => {}
                 None => {
                     let holds = |at: &usize| self.of(state, *at).disk.get(index) == Some(&entry);
                     if (0..SERVERS).filter(holds).count() <= SERVERS / 2 {
-                        return Err(format!("{me} commits entry {}, which a majority hasn't got on disk", index + 1));
+                        return Err(format!("{me} committed entry {}, which is not durable on a majority", index + 1));
                     }
                     let changed = changed.get_or_insert_with(|| (*history).clone());
                     changed.committed.push((entry, facts.term));
@@ -489,7 +491,7 @@ impl Model {
         Ok(())
     }
 
-    /// Whether two logs are the same up to the last place at which both have an entry of the same term.
+    /// Returns true if two logs are identical up to the last index at which their terms match.
     fn matches(&mut self, a: u32, b: u32) -> bool {
         if a == b || self.matching.contains(&(a, b)) {
             return true;
@@ -504,7 +506,7 @@ impl Model {
         fine
     }
 
-    /// An action in words, for the state that it begins from.
+    /// Describes an action taken from `state`.
     pub fn tell(&self, state: &State, action: Action) -> String {
         let between = |way: u8| {
             let (from, to) = WAYS[usize::from(way)];
@@ -516,9 +518,9 @@ impl Model {
                 let message = queue.first().map(|&first| self.messages.get(first));
                 format!("{}: {message:?}", between(way))
             }
-            Action::Heartbeat(way) => format!("heartbeat of {}", between(way)),
-            Action::Token(way) => format!("token of {}", between(way)),
-            Action::Learn(way) => format!("link of {} is found broken", between(way)),
+            Action::Heartbeat(way) => format!("heartbeat from {}", between(way)),
+            Action::Token(way) => format!("token from {}", between(way)),
+            Action::Learn(way) => format!("link from {} is detected as broken", between(way)),
             Action::Reset(pair) | Action::Connect(pair) => {
                 let (a, b) = PAIRS[usize::from(pair)];
                 format!("{action:?}: {} and {}", id(a), id(b))

@@ -1,5 +1,5 @@
-//! Where searches begin: states that were reached from the first start by the model's own actions, so that the interesting
-//! places are a few steps away instead of forty.
+//! Start states for searches. Each is reached from the initial state through the model's own actions, so that
+//! interesting states are a few steps away instead of forty.
 
 use std::path::Path;
 
@@ -10,24 +10,24 @@ use syncnet::types::LogIndex;
 use super::model::Model;
 use super::state::{Action, Bounds, PAIRS, State, WAYS};
 
-/// A place to begin at.
+/// A start state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Root {
-    /// All run, are linked, and know each other; the first election begins.
+    /// All servers are running, connected and aware of each other. The first election is starting.
     Gathered,
-    /// `s3` has led for a while; everybody has everything.
+    /// `s3` is the established leader, and all logs are complete.
     Settled,
-    /// After that, an entry is committed that `s2` hasn't got: its link to `s3` is broken.
+    /// After `Settled`, an entry is committed that `s2` lacks because its link to `s3` is broken.
     Committed,
-    /// `s3` led, and fell with an entry that only it has; `s2` leads and has written another there, which nobody else has yet.
-    /// `s3` is back.
+    /// `s3` crashed as leader with an unreplicated entry. `s2` now leads and has a different unreplicated entry at that
+    /// index. `s3` has restarted.
     Divergent,
-    /// Figure 8 of the paper: then `s2` was cut off and `s3` elected again. `s1` has got the old entry of `s3` on its disk, so that
-    /// a majority has it, and its answer is on its way; nothing of the new term is on a majority.
+    /// Figure 8 of the Raft paper: `s2` is then isolated and `s3` reelected. `s1` has synced the old entry of `s3`, so
+    /// a majority has it, and the response is in flight. No entry of the new term is on a majority.
     Figure8,
 }
 
-/// Three servers, as a configuration file says it.
+/// Returns a parsed configuration for three servers.
 pub fn config(election: Election) -> Config {
     let election = match election {
         Election::Highest => "highest",
@@ -44,17 +44,17 @@ pub fn config(election: Election) -> Config {
             port + 30
         ));
     }
-    parse(&text, Path::new("small.toml")).expect("a good configuration").config
+    parse(&text, Path::new("small.toml")).expect("a valid configuration").config
 }
 
-/// Does things by hand.
+/// Drives the model through a fixed sequence of actions.
 struct Script<'a> {
     model: &'a mut Model,
     state: State,
 }
 
 impl Script<'_> {
-    /// Does it, if something comes of it.
+    /// Applies an action. Returns false if it has no effect.
     fn act(&mut self, action: Action) -> bool {
         match self.model.next(&self.state, action) {
             Ok(Some((next, _))) => {
@@ -62,20 +62,20 @@ impl Script<'_> {
                 true
             }
             Ok(None) => false,
-            Err(text) => panic!("on the way to the root: {text}"),
+            Err(text) => panic!("violation while building the root state: {text}"),
         }
     }
 
-    /// Whether it can happen, and then does it.
+    /// Applies an action if it is enabled. Returns whether it had an effect.
     fn try_act(&mut self, action: Action) -> bool {
         self.model.actions(&self.state).contains(&action) && self.act(action)
     }
 
     fn must(&mut self, action: Action) {
-        assert!(self.try_act(action), "{action:?} should be possible on the way to the root");
+        assert!(self.try_act(action), "{action:?} should be possible while building the root state");
     }
 
-    /// Disks and everything on its way, between these servers only, until nothing is left to do or `done`.
+    /// Syncs disks and delivers messages among `servers` until nothing is left to do or `done` holds.
     fn settle(&mut self, servers: &[usize], heartbeats: bool, done: impl Fn(&Model, &State) -> bool) {
         for _ in 0..1000 {
             let within = |way: u8| {
@@ -93,12 +93,12 @@ impl Script<'_> {
             }
             let mut actions = self.model.actions(&self.state);
             actions.sort_by_key(|action| !matches!(action, Action::Persist(_)));
-            // One that changes nothing would be chosen for ever.
+            // Skip actions without effect, which would otherwise be chosen forever.
             if !actions.into_iter().filter(wanted).any(|action| self.act(action)) {
                 return;
             }
         }
-        panic!("it never settles");
+        panic!("the model did not settle");
     }
 
     fn leader(&self) -> Option<usize> {
@@ -124,7 +124,7 @@ impl Script<'_> {
         }
     }
 
-    /// Lets the server stand and win against one other.
+    /// Gets server `at` elected with the vote of server `with`.
     fn elect(&mut self, at: usize, with: usize) {
         for _ in 0..10 {
             let won = move |model: &Model, state: &State| model.leaders(state).iter().any(|&(_, leader)| leader == at);
@@ -134,17 +134,17 @@ impl Script<'_> {
             }
             self.try_act(Action::Timeout(at as u8));
         }
-        panic!("server {at} isn't elected");
+        panic!("server {at} was not elected");
     }
 }
 
-/// Whether the next frame from `s1` to `s3` says that entry 3 is on its disk.
+/// Returns true if the next frame from `s1` to `s3` reports entry 3 as durable.
 fn has_old_entry(model: &Model, state: &State) -> bool {
     let durable = AppendResult::Matched { received: LogIndex(3), durable: LogIndex(3) };
     matches!(model.next_frame(state, 0, 2), Some(ClusterMessage::AppendAnswer { result, .. }) if *result == durable)
 }
 
-/// The state at a root.
+/// Builds the state for a root.
 pub fn reach(model: &mut Model, root: Root) -> State {
     let (bounds, sabotage) = (model.bounds, model.sabotage.take());
     let many = u8::MAX;
@@ -166,7 +166,7 @@ pub fn reach(model: &mut Model, root: Root) -> State {
         script.must(Action::Connect(pair));
     }
     if root == Root::Gathered {
-        // The heartbeats of the start, of which the last begins the election.
+        // Deliver the startup heartbeats. The last one starts the election.
         for way in 0..6 {
             script.must(Action::Heartbeat(way));
         }
@@ -178,7 +178,7 @@ pub fn reach(model: &mut Model, root: Root) -> State {
         script.cut(1, 2);
         script.must(Action::Propose(2));
         script.settle(&[0, 1, 2], false, |_, _| false);
-        assert_eq!(script.leader(), Some(2), "s2 alone takes nobody from office");
+        assert_eq!(script.leader(), Some(2), "s2 alone must not depose the leader");
     }
     if matches!(root, Root::Divergent | Root::Figure8) {
         script.must(Action::Propose(2));
@@ -197,7 +197,7 @@ pub fn reach(model: &mut Model, root: Root) -> State {
         script.must(Action::Connect(1));
         script.elect(2, 0);
         script.settle(&[0, 2], false, has_old_entry);
-        assert!(has_old_entry(script.model, &script.state), "the answer is on its way");
+        assert!(has_old_entry(script.model, &script.state), "the response should be in flight");
     }
     let mut state = script.state;
     model.bounds = bounds;

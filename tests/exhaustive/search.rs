@@ -1,5 +1,5 @@
-//! Breadth first: every state that can be reached in so many actions, each once. A broken promise ends the search with the
-//! shortest way to it.
+//! Breadth-first search that visits each state up to a given depth once. A violation ends the search and yields the
+//! shortest path to it.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use super::model::Model;
 use super::state::{Action, Seen, State};
 
-/// Fingerprints are spread already.
+/// An identity hasher, since fingerprints are already uniformly distributed.
 #[derive(Clone, Copy, Debug, Default)]
 struct Spread(u64);
 
@@ -27,7 +27,7 @@ impl Hasher for Spread {
     }
 }
 
-/// When a search ends without a finding.
+/// The limits at which a search stops if it finds no violation.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     pub depth: usize,
@@ -35,21 +35,21 @@ pub struct Limits {
     pub time: Duration,
 }
 
-/// What a search has seen.
+/// The statistics of a search.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     pub states: u64,
     pub transitions: u64,
-    /// Everything up to this depth was explored.
+    /// The depth that was fully explored.
     pub depth: usize,
-    /// New states at each depth.
+    /// The number of new states at each depth.
     pub levels: Vec<u64>,
-    /// Of single servers: states, and steps.
+    /// The number of distinct single-server states and steps.
     pub local: (usize, usize),
     pub seconds: f64,
-    /// Whether there was nothing left to explore within the bounds.
+    /// Whether the bounded state space was exhausted.
     pub is_complete: bool,
-    /// Ways in which new states were reached.
+    /// This and the following coverage counters count transitions to new states.
     pub elected: u64,
     pub elected_after_commit: u64,
     pub committed: u64,
@@ -72,11 +72,11 @@ impl Report {
         self.handed_over += u64::from(seen.handed_over);
     }
 
-    /// How often what matters was met.
+    /// Formats the coverage counters.
     pub fn met(&self) -> String {
         format!(
-            "leaders elected {}, after a commit {}; entries committed {}, logs cut {}, unsynced records lost {}, \
-             votes refused {}, logs that didn't match {}, hand-overs {}",
+            "leaders elected {}, after a commit {}; entries committed {}, logs truncated {}, unsynced records lost {}, \
+             votes rejected {}, log mismatches {}, leadership transfers {}",
             self.elected,
             self.elected_after_commit,
             self.committed,
@@ -88,7 +88,7 @@ impl Report {
         )
     }
 
-    /// Adds what another search met.
+    /// Adds another search's counts.
     pub fn add(&mut self, other: &Report) {
         self.states += other.states;
         self.transitions += other.transitions;
@@ -105,10 +105,10 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let end = if self.is_complete { "all there is" } else { "complete" };
+        let end = if self.is_complete { "exhausted" } else { "complete" };
         write!(
             f,
-            "{} states, {} transitions, {end} to depth {} ({} states of single servers, {} steps; {:.1} s)\n  {}",
+            "{} states, {} transitions, {end} to depth {} ({} single-server states, {} steps; {:.1} s)\n  {}",
             self.states,
             self.transitions,
             self.depth,
@@ -120,17 +120,17 @@ impl fmt::Display for Report {
     }
 }
 
-/// A broken promise.
+/// An invariant violation.
 #[derive(Clone, Debug)]
 pub struct Finding {
     pub text: String,
-    /// From the root to the step that broke it.
+    /// The actions from the root to the violation.
     pub path: Vec<Action>,
     pub report: Report,
 }
 
 impl Finding {
-    /// The whole story, for people.
+    /// Formats the violation with its full trace.
     pub fn story(&self, model: &mut Model, root: State) -> String {
         let mut story = format!("{}\nafter {} states, at depth {}:", self.text, self.report.states, self.path.len());
         let mut state = root;
@@ -145,13 +145,13 @@ impl Finding {
     }
 }
 
-/// Explores everything that can be reached from `root`.
+/// Explores all states reachable from `root`.
 pub fn explore(model: &mut Model, root: State, limits: Limits) -> Result<Report, Box<Finding>> {
     let began = Instant::now();
     let mut report = Report { states: 1, levels: vec![1], ..Report::default() };
     let mut visited: HashSet<u128, BuildHasherDefault<Spread>> = HashSet::default();
     visited.insert(root.fingerprint());
-    // How each state was reached, by its number.
+    // The parent and action of each state, by state number.
     let mut parents: Vec<(u32, Action)> = vec![(0, Action::Start(0))];
     let mut level = vec![root];
     let mut first_of_level = 0;

@@ -1,5 +1,5 @@
-//! One server of the model: the shipped `Cluster`, a disk, what waits for the disk, and a clock of its own. A step is a pure
-//! function of the server and the input. What can be judged from one server alone is judged here, after every step.
+//! One server of the model: the real `Cluster`, a disk, its unsynced writes and a local clock. A step is a pure
+//! function of the server and the input. Single-server invariants are checked here after every step.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -16,13 +16,13 @@ use syncnet::types::{
     AppendId, Blob, Boot, ClusterId, DirectoryId, Level, LogIndex, Now, RingPosition, ServerId, Span, Term, Tick,
 };
 
-/// How many servers the model has.
+/// The number of servers in the model.
 pub const SERVERS: usize = 3;
 
-/// How many timers a time-out may take: more than any wait for a turn.
+/// The maximum number of timer steps in one timeout. Longer than any candidate's delay.
 const TIMERS_MAX: usize = 40;
 
-/// A server's disk: what is durable.
+/// A server's durable state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Disk {
     pub state: HardState,
@@ -30,7 +30,7 @@ pub struct Disk {
 }
 
 impl Disk {
-    /// That of a member that has just been formed.
+    /// Returns the disk of a member of a newly formed cluster.
     pub fn formed(config: &Config) -> Disk {
         let member = |at: usize| ClusterMember { id: id(at), ring: RingPosition(at as u16), directory: directory(at) };
         let members =
@@ -59,13 +59,13 @@ impl Disk {
                 self.log.truncate(at - 1);
                 self.log.push((entry.clone(), *chain));
             }
-            // No disk of the model loses anything that it had, and no log is cut at its beginning.
-            Record::Fill { .. } | Record::Base { .. } => return Err("a repair without damage".to_owned()),
+            // The model has no disk corruption and no log compaction.
+            Record::Fill { .. } | Record::Base { .. } => return Err("unexpected repair record".to_owned()),
         }
         Ok(())
     }
 
-    #[allow(clippy::needless_update)] // recovery may come to find more
+    #[allow(clippy::needless_update)] // `Recovered` may gain fields
     fn recovered(&self) -> Recovered {
         let mut terms: Vec<(LogIndex, Term)> = Vec::new();
         for (entry, _) in &self.log {
@@ -92,12 +92,12 @@ fn position(entry: &Entry) -> LogPosition {
     LogPosition { term: entry.term, index: entry.index }
 }
 
-/// The name of a server; its number is also its ring position.
+/// Returns a server's id. Its index is also its ring position.
 pub fn id(at: usize) -> ServerId {
-    ServerId::new(&format!("s{}", at + 1)).expect("a good name")
+    ServerId::new(&format!("s{}", at + 1)).expect("a valid server id")
 }
 
-/// The number of a server.
+/// Returns a server's index.
 pub fn at(id: ServerId) -> usize {
     (0..SERVERS).find(|&at| self::id(at) == id).expect("one of the servers")
 }
@@ -114,20 +114,20 @@ pub struct Server {
     clock: Tick,
     pub boot: Boot,
     pub disk: Disk,
-    /// The disk one sync ago, kept only for disks that lie.
+    /// The disk before its last sync. Kept only for `Sabotage::LyingDisks`.
     earlier: Option<Box<Disk>>,
-    /// Handed to the disk, not durable yet.
+    /// Appends that are written but not durable yet.
     unsynced: VecDeque<(AppendId, Vec<Record>)>,
     next_append: AppendId,
-    /// The log as it was handed to the disk.
+    /// The log, including unsynced entries.
     pub log: Vec<Entry>,
-    /// The last vote that was answered or counted: no crash may take it back.
+    /// The last vote that was granted or counted. It must survive a crash.
     promised: Option<(Term, ServerId)>,
-    /// The last entry that was said to be durable, and in which leader's term: only a later leader may replace it.
+    /// The last entry reported as durable, with the leader's term. Only a later leader may replace it.
     claimed: (Term, LogIndex),
 }
 
-/// What happens to one server.
+/// An input to one server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Input<'a> {
     Message {
@@ -138,14 +138,14 @@ pub enum Input<'a> {
         from: usize,
         datagram: &'a Datagram,
     },
-    /// The oldest append is on the disk.
+    /// The oldest append becomes durable.
     Persist,
-    /// The clock goes on until something comes of it: the leader is lost, the server stands, gives up, steps down.
+    /// The clock advances until the server loses its leader, starts or abandons a candidacy, or steps down.
     Timeout,
-    /// The clock goes on to the next deadline, mostly a heartbeat.
+    /// The clock advances to the next deadline, usually a heartbeat.
     Timer,
     Propose,
-    /// It is asked to stop: a leader hands over.
+    /// A graceful stop. A leader transfers leadership.
     Stop,
     LinkUp {
         other: usize,
@@ -154,22 +154,22 @@ pub enum Input<'a> {
     LinkDown {
         other: usize,
     },
-    /// The process dies, and so many of the records that weren't synced are on the disk nevertheless.
+    /// The process crashes, and the first `keep` unsynced records survive.
     Crash {
         keep: usize,
     },
     Start,
 }
 
-/// What comes out of a step.
+/// The output of a step.
 #[derive(Debug, Default)]
 pub struct Done {
     pub sends: Vec<(usize, ClusterMessage)>,
     pub heartbeat: Option<Datagram>,
     pub tokens: Vec<(usize, Datagram)>,
-    /// Whether entries were removed from the log.
+    /// Whether the log was truncated.
     pub is_cut: bool,
-    /// Whether a crash lost something.
+    /// Whether a crash lost unsynced records.
     pub has_lost: bool,
     stands: bool,
 }
@@ -191,13 +191,13 @@ impl Server {
         }
     }
 
-    /// The term that it leads.
+    /// Returns the server's term if it is the leader.
     pub fn leads(&self) -> Option<Term> {
         let cluster = self.cluster.as_ref()?;
         (cluster.role() == ReplicaRole::Leader).then(|| cluster.term())
     }
 
-    /// How many records wait for the disk.
+    /// Returns the number of unsynced records.
     pub fn waiting(&self) -> usize {
         self.unsynced.iter().map(|(_, records)| records.len()).sum()
     }
@@ -206,7 +206,8 @@ impl Server {
         Now { tick: self.clock, wall_ms: 0 }
     }
 
-    /// The server after an input. `None`: nothing comes of it. `lies`: the disk keeps the last sync but one.
+    /// Returns the server after an input, or `None` if the input has no effect. With `lies`, a crash loses the last
+    /// sync.
     pub fn step(&self, config: &Arc<Config>, input: Input<'_>, lies: bool) -> Result<Option<(Server, Done)>, String> {
         let mut server = self.clone();
         let mut done = Done::default();
@@ -230,7 +231,7 @@ impl Server {
                         cluster.datagram(now, id(from), directory(from), datagram.clone());
                     }
                     Input::Propose => {
-                        // Says who made it, so that nobody else's entry looks the same.
+                        // Include the proposer's identity, so that entries from different leaders differ.
                         let text = format!("{} {} {}", id(self.at), self.boot, self.log.len());
                         let payload = Blob::new(text.as_bytes());
                         if cluster.propose(now, EntryKind::Command, payload).is_none() {
@@ -250,7 +251,7 @@ impl Server {
         Ok(Some((server, done)))
     }
 
-    // --- Life and time ----------------------------------------------------------------------------
+    // --- Lifecycle and time -----------------------------------------------------------------------
 
     fn start(&mut self, config: &Arc<Config>) -> Result<(), String> {
         self.boot = self.boot.next();
@@ -300,7 +301,7 @@ impl Server {
         Ok(())
     }
 
-    /// To the next deadline, in small steps: a long one would be taken for a pause of the process.
+    /// Advances toward the next deadline in a small step, because a large jump would look like a process pause.
     fn timer(&mut self) {
         if let Some(cluster) = &mut self.cluster {
             let deadline = cluster.deadline().unwrap_or(self.clock);
@@ -310,14 +311,15 @@ impl Server {
         }
     }
 
-    /// Whether something came of it.
+    /// Advances the clock until a timeout fires. Returns false if none does.
     fn time_out(&mut self, done: &mut Done) -> Result<bool, String> {
         let Some(cluster) = &self.cluster else {
             return Ok(false);
         };
         let before = (cluster.role(), cluster.leader(), cluster.term());
         for _ in 0..TIMERS_MAX {
-            // What was said in the meantime changes nothing at the others but their time, which isn't ours.
+            // Drop messages sent meanwhile. They would only reset the peers' timers, which are independent of this
+            // clock.
             done.sends.clear();
             self.timer();
             self.drain(done)?;
@@ -329,7 +331,7 @@ impl Server {
         Ok(false)
     }
 
-    // --- What it wants ----------------------------------------------------------------------------
+    // --- Outputs ----- ----------------------------------------------------------------------------
 
     fn drain(&mut self, done: &mut Done) -> Result<(), String> {
         loop {
@@ -341,7 +343,7 @@ impl Server {
                         done.is_cut |= self.wrote(&record)?;
                         records.push(record);
                     }
-                    // A sign of life for the receiver's clock, which the model moves as it likes.
+                    // A ping only resets the receiver's timer, which the model controls anyway.
                     ClusterOutput::Send(_, ClusterMessage::Ping) => {}
                     ClusterOutput::Send(to, message) => {
                         self.says(to, &message)?;
@@ -357,12 +359,12 @@ impl Server {
                     ClusterOutput::ReadCheckpoint { .. }
                     | ClusterOutput::StoreCheckpoint { .. }
                     | ClusterOutput::Renounce(_) => {
-                        return Err(format!("{} needs a checkpoint, or begins anew", id(self.at)));
+                        return Err(format!("{} unexpectedly needs a checkpoint or a new data directory", id(self.at)));
                     }
                     ClusterOutput::ReadDone { .. } | ClusterOutput::LeaderChanged => {}
                     ClusterOutput::Event { level, text } => {
                         if level == Level::Error {
-                            return Err(format!("{} complains: {text}", id(self.at)));
+                            return Err(format!("{} logged an error: {text}", id(self.at)));
                         }
                         done.stands |= text.contains(" stands for term ");
                     }
@@ -391,7 +393,7 @@ impl Server {
         }
     }
 
-    /// The log as it is once a record is in it; whether it was cut for it.
+    /// Applies a record to the in-memory log. Returns true if that truncated the log.
     fn wrote(&mut self, record: &Record) -> Result<bool, String> {
         let Record::Entry { entry, .. } = record else {
             return Ok(false);
@@ -406,26 +408,26 @@ impl Server {
         Ok(keep < before)
     }
 
-    // --- What must hold ---------------------------------------------------------------------------
+    // --- Invariants --- ---------------------------------------------------------------------------
 
-    /// Promises are checked against the disk when they are made.
+    /// Checks outgoing votes and acknowledgments against the disk.
     fn says(&mut self, to: ServerId, message: &ClusterMessage) -> Result<(), String> {
         let me = id(self.at);
         match *message {
             ClusterMessage::VoteAnswer { term, granted: true, .. } => {
                 let vote = Some((to, directory(at(to))));
                 if (self.disk.state.term, self.disk.state.vote) != (term, vote) {
-                    return Err(format!("a vote is durable before it is answered: {me} answers {to} without"));
+                    return Err(format!("{me} granted its vote to {to} before the vote was durable"));
                 }
                 self.promise(term, to)
             }
             ClusterMessage::AppendAnswer { term, result: AppendResult::Matched { received, durable }, .. } => {
                 let held = durable.0 as usize;
                 if durable > received || received.0 as usize > self.log.len() {
-                    return Err(format!("{me} has {received} as received and {durable} as durable"));
+                    return Err(format!("{me} reported inconsistent indexes: received {received}, durable {durable}"));
                 }
                 if !self.has_on_disk(held) {
-                    return Err(format!("durable answers are true: {me} hasn't got {durable} on its disk"));
+                    return Err(format!("{me} reported {durable} as durable, but it is not on disk"));
                 }
                 self.claimed = self.claimed.max((term, durable));
                 Ok(())
@@ -434,7 +436,7 @@ impl Server {
         }
     }
 
-    /// Whether the disk holds the log up to there.
+    /// Returns true if the disk holds the log up to `index`.
     fn has_on_disk(&self, index: usize) -> bool {
         let (disk, log) = (self.disk.log.get(..index), self.log.get(..index));
         match (disk, log) {
@@ -454,42 +456,42 @@ impl Server {
         Ok(())
     }
 
-    /// What one server alone shows, compared with what it was before.
+    /// Checks the single-server invariants against the previous state.
     fn judge(&mut self, before: &Server) -> Result<(), String> {
         let me = id(self.at);
         let Some(cluster) = &self.cluster else {
             return Ok(());
         };
         if cluster.last() != self.log.last().map_or(LogPosition::default(), position) {
-            return Err(format!("{me} has another log in memory than it wrote"));
+            return Err(format!("the in-memory log of {me} differs from what it wrote"));
         }
         if !self.has_on_disk(cluster.durable().0 as usize) {
-            return Err(format!("{me} takes {} for durable, and it isn't", cluster.durable()));
+            return Err(format!("{me} considers {} durable, but it is not on disk", cluster.durable()));
         }
         if cluster.commit().0 as usize > self.log.len() {
-            return Err(format!("{me} has committed more than it has"));
+            return Err(format!("the commit index of {me} is past the end of its log"));
         }
         if let Some(was) = before.cluster.as_ref().filter(|_| before.boot == self.boot) {
             if cluster.commit() < was.commit() || cluster.term() < was.term() {
-                return Err(format!("the commit or the term of {me} went back"));
+                return Err(format!("the commit index or term of {me} went back"));
             }
             let leads = cluster.role() == ReplicaRole::Leader && was.role() == ReplicaRole::Leader;
             if leads && cluster.term() == was.term() && !self.log.starts_with(&before.log) {
-                return Err(format!("a leader only appends: {me} changed its log"));
+                return Err(format!("leader append-only: {me} changed its log"));
             }
         }
         let (role, term) = (cluster.role(), cluster.term());
         if role == ReplicaRole::Leader {
             let own = (term, Some((me, directory(self.at))));
             if (self.disk.state.term, self.disk.state.vote) != own {
-                return Err(format!("{me} leads term {term} without its own vote on its disk"));
+                return Err(format!("{me} leads term {term}, but its own vote is not durable"));
             }
             self.promise(term, me)?;
         }
         Ok(())
     }
 
-    /// A disk after a crash: what was promised is still on it.
+    /// Checks that votes and acknowledged entries survived a crash.
     pub fn judge_crash(&self) -> Result<(), String> {
         let (me, state) = (id(self.at), self.disk.state);
         if let Some((term, to)) = self.promised {
@@ -500,7 +502,7 @@ impl Server {
         }
         let (term, index) = self.claimed;
         if state.term <= term && self.disk.log.len() < index.0 as usize {
-            return Err(format!("{me} lost entry {index}, which it said was durable"));
+            return Err(format!("{me} lost entry {index}, which it reported as durable"));
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! A state of the world in numbers, what may happen to it, how often, and what is broken on purpose.
+//! The compact global state, the possible actions, their bounds, and the sabotages.
 
 use syncnet::cluster::message::{AppendResult, ClusterMessage, PreVoteRefusal};
 use syncnet::rng::mix;
@@ -6,7 +6,7 @@ use syncnet::types::{Boot, LogIndex, Term};
 
 use super::server::SERVERS;
 
-/// Ordered pairs of servers: (from, to).
+/// The ordered pairs of servers: (from, to).
 pub const WAYS: [(usize, usize); 6] = [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)];
 /// Unordered pairs.
 pub const PAIRS: [(usize, usize); 3] = [(0, 1), (0, 2), (1, 2)];
@@ -19,26 +19,26 @@ pub fn pair(a: usize, b: usize) -> usize {
     PAIRS.iter().position(|&pair| pair == (a.min(b), a.max(b))).expect("two servers")
 }
 
-/// How often each of the things may happen that would otherwise happen without end.
+/// Limits on the actions that could otherwise repeat forever.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bounds {
     pub crashes: u8,
     pub resets: u8,
     pub timeouts: u8,
-    /// Single deadlines: heartbeats, repeated tokens.
+    /// Single timer deadlines, such as heartbeats and token retransmissions.
     pub timers: u8,
     pub proposals: u8,
     pub stops: u8,
-    /// Heartbeats that arrive.
+    /// Delivered heartbeats.
     pub heartbeats: u8,
 }
 
 impl Bounds {
-    /// From text: `crashes=2,timeouts=1`; what isn't named doesn't happen.
+    /// Parses bounds such as `crashes=2,timeouts=1`. Omitted bounds are zero.
     pub fn parse(text: &str) -> Result<Bounds, String> {
         let mut bounds = Bounds::default();
         for part in text.split(',') {
-            let bad = || format!("bounds are written as crashes=2,timeouts=1: {part}");
+            let bad = || format!("invalid bound {part}: expected a list such as crashes=2,timeouts=1");
             let (name, times) = part.split_once('=').ok_or_else(bad)?;
             let bound = match name.trim() {
                 "crashes" => &mut bounds.crashes,
@@ -56,7 +56,7 @@ impl Bounds {
     }
 }
 
-/// What may happen next. Numbers are servers, ways or pairs.
+/// A transition. Its argument is the index of a server, a direction or a pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     Persist(u8),
@@ -64,59 +64,59 @@ pub enum Action {
     Timer(u8),
     Propose(u8),
     Stop(u8),
-    /// A process dies; so many of its unsynced records are on the disk nevertheless.
+    /// A process crashes, and the given number of its unsynced records survive.
     Crash(u8, u8),
     Start(u8),
-    /// The oldest frame of a way arrives.
+    /// The oldest frame in one direction arrives.
     Deliver(u8),
     Heartbeat(u8),
     Token(u8),
-    /// A link breaks; what is on it may still arrive until the receiver learns of it.
+    /// A link breaks. Frames in flight may still arrive until the receiver detects that.
     Reset(u8),
-    /// The receiver of a way learns that its link is broken.
+    /// The receiver of a direction detects that its link is broken.
     Learn(u8),
     Connect(u8),
 }
 
-/// What is broken on purpose, at the edge of the model.
+/// A deliberate bug in the model's environment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sabotage {
-    /// Refused votes arrive as granted ones.
+    /// Rejected votes arrive as granted.
     ForgedVotes,
-    /// What a follower has on its disk arrives as one entry more, if the leader has it.
+    /// A follower's response reports one more entry than it received as durable, if the leader has that entry.
     ForgedDurable,
-    /// A candidate's log arrives as longer than any.
+    /// A candidate's log appears more up to date than any other.
     ForgedLogs,
-    /// A crash loses the last sync too.
+    /// A crash also loses the last sync.
     LyingDisks,
 }
 
-/// A state of the world, in numbers.
+/// A global state, made of interned values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct State {
     pub servers: [u32; SERVERS],
-    /// Frames on each way, oldest first; 0 is the empty queue.
+    /// The frame queue of each direction, oldest first. 0 is the empty queue.
     pub queues: [u32; 6],
-    /// The last heartbeat on each way that hasn't arrived, plus one; an older one is lost.
+    /// The latest undelivered heartbeat of each direction, plus one. Older heartbeats are lost.
     pub heartbeats: [u32; 6],
     pub tokens: [u32; 6],
     pub history: u32,
-    /// Whether the link of each pair works.
+    /// Whether each pair's link is up.
     pub links: [bool; 3],
-    /// Whether the receiver of each way believes that it does.
+    /// Whether the receiver of each direction believes that the link is up.
     pub believes: [bool; 6],
     pub used: Bounds,
 }
 
 impl State {
-    /// The bounds begin here, and datagrams that are on their way are lost.
+    /// Makes this a root state: resets the used bounds and drops datagrams in flight.
     pub fn begin(&mut self) {
         self.used = Bounds::default();
         self.heartbeats = [0; 6];
         self.tokens = [0; 6];
     }
 
-    /// 128 bits that tell states apart.
+    /// Returns a 128-bit hash that identifies the state.
     pub fn fingerprint(&self) -> u128 {
         let used = self.used;
         let bits = |bits: &[bool]| bits.iter().fold(0u32, |sum, &bit| sum << 1 | u32::from(bit));
@@ -136,11 +136,11 @@ impl State {
     }
 }
 
-/// What a state was reached by that is worth counting.
+/// The coverage flags of a transition.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
     pub elected: bool,
-    /// Elected while something that was proposed is committed.
+    /// A leader was elected after a proposed entry had been committed.
     pub elected_after_commit: bool,
     pub committed: bool,
     pub cut: bool,
@@ -150,16 +150,16 @@ pub struct Seen {
     pub handed_over: bool,
 }
 
-/// What history says.
+/// The history needed by the invariants.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct History {
-    /// Who has led each term, and in which life.
+    /// The leader of each term, with its boot number.
     pub leaders: Vec<(Term, usize, Boot)>,
     /// Every committed entry, with the term of the leader that committed it.
     pub committed: Vec<(u32, Term)>,
 }
 
-/// What the others must know of a server's state.
+/// The parts of a server's state that the global model needs.
 #[derive(Debug)]
 pub struct Facts {
     pub is_up: bool,
@@ -172,7 +172,7 @@ pub struct Facts {
     pub disk: Vec<u32>,
 }
 
-/// A step that was taken before: the server after it, and what it sent.
+/// A memoized step: the resulting server state and its output.
 pub struct Step {
     pub server: u32,
     pub sends: Vec<(u8, u32)>,
@@ -182,7 +182,7 @@ pub struct Step {
     pub has_lost: bool,
 }
 
-/// What arrives instead of a message, if anything else does, at a receiver of that term whose log ends there.
+/// Returns the forged replacement for a message, if any, given the receiver's term and last index.
 pub fn forge(sabotage: Sabotage, message: &ClusterMessage, receiver: Term, last: LogIndex) -> Option<ClusterMessage> {
     match (sabotage, message) {
         (Sabotage::ForgedVotes, &ClusterMessage::VoteAnswer { group, term, .. }) => {

@@ -1,10 +1,10 @@
-//! Values by number: equal values get the same one, so that a state of the model is a few numbers that are quickly compared.
+//! Value interning: equal values get the same number, so a model state is a few numbers that are cheap to compare.
 
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::rc::Rc;
 
-/// Numbered values. Only looked up, never walked, so the order of the map can't be seen.
+/// An intern table. The map is never iterated, so its order is not observable.
 #[derive(Debug)]
 pub struct Table<T> {
     numbers: HashMap<Rc<T>, u32>,
@@ -16,7 +16,7 @@ impl<T: Eq + Hash> Table<T> {
         Table { numbers: HashMap::new(), values: Vec::new() }
     }
 
-    /// The number of a value, and whether it is new.
+    /// Returns a value's number, and whether the value is new.
     pub fn put(&mut self, value: T) -> (u32, bool) {
         if let Some(&number) = self.numbers.get(&value) {
             return (number, false);

@@ -1,13 +1,13 @@
-//! People who are away: a client that hangs for seconds reads nothing and sends nothing, while its connection stands or is taken for dead.
+//! Client hangs: a client neither reads nor sends for several seconds, while its connection stays open or is dropped.
 
 use syncnet::agent::calls::Input;
 
 use super::world::{Happening, World};
 
 impl World {
-    /// The client's process hangs: what happens to it waits. `forgotten`: its server takes it for gone.
+    /// Suspends a client and defers its events. If `forgotten` is set, the server sees the connection close.
     pub fn hang_person(&mut self, at: usize, forgotten: bool) {
-        self.say(|| format!("person {at} hangs, forgotten: {forgotten}"));
+        self.say(|| format!("client {at} hangs, disconnected by server: {forgotten}"));
         self.counts.one("clients that hung");
         self.hung.insert(at);
         if forgotten && let Some(conn) = self.people[at].conn {
@@ -15,12 +15,12 @@ impl World {
         }
     }
 
-    /// It goes on, and finds all that waited, in order.
+    /// Resumes a client and delivers its deferred events in order.
     pub fn resume_person(&mut self, at: usize) {
         if !self.hung.remove(&at) {
             return;
         }
-        self.say(|| format!("person {at} goes on"));
+        self.say(|| format!("client {at} resumes"));
         let (of, others) = std::mem::take(&mut self.frozen_people).into_iter().partition(|(person, _)| *person == at);
         self.frozen_people = others;
         let of: Vec<(usize, Happening)> = of;
@@ -31,7 +31,7 @@ impl World {
         self.tell_person(at, Input::Timer);
     }
 
-    /// Whom this concerns, if it is someone who hangs.
+    /// Returns the client that the event is for, if that client is suspended.
     pub(super) fn hung_person(&self, happening: &Happening) -> Option<usize> {
         if self.hung.is_empty() {
             return None;

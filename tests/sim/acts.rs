@@ -1,5 +1,5 @@
-//! What people do: they post in bursts, follow rooms from any place, ask for history, make and leave rooms, take names that others
-//! want too, end their sessions and come back.
+//! The client workload: post in bursts, subscribe from any position, read history, create and leave rooms, compete for
+//! names, close sessions and reconnect.
 
 use syncnet::agent::calls::{Call, Input, Question, room_name, user_name};
 use syncnet::talk::{Act, Begin, Code, DedupKey, Notice, Until};
@@ -8,11 +8,11 @@ use syncnet::types::{Position, RoomId, Seq, Span};
 use super::people::{Errand, Reading};
 use super::world::{Happening, World};
 
-/// How long after it was first sent a message with a key may be sent again: not so long that the key could be forgotten.
+/// How long a message with an idempotency key may be resent. Short enough that the key cannot have expired.
 const REPEAT_WITHIN: Span = Span::from_ms(30_000);
 
 impl World {
-    // --- What people do -------------------------------------------------------------------------
+    // --- Client actions -------------------------------------------------------------------------
 
     pub fn act(&mut self, at: usize) {
         if !self.storm {
@@ -63,7 +63,7 @@ impl World {
         person.messages += 1;
         let filling = person.rng.below(self.plan.people.text_max) as usize;
         let text = format!("{at}/{}/{} {}", person.incarnation, person.messages, "x".repeat(filling));
-        // Not drawn where there are no keys: what was drawn before there were keys stays what it was.
+        // Skip the draw if the plan uses no idempotency keys, so that older seeds keep their random sequence.
         let keyed = self.plan.people.keyed;
         if keyed > 0 && person.rng.chance(keyed) {
             return self.post_with_key(at, room, text);
@@ -71,7 +71,7 @@ impl World {
         self.say_in(at, room, text, None);
     }
 
-    /// A new message with a key, or one again that had one, whatever became of it.
+    /// Posts a new message with an idempotency key, or resends an earlier one regardless of its result.
     fn post_with_key(&mut self, at: usize, room: RoomId, text: String) {
         let now = self.now;
         let person = &mut self.people[at];
@@ -101,7 +101,7 @@ impl World {
         self.counts.one("messages submitted");
         let person = &mut self.people[at];
         let seen = person.core.lamport();
-        // Not drawn: what was drawn before there were notices stays what it was.
+        // Chosen without a random draw, so that older seeds keep their random sequence.
         let noted =
             !person.scripted && dedup.is_none() && refusal.is_none() && person.messages % 8 == 1 && text.len() < 100;
         let keyed = dedup.is_some();
@@ -115,7 +115,7 @@ impl World {
         person.call(Call::Submit { ticket, act, deadline: None });
     }
 
-    /// Makes a room, or finds it.
+    /// Creates a room. With `or_find`, an existing room of that name is accepted.
     pub fn create(&mut self, at: usize, room: &str, or_find: bool) {
         let errand = Errand::Room(room.to_string());
         let act = Act::Create { room: room_name(room), or_find };
@@ -128,12 +128,12 @@ impl World {
         person.call(Call::Submit { ticket, act, deadline: None });
     }
 
-    /// Asks the cluster to do something else for a person.
+    /// Submits an operation whose result is not checked.
     pub fn submit_action(&mut self, at: usize, act: Act<'static>) {
         self.submit(at, Errand::Other, act);
     }
 
-    /// Reads a room up to now: must show all that was acknowledged before.
+    /// Reads a room up to the present. The read must include everything acknowledged before it.
     pub fn read_now(&mut self, at: usize, room: RoomId, from: Begin) {
         let acked = self.oracle.acked.get(&room).copied().unwrap_or_default();
         let person = &mut self.people[at];
@@ -141,7 +141,7 @@ impl World {
         person.call(Call::Subscribe { room, from, until: Until::Now, stale: false });
     }
 
-    /// Follows a room.
+    /// Subscribes to a room.
     pub fn follow_from(&mut self, at: usize, room: RoomId, from: Begin) {
         let person = &mut self.people[at];
         person.readings.insert(room, Reading { from, next: None, acked: None });
@@ -168,7 +168,7 @@ impl World {
             0 => Begin::AfterSeq(Seq(0)),
             1 => {
                 let position = Position(rng.between(1, acked.0.max(1)));
-                // Named by the item before it, which programs of the first release can't do.
+                // Start after the preceding event's Lamport time. Clients of the first release do not support this.
                 let before = self.oracle.lamport_at(room, position.previous()).filter(|_| at.is_multiple_of(2));
                 before.filter(|_| position.0.is_multiple_of(4)).map_or(Begin::Position(position), Begin::After)
             }
@@ -203,7 +203,7 @@ impl World {
             4 => self.submit(at, Errand::Other, Act::Leave { room }),
             5 => self.submit(at, Errand::Other, Act::Topic { room, text: text.into() }),
             6 => {
-                // Two people want this name.
+                // Clients compete for these names.
                 let name = format!("someone{}", person.rng.below(2));
                 self.submit(at, Errand::Other, Act::Rename { name: user_name(&name) });
             }
@@ -211,7 +211,7 @@ impl World {
         }
     }
 
-    /// The people of a plan arrive.
+    /// Creates the plan's clients and schedules their first actions.
     pub fn people_arrive(&mut self) {
         let servers: Vec<usize> = (0..self.servers.len()).collect();
         for person in 0..self.plan.people.count {

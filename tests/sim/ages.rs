@@ -1,5 +1,5 @@
-//! What the oracle knows of ages, from the log alone: which session was heard of when, and which idempotency key posted what. A session
-//! must not expire early, and a key that can't have been forgotten yet must not post twice.
+//! Expiry invariants, checked from the log alone: a session must not expire early, and an idempotency key must not post
+//! twice before it may expire.
 
 use std::collections::BTreeMap;
 
@@ -12,23 +12,23 @@ use super::counts::Counts;
 
 #[derive(Clone, Debug, Default)]
 pub struct Ages {
-    /// The log age at which each session was last heard of.
+    /// The log age at which each session was last active.
     heard: BTreeMap<SessionId, u64>,
     keys: BTreeMap<(KeyId, DedupKey), (u64, Outcome)>,
 }
 
-/// What was so before a command was applied.
+/// The relevant state before a command is applied.
 pub struct Before {
     named: bool,
     there: bool,
-    /// Of a message with a key that was the next of its session.
+    /// The idempotency key, if the command has one and is next in its session's sequence.
     key: Option<(KeyId, DedupKey)>,
     expiry_ms: u64,
     release_ms: u64,
 }
 
 impl Ages {
-    /// Looks at the state before a command is applied.
+    /// Captures the state before a command is applied.
     pub fn before(&self, command: &Command, model: &State) -> Before {
         let session = about(command).and_then(|id| model.session(id));
         let key = match command {
@@ -47,7 +47,7 @@ impl Ages {
         }
     }
 
-    /// Looks at it afterwards; `made` says whether the command made an item.
+    /// Checks the state after a command. `made` is true if the command produced a room event.
     pub fn after(
         &mut self,
         before: &Before,
@@ -96,7 +96,8 @@ impl Ages {
         let heard = self.heard.get(&session).copied().unwrap_or(0);
         if heard + least > age {
             return Err(format!(
-                "session {session} {what} at the age of {age} ms, and was heard of at {heard}; {least} ms are due"
+                "session {session} {what} at log age {age} ms, but was active at {heard} ms and the timeout \
+                     is {least} ms"
             ));
         }
         Ok(())
@@ -113,9 +114,9 @@ impl Ages {
     ) -> Result<(), String> {
         let known = self.keys.get(&key).filter(|(at, _)| at + expiry_ms > age);
         match (known, outcome) {
-            (Some(_), Some(Outcome::Posted { .. })) if made => Err(format!("{key:?} has posted twice")),
+            (Some(_), Some(Outcome::Posted { .. })) if made => Err(format!("{key:?} posted twice")),
             (Some((_, first)), Some(now @ Outcome::Posted { .. })) if now != first => {
-                Err(format!("{key:?} has come to {first:?}, and now to {now:?}"))
+                Err(format!("{key:?} first returned {first:?}, but now returns {now:?}"))
             }
             (Some(_), Some(Outcome::Posted { .. })) => {
                 counts.one("keys recognised");
@@ -131,7 +132,7 @@ impl Ages {
     }
 }
 
-/// The idempotency key of an act.
+/// Returns an operation's idempotency key.
 pub fn key_of(act: &Act<'_>) -> Option<DedupKey> {
     match act {
         Act::Post { dedup, .. } | Act::Notify { dedup, .. } => *dedup,
@@ -139,7 +140,7 @@ pub fn key_of(act: &Act<'_>) -> Option<DedupKey> {
     }
 }
 
-/// Whose session a command is about.
+/// Returns the session that a command refers to.
 fn about(command: &Command) -> Option<SessionId> {
     match command {
         Command::Leader(LeaderCommand::Release { session, .. })

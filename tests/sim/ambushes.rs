@@ -1,6 +1,6 @@
-//! Faults that come at the worst moment, not at any: between a write and its sync, at the write that takes back what was there. By chance
-//! these moments are hit too rarely. An ambush comes on its own, beside the plan's faults, in some of the seeds; it draws from generators of its
-//! own, so that a seed without one is what it was.
+//! Triggered faults, which fire at a critical moment: between a write and its sync, or when log entries are
+//! overwritten. Random faults rarely hit these windows. Some seeds get triggered faults in addition to the plan's
+//! faults. They use separate RNGs, so other seeds are unaffected.
 
 use syncnet::cluster::message::{EntryKind, Record};
 use syncnet::log::Append;
@@ -12,30 +12,30 @@ use super::plan::{Fault, server_id};
 use super::threads::DiskStep;
 use super::world::{Happening, World};
 
-/// Ambushes are numbered from here, so that the plan's faults keep their numbers.
+/// The first number for triggered faults. The offset keeps the numbers of the plan's faults stable.
 pub const AMBUSHES_FROM: usize = 2_000;
 
-/// The ambushes, as faults of which the plan knows nothing.
+/// The triggered faults. No plan contains them.
 const AMBUSHES: [Fault; 5] =
     [Fault::Overruled, Fault::Upstart, Fault::TornBatch, Fault::PowerAfterRestart, Fault::SyncFailsTwice];
 
-/// What waits for the log writer of a server.
+/// A trigger armed on a server's log writer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ambush {
-    /// Killed as soon as it has written entries in the place of others, and perhaps synced them.
+    /// Kill the server once it has overwritten entries (and synced them, if `synced` is set).
     WhenOverruled { synced: bool },
-    /// Cut off as soon as it leads, so that nobody gets its first entry, for so long.
+    /// Isolate the server for this long as soon as it becomes leader, so that its first entry is not replicated.
     Upstart(Span),
-    /// The power goes between a write and its sync, and the first page of that is lost.
+    /// Cut the power between a write and its sync, and lose the first page of that write.
     Torn,
-    /// Killed between a write and its sync; started again, and then the power goes.
+    /// Kill the server between a write and its sync, restart it, then cut the power.
     Killed,
-    /// The sync of what was written fails; started again, and then the power goes.
+    /// Fail the next sync, restart the server, then cut the power.
     SyncFails,
 }
 
 impl World {
-    /// Draws whether ambushes come in this seed, and when.
+    /// Schedules this seed's triggered faults, if any.
     pub fn plan_ambushes(&mut self) {
         if !self.plan.faults_apart || self.sabotage.is_some() {
             return;
@@ -48,13 +48,13 @@ impl World {
         }
     }
 
-    /// The moment of an ambush has come.
+    /// Picks a triggered fault and arms it.
     pub fn next_ambush(&mut self, number: usize) {
         if !self.storm || self.only.as_ref().is_some_and(|only| !only.contains(&number)) {
             return;
         }
         let mut rng = Rng::new(mix(self.plan.seed ^ FAULT_DRAWS).wrapping_add(number as u64)).child();
-        let fault = *rng.pick(&AMBUSHES).expect("an ambush");
+        let fault = *rng.pick(&AMBUSHES).expect("the list is not empty");
         let span = Span(rng.between(1_000_000, 3_000_000));
         let leader = self.leaders().last().copied();
         let at = match (fault, leader) {
@@ -62,7 +62,7 @@ impl World {
             _ => rng.below(self.servers.len() as u64) as usize,
         };
         self.note_struck(number, fault, at, span);
-        self.say(|| format!("ambush {number}: {fault:?} at {} for {} ms", server_id(at), span.as_ms()));
+        self.say(|| format!("triggered fault {number}: {fault:?} on {} for {} ms", server_id(at), span.as_ms()));
         self.fault_rng = rng;
         self.strike_ambush(fault, at, span);
     }
@@ -71,12 +71,12 @@ impl World {
         let synced = self.fault_rng.chance(50);
         let ambush = match fault {
             Fault::Overruled => {
-                // What it takes on meanwhile nobody else gets, and the others go on without it.
+                // Entries that it appends while isolated are not replicated, and the others continue without it.
                 self.cut_off(at, span);
                 Ambush::WhenOverruled { synced }
             }
             Fault::Upstart => {
-                // Another leads then, whose whole term is made void by the next one.
+                // Another server becomes leader, and its successor overwrites all entries of that term.
                 self.kill(at);
                 self.later(Span(span.0 / 2), Happening::Heal(Healing::Start(at)));
                 for other in (0..self.servers.len()).filter(|&other| other != at) {
@@ -85,7 +85,7 @@ impl World {
                 return;
             }
             Fault::TornBatch => {
-                // So much waits then that it takes several pages.
+                // Stall the disk so that the next batch spans several pages.
                 self.servers[at].disk_hangs_until = self.now.after(span);
                 Ambush::Torn
             }
@@ -111,7 +111,7 @@ impl World {
         self.later(span, Happening::Heal(Healing::Uncut(cuts)));
     }
 
-    /// A server wants something written: who takes office may be waited for.
+    /// Fires the new-leader trigger if this append holds a leader's first entry.
     pub fn takes_office(&mut self, at: usize, append: &Append) {
         let Some(Ambush::Upstart(span)) = self.servers[at].ambush else {
             return;
@@ -122,13 +122,13 @@ impl World {
                 server.ambush.take_if(|ambush| matches!(ambush, Ambush::Upstart(_)));
             }
             self.counts.one("leaders cut off as they took office");
-            // Until the others have had the time to elect the next.
+            // Long enough for the others to elect a new leader.
             self.cut_off(at, Span(span.0 + 2_500_000));
             self.lie_in_wait(at, Ambush::WhenOverruled { synced: true });
         }
     }
 
-    /// After a failed sync the system may forget what wasn't written, or not.
+    /// After a failed sync, the kernel may or may not drop the dirty pages.
     pub fn forget_unwritten(&mut self, at: usize) {
         let mut rng = Rng::new(mix(self.plan.seed ^ self.now.0 ^ 0xF0E6));
         if self.plan.faults_apart && rng.chance(50) {
@@ -137,7 +137,7 @@ impl World {
         }
     }
 
-    /// The log writer has done a step. Whether that was its last.
+    /// Fires the armed trigger if this log writer step matches it. Returns true if the process ended.
     pub fn springs(&mut self, at: usize, step: DiskStep) -> bool {
         let server = &mut self.servers[at];
         let Some(ambush) = server.ambush else {
@@ -169,7 +169,7 @@ impl World {
                 self.servers[at].disk.disk.lose_first_pages();
                 self.power_cut(at);
                 self.later(soon, Happening::Heal(Healing::Start(at)));
-                // What it writes now takes the place of what was cut.
+                // Its next write overwrites the truncated tail.
                 self.servers[at].ambush = Some(Ambush::Killed);
             }
             Ambush::Killed => {

@@ -1,5 +1,6 @@
-//! Clients that keep no outbox, like a script with `curl`. What one says goes through the agent of the server that it asks. Whenever it isn't
-//! told that the message is posted, it asks another server the same again, with the same key. Each message must stand once, and in its order.
+//! Clients without an outbox, such as a script that uses `curl`. They post through a server's proxy session. Until a
+//! post is acknowledged, they retry it on a random server with the same idempotency key. Each message must be stored
+//! exactly once and in order.
 
 use syncnet::agent::resident::{AgentWish, Posting};
 use syncnet::node::Input;
@@ -10,26 +11,26 @@ use syncnet::types::{ConnId, Origin, Position, RoomId, Span};
 use super::plan::{Delay, server_id};
 use super::world::{Happening, World};
 
-/// How long a caller waits for an answer before it asks elsewhere: longer or shorter than the agent does.
+/// The client's response timeout. May be longer or shorter than that of the proxy session.
 const PATIENCE: Delay = Delay::new(500_000, 9_000_000);
-/// How long it rests after an answer.
+/// The pause after a response.
 const REST: Delay = Delay::new(10_000, 1_500_000);
 
-/// See above.
+/// A client without an outbox.
 pub struct Caller {
     rng: Rng,
-    /// Of the message that it says now.
+    /// The number of the current message.
     number: u64,
-    /// What it waits for: the connection to a server. Another answer is too late.
+    /// The connection on which a response is expected. Responses on other connections are stale.
     asked: Option<ConnId>,
-    /// Counts its questions and answers: a moment that was planned before the last one is void.
+    /// Incremented on every request and response, to invalidate timers scheduled earlier.
     turn: u64,
-    /// Where its last message stands.
+    /// The position of the last acknowledged message.
     last: Option<(RoomId, Position)>,
 }
 
 impl World {
-    /// So many callers begin, each with its own generator.
+    /// Starts `count` clients, each with its own RNG.
     pub fn callers_arrive(&mut self, count: usize) {
         for at in 0..count {
             let rng = Rng::new(self.plan.seed ^ 0xCA11 ^ (at as u64) << 32);
@@ -38,10 +39,10 @@ impl World {
         }
     }
 
-    /// It asks a server, or has waited for long enough.
+    /// Sends the current message to a random server, for the first time or as a retry.
     pub fn call(&mut self, at: usize, turn: u64) {
         let caller = &mut self.callers[at];
-        // After the faults it only ends what it has begun.
+        // After fault injection ends, only finish the message in progress.
         if caller.turn != turn || (!self.storm && caller.asked.is_none()) {
             return;
         }
@@ -55,7 +56,7 @@ impl World {
         let (next, posting) = (Happening::Call { caller: at, turn: caller.turn }, caller.posting(at));
         self.later(wait, next);
         self.counts.one("messages of callers");
-        self.say(|| format!("caller {at} asks {} to say {}", server_id(server), posting.notice.text));
+        self.say(|| format!("HTTP client {at} sends to {}: {}", server_id(server), posting.notice.text));
         let now = self.servers[server].clock.now(self.now).tick;
         if let Some(process) = &mut self.servers[server].process {
             process.agents.post(now, conn, posting);
@@ -63,7 +64,7 @@ impl World {
         }
     }
 
-    /// The agents of a server get on.
+    /// Drives a server's proxy sessions.
     pub fn serve_agents(&mut self, at: usize) {
         loop {
             let now = self.servers[at].clock.now(self.now).tick;
@@ -89,12 +90,12 @@ impl World {
         }
     }
 
-    /// A caller is answered.
+    /// Handles a response to an HTTP client.
     pub fn caller_hears(&mut self, asker: ConnId, answer: &Answer) {
         let Some(at) = self.callers.iter().position(|caller| caller.asked == Some(asker)) else {
             return self.counts.one("answers that came too late for callers");
         };
-        self.say(|| format!("caller {at} hears {answer:?}"));
+        self.say(|| format!("HTTP client {at} receives {answer:?}"));
         let outcome = match answer {
             Answer::Acks(acks) => acks.first().map(|ack| ack.outcome.clone()),
             _ => None,
@@ -110,10 +111,10 @@ impl World {
                 let result = self.oracle.acknowledged_by_key(&text, &outcome);
                 self.check(result);
                 if !is_next {
-                    self.fail(format!("\"{text}\" is acknowledged at {position}, before an earlier one"));
+                    self.fail(format!("\"{text}\" was acknowledged at {position}, before an earlier message"));
                 }
             }
-            Some(other) => self.fail(format!("caller {at} is told {other:?}")),
+            Some(other) => self.fail(format!("HTTP client {at} received unexpected outcome {other:?}")),
             None => self.counts.one("callers that were put off"),
         }
         let caller = &mut self.callers[at];
@@ -122,7 +123,7 @@ impl World {
         self.later(rest, next);
     }
 
-    /// Whether nobody waits for an answer any more.
+    /// Returns true if no HTTP client is waiting for a response.
     pub fn callers_are_served(&self) -> bool {
         self.callers.iter().all(|caller| caller.asked.is_none())
     }
@@ -134,10 +135,10 @@ impl Caller {
         key[..8].copy_from_slice(&self.number.to_le_bytes());
         key[8] = at as u8;
         let text = format!("caller {at} says {}", self.number).into();
-        // Every second one is a notice, for which a server may be too old.
+        // Every second message is a notice, which an older server may not support.
         let title = if self.number.is_multiple_of(2) { "news" } else { "" }.into();
         let notice = Notice { title, text, ..Notice::default() };
-        // Callers share an agent, and its session.
+        // All HTTP clients share one proxy session.
         Posting {
             author: "web",
             room: "calls".to_string(),

@@ -1,15 +1,16 @@
-//! The clocks of a machine: a monotonic one that begins anywhere at each start and runs fast or slow, and one on the wall that jumps.
+//! A machine's clocks: a monotonic clock with a random origin per start and a variable rate, and a wall clock that can
+//! jump.
 
 use syncnet::types::{Now, Tick};
 
-/// What the wall clocks begin with.
+/// The initial wall-clock time.
 const WALL_MS: u64 = 1_790_000_000_000;
-/// The rate of a clock that is right; a clock of twice the rate is fast.
+/// The rate of an accurate clock. Twice this value runs twice as fast.
 pub const RIGHT: u64 = 1024;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
-    /// This moment of the world was that moment of the clock.
+    /// The simulation time at which this clock read `own`.
     world: Tick,
     own: u64,
     rate: u64,
@@ -21,12 +22,12 @@ impl Clock {
         Clock { world: Tick(0), own: 0, rate: RIGHT, wall_skew_ms: 0 }
     }
 
-    /// The machine starts: its clock begins somewhere else.
+    /// Resets the clock's origin when the machine starts.
     pub fn start_at(&mut self, own: u64, now: Tick) {
         (self.world, self.own) = (now, own + now.0);
     }
 
-    /// From now on it runs at this rate.
+    /// Changes the clock's rate from `now` on.
     pub fn run_at(&mut self, rate: u64, now: Tick) {
         (self.own, self.world) = (self.now(now).tick.0, now);
         self.rate = rate;
@@ -37,7 +38,7 @@ impl Clock {
         Now { tick: Tick(self.own + world.since(self.world).0 * self.rate / RIGHT), wall_ms: wall.max(1) as u64 }
     }
 
-    /// When the clock will show this: not a moment earlier.
+    /// Returns the simulation time at which the clock reaches `own`, rounded up.
     pub fn world_time(&self, own: Tick) -> Tick {
         Tick(self.world.0 + (own.0.saturating_sub(self.own) * RIGHT).div_ceil(self.rate))
     }

@@ -1,9 +1,9 @@
-//! What has been seen: a run that was green because nothing happened is no proof, so the fixed seeds together must have seen a
-//! stated number of each.
+//! Coverage counters. A run in which nothing happened proves nothing, so the fixed seeds together must reach a minimum
+//! for each counter.
 
 use std::collections::BTreeMap;
 
-/// How often each thing was seen.
+/// Coverage counters by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Counts(BTreeMap<&'static str, u64>);
 
@@ -20,13 +20,13 @@ impl Counts {
         self.0.get(what).copied().unwrap_or(0)
     }
 
-    /// Keeps the highest.
+    /// Records a maximum.
     pub fn highest(&mut self, what: &'static str, value: u64) {
         let entry = self.0.entry(what).or_default();
         *entry = value.max(*entry);
     }
 
-    /// Adds another run's; what is a maximum stays one.
+    /// Merges another run's counters. Those named "longest..." or "most..." are maxima; the others are summed.
     pub fn merge(&mut self, other: &Counts) {
         for (&what, &times) in &other.0 {
             if what.starts_with("longest") || what.starts_with("most") {
@@ -37,10 +37,10 @@ impl Counts {
         }
     }
 
-    /// What was seen less often than it must be.
+    /// Describes the counters that are below their minimum.
     pub fn missing(&self, minimums: &[(&'static str, u64)]) -> Vec<String> {
         let short = minimums.iter().filter(|&&(what, least)| self.get(what) < least);
-        short.map(|&(what, least)| format!("{what}: {} of at least {least}", self.get(what))).collect()
+        short.map(|&(what, least)| format!("{what}: {}, expected at least {least}", self.get(what))).collect()
     }
 
     pub fn lines(&self) -> String {

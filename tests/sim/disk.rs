@@ -1,5 +1,5 @@
-//! The simulated disk as one server sees it. Between the log and [`SimDisk`] stands nothing but a count of what has
-//! failed, and the lie that one of the sabotage tests turns on: a sync that says it has synced, and hasn't.
+//! A server's view of the simulated disk. Wraps [`SimDisk`] to count failed syncs and, for one sabotage test, to report
+//! syncs as successful without performing them.
 
 use std::io;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use syncnet::log::disk::{Disk, DiskFile, Space};
 pub struct ServerDisk {
     pub disk: SimDisk,
     pub lies: Arc<AtomicBool>,
-    /// Syncs that have failed, of files and folders.
+    /// The number of failed file and directory syncs.
     pub failed: Arc<AtomicU64>,
 }
 
@@ -23,7 +23,7 @@ pub struct ServerFile {
     failed: Arc<AtomicU64>,
 }
 
-/// Counts a sync that has failed.
+/// Counts `outcome` if it is a failure.
 fn counted(failed: &AtomicU64, outcome: io::Result<()>) -> io::Result<()> {
     if outcome.is_err() {
         failed.fetch_add(1, Ordering::Relaxed);
@@ -32,17 +32,16 @@ fn counted(failed: &AtomicU64, outcome: io::Result<()>) -> io::Result<()> {
 }
 
 impl ServerDisk {
-    /// Another disk, with nothing on it.
+    /// Replaces the disk with an empty one.
     pub fn renew(&mut self) {
         self.disk = SimDisk::new();
     }
 
-    /// From now on a sync of a file does nothing, and says that it was done.
+    /// Makes all later file syncs succeed without doing anything.
     pub fn lie(&self) {
         self.lies.store(true, Ordering::Relaxed);
     }
 
-    /// How many syncs have failed.
     pub fn failed_syncs(&self) -> u64 {
         self.failed.load(Ordering::Relaxed)
     }

@@ -1,4 +1,5 @@
-//! What goes wrong: faults come and go as the plan has drawn them, then everything heals, and everything must come together again.
+//! Fault injection. Faults start and end according to the plan. Then all faults are healed, and the cluster must
+//! converge.
 
 use syncnet::cluster::ReplicaRole;
 use syncnet::config::LeaderMode;
@@ -11,13 +12,13 @@ use super::plan::{Fault, server_id, shown};
 use super::recipes::RECIPES_FROM;
 use super::world::{Happening, World};
 
-/// Draws of faults are not those of anything else.
+/// Salt that separates the fault RNGs from all others.
 pub(super) const FAULT_DRAWS: u64 = 0xFA17_5EED;
 
-/// A fault that came.
+/// A record of a fault.
 #[derive(Clone, Debug)]
 pub struct Struck {
-    /// Its number in this history, from 0.
+    /// The fault's number within the run, from 0.
     pub number: usize,
     pub when: Tick,
     pub fault: Fault,
@@ -28,7 +29,7 @@ pub struct Struck {
 impl Struck {
     pub fn line(&self) -> String {
         format!(
-            "{:>3}: at {} {:?} at {} for {} ms",
+            "{:>3}: at {} {:?} on {} for {} ms",
             self.number,
             shown(self.when).trim(),
             self.fault,
@@ -38,12 +39,12 @@ impl Struck {
     }
 }
 
-/// The end of a fault.
+/// The action that ends a fault.
 #[derive(Clone, Debug)]
 pub enum Healing {
     Resume(usize),
     Start(usize),
-    /// These directions, from and to.
+    /// Restores these (from, to) directions.
     Uncut(Vec<(usize, usize)>),
     Multicast,
     Disk(usize),
@@ -57,7 +58,7 @@ pub enum Healing {
 }
 
 impl World {
-    /// A fault comes, and the next is planned.
+    /// Injects a fault and schedules the next one.
     pub fn next_fault(&mut self) {
         if !self.storm {
             return;
@@ -84,19 +85,19 @@ impl World {
         self.take_backups();
     }
 
-    /// A fault has come.
+    /// Records a fault.
     pub(super) fn note_struck(&mut self, number: usize, fault: Fault, at: usize, span: Span) {
         let when = self.now;
         self.struck.push(Struck { number, when, fault, at, span });
     }
 
-    /// The generator from which faults are drawn.
+    /// Returns the RNG for faults.
     pub(super) fn fault_rng(&mut self) -> &mut Rng {
         if self.plan.faults_apart { &mut self.fault_rng } else { &mut self.rng }
     }
 
     fn some_server(&mut self) -> usize {
-        // The leader is the most interesting one.
+        // Bias faults toward the leader.
         if self.fault_rng().chance(40)
             && let Some(&leader) = self.leaders().last()
         {
@@ -110,7 +111,7 @@ impl World {
         let leads = self.servers[at].node().is_some_and(|node| node.cluster().role() == ReplicaRole::Leader);
         self.say(|| {
             format!(
-                "fault {number}: {fault:?} at {}{} for {} ms",
+                "fault {number}: {fault:?} on {}{} for {} ms",
                 server_id(at),
                 if leads { " (leader)" } else { "" },
                 span.as_ms()
@@ -151,7 +152,7 @@ impl World {
                     self.servers[at].stopping = true;
                     self.step(at, syncnet::node::Input::Stop);
                     self.wake_server(at);
-                    // What doesn't end by itself is killed, as an init system does it.
+                    // Like an init system, kill the process if it has not exited by then.
                     self.later(Span(span.0 + 5_000_000), Happening::Heal(Healing::Start(at)));
                 }
             }
@@ -262,7 +263,7 @@ impl World {
         match healing {
             Healing::Resume(at) => self.resume(*at),
             Healing::Start(at) => {
-                // Whatever still stands there is replaced.
+                // Kill a process that is still shutting down.
                 if self.servers[*at].process.is_some() && self.stuck(*at) {
                     self.kill(*at);
                 }
@@ -289,13 +290,13 @@ impl World {
         self.servers[at].process.is_some() && self.servers[at].stopping
     }
 
-    /// The end of all faults: everything that is broken is mended now.
+    /// Ends fault injection and heals all faults.
     pub fn heal_all(&mut self) {
         self.storm = false;
-        self.say(|| "all is healed from here on".to_string());
+        self.say(|| "all faults healed".to_string());
         self.end_recipes();
         self.plan.loss = 0;
-        // Slow readers read fast from here on, or they would need as long as they missed.
+        // Speed up slow readers, or catching up would take as long as the run so far.
         self.plan.people.window = self.plan.people.window.max(1 << 17);
         self.net.multicast_dead = false;
         self.net.jitter = 1;
@@ -325,7 +326,7 @@ impl World {
         }
     }
 
-    /// What is still missing until everything is as it should be after the last fault; `None` if nothing is.
+    /// Returns why the system has not converged yet, or `None` if it has.
     pub fn unsettled(&self) -> Option<String> {
         let leaders = self.leaders();
         let &[leader] = leaders.as_slice() else {
@@ -335,15 +336,15 @@ impl World {
         if self.plan.config.leader == LeaderMode::Preferred && !is_chosen {
             let highest = self.plan.config.servers.iter().max_by_key(|server| server.ring)?.id;
             if server_id(leader) != highest {
-                return Some(format!("{} leads, and {highest} should", server_id(leader)));
+                return Some(format!("{} is the leader, expected {highest}", server_id(leader)));
             }
         }
         for server in &self.servers {
             let Some(node) = server.node() else {
-                return Some(format!("{} doesn't run", server.id));
+                return Some(format!("{} is not running", server.id));
             };
             if node.cluster().leader() != Some(server_id(leader)) {
-                return Some(format!("{} takes {:?} for the leader", server.id, node.cluster().leader()));
+                return Some(format!("{} believes the leader is {:?}", server.id, node.cluster().leader()));
             }
             if node.cluster().is_repairing() {
                 return Some(format!("{} is being repaired", server.id));
@@ -351,33 +352,33 @@ impl World {
             if node.state().applied() != self.oracle.model().applied() || node.state() != self.oracle.model() {
                 let applied = node.state().applied();
                 return Some(format!(
-                    "{} has applied {applied}, the log goes to {}",
+                    "{} has applied {applied}, but the log ends at {}",
                     server.id,
                     self.oracle.entries().len()
                 ));
             }
         }
         if !self.everybody_is_let_in() {
-            return Some("somebody has no account, or is suspended".to_string());
+            return Some("a user has no account or is suspended".to_string());
         }
         if !self.callers_are_served() {
-            return Some("a caller waits".to_string());
+            return Some("an HTTP client is waiting for a response".to_string());
         }
         for person in &self.people {
             if !person.is_served() {
-                return Some(format!("person {} waits: {}", person.at, person.waits_for()));
+                return Some(format!("client {} is waiting: {}", person.at, person.waits_for()));
             }
             for (room, next) in person.follows() {
                 let last = self.oracle.last_position(room);
                 if next.is_some_and(|next| next != last.next()) {
-                    return Some(format!("person {} has read room {room} up to {next:?} of {last}", person.at));
+                    return Some(format!("client {} has read room {room} up to {next:?} of {last}", person.at));
                 }
             }
         }
         None
     }
 
-    /// Lets things settle, for so long at most; what is missing then, or how long it took.
+    /// Runs until the system converges, for at most `most`. Returns the time taken, or the reason it did not converge.
     pub fn settle(&mut self, most: Span) -> Result<Span, String> {
         let began = self.now;
         let step = Span::from_ms(20);
@@ -392,7 +393,7 @@ impl World {
         Err(self.unsettled().unwrap_or_default())
     }
 
-    /// A moment far away.
+    /// Returns the time `span` from now.
     pub fn horizon(&self, span: Span) -> Tick {
         self.now.after(span)
     }

@@ -1,7 +1,10 @@
-//! What the log of each server must hold, told from what its node wanted written: after any end, what a start finds is the log as it was
-//! after one of these records, and not before the last that was said to be durable. So nothing that was overwritten comes back, and nothing is
-//! made up. Beside it what must be so on the disk itself, at once and not only when it comes to matter: what counts is synced,
-//! nothing stands behind the end, a disk that failed ends its server, nothing goes before a majority agrees, nothing trimmed is shown.
+//! Durability invariants. Each server's expected log is derived from the records that its node asked to write. After
+//! any crash, recovery must find the log as of one of these records, no earlier than the last one reported durable. So
+//! overwritten entries never reappear and no entry is invented.
+//!
+//! The disk is also checked directly, before a violation has any effect: recovered data is synced, nothing follows the
+//! end of the log, a failed sync stops the server, nothing is deleted before a majority agrees on the state, and
+//! trimmed events are not served.
 
 use std::collections::VecDeque;
 
@@ -18,16 +21,16 @@ use super::plan::server_id;
 use super::server::{Server, read_entries};
 use super::world::World;
 
-/// A group's log as the records up to some place make it: terms and running checks, for payloads are proved by these.
+/// A group's log after some prefix of the records. Holds only terms and chain checksums, which cover the payloads.
 #[derive(Clone, Debug, Default)]
 struct Told {
     term: Term,
     vote: Option<(ServerId, DirectoryId)>,
     base: LogPosition,
     base_chain: u32,
-    /// Of each entry after `base`.
+    /// The term and chain checksum of each entry after `base`.
     entries: Vec<(Term, u32)>,
-    /// The members entries after `base`, or those in force there.
+    /// The membership entries after `base`, or the one in effect at `base`.
     members: Vec<Entry>,
 }
 
@@ -36,7 +39,7 @@ impl Told {
         LogIndex(self.base.index.0 + self.entries.len() as u64)
     }
 
-    /// Term and check of an entry that isn't before the base.
+    /// Returns the term and chain checksum of an entry at or after the base.
     fn at(&self, index: LogIndex) -> Option<(Term, u32)> {
         match index.0.checked_sub(self.base.index.0)? {
             0 => Some((self.base.term, self.base_chain)),
@@ -56,7 +59,7 @@ impl Told {
                     self.members.push(entry.clone());
                 }
             }
-            // It is what stood there.
+            // A fill restores the original entry, so nothing changes.
             Record::Fill { .. } => {}
             Record::Base { at, chain, members, .. } => {
                 (self.base, self.base_chain) = (*at, *chain);
@@ -66,7 +69,7 @@ impl Told {
         }
     }
 
-    /// Whether this is what a start has found; in words why not.
+    /// Describes how this log differs from the recovered one, or returns `None` if they match.
     fn differs(&self, found: &Recovered) -> Option<String> {
         if (found.state.term, found.state.vote) != (self.term, self.vote) {
             return Some(format!("term {} and vote {:?}", self.term, self.vote));
@@ -99,7 +102,7 @@ impl Told {
                 return Some(format!("entry {index} of term {}", known(index).0));
             }
         }
-        // Those before the one that was in force when the first segment began aren't needed any more.
+        // Recovery may omit membership entries older than the one in effect at the start of the first segment.
         if !self.members.ends_with(&found.members) || found.members.is_empty() != self.members.is_empty() {
             return Some(format!("members {:?}", self.members));
         }
@@ -107,39 +110,39 @@ impl Told {
     }
 }
 
-/// What one server was told to write.
+/// Tracks what one server was asked to write.
 #[derive(Clone, Debug, Default)]
 pub struct Held {
-    /// All that it said to be durable.
+    /// The log as of the last append reported durable.
     durable: Told,
-    /// What came after, in order.
+    /// Later records, in order.
     waiting: VecDeque<(AppendId, Record)>,
-    /// The last entry of all that.
+    /// The last entry, including those that are not durable yet.
     last: LogIndex,
     /// The last append that was written, synced or not.
     written: AppendId,
-    /// Where the log ended when something was written last that is to be synced.
+    /// The end of the log after the last write that needs a sync.
     end: Lsn,
-    /// The first append since the last start that takes the place of entries that were there.
+    /// The first append since the last start that overwrites existing entries.
     overruled: Option<AppendId>,
-    /// The last append that is durable.
+    /// The last durable append.
     persisted: AppendId,
-    /// Where the log ended when it was last synced.
+    /// The end of the log at the last sync.
     synced: Lsn,
-    /// Items of entries up to this one may not be shown any more: the reader knows it.
+    /// The log reader must not return events from entries up to this index.
     trimmed: LogIndex,
-    /// The highest entry at which it has told the digest of its state, in any of its lives.
+    /// The highest index for which the server has announced a state digest, across restarts.
     agreed: LogIndex,
-    /// Syncs of files that had failed up to the last look.
+    /// The number of failed syncs at the last check.
     failed_syncs: u64,
-    /// Whether what was written and not synced may be gone: the power was, or a sync has failed.
+    /// Whether unsynced writes may have been lost, through a power cut or a failed sync.
     pub lossy: bool,
-    /// Whether its disk was damaged since the last start: what is left of the log is for recovery to say.
+    /// Whether the disk was corrupted since the last start. If so, whatever recovery finds is accepted.
     pub unsure: bool,
 }
 
 impl Held {
-    /// The node wants this to be written.
+    /// Records an append that the node requested.
     pub fn wants(&mut self, append: &Append) {
         for record in &append.records {
             match record {
@@ -156,7 +159,7 @@ impl Held {
         }
     }
 
-    /// All up to this append is durable.
+    /// Marks all appends up to `id` as durable.
     fn persist(&mut self, id: AppendId) {
         (self.persisted, self.synced) = (id, self.end);
         while let Some((_, record)) = self.waiting.pop_front_if(|(of, _)| *of <= id) {
@@ -164,25 +167,25 @@ impl Held {
         }
     }
 
-    /// Whether entries were written in the place of others, and synced if that is asked.
+    /// Returns true if entries were overwritten and, if `synced` is set, the overwrite is durable.
     pub fn is_overruled(&self, synced: bool) -> bool {
         let done = if synced { self.persisted } else { self.written };
         self.overruled.is_some_and(|by| by <= done)
     }
 
-    /// From now on.
+    /// Forgets earlier overwrites.
     pub fn not_overruled(&mut self) {
         self.overruled = None;
     }
 
-    /// Pages that were written and not synced.
+    /// Returns the number of pages written but not synced.
     pub fn pages_unsynced(&self) -> u64 {
         const PAGE: u64 = 4096;
         let (from, to) = (self.synced.0, self.end.0);
         if from < to { (to - 1) / PAGE - from / PAGE + 1 } else { 0 }
     }
 
-    /// What a server says of itself to all.
+    /// Records the digest index that the server announces in a heartbeat.
     pub fn says(&mut self, datagram: &Datagram) {
         if let Datagram::Heartbeat(heartbeat) = datagram {
             for group in &heartbeat.groups {
@@ -191,26 +194,27 @@ impl Held {
         }
     }
 
-    /// The reader knows that these are trimmed.
+    /// Records that the log reader was told to trim up to `index`.
     pub fn trimmed(&mut self, index: LogIndex) {
         self.trimmed = self.trimmed.max(index);
     }
 
-    /// No item of what was trimmed is among these.
+    /// Checks that a read response contains no trimmed event.
     pub fn shows(&self, answer: &ReadAnswer) -> Result<(), String> {
         let ReadAnswer::Items { room, items, .. } = answer else {
             return Ok(());
         };
         match items.iter().find(|item| item.entry.index <= self.trimmed) {
             Some(item) => Err(format!(
-                "item {} of room {room} is of entry {}, and all up to {} is trimmed",
+                "event {} of room {room} comes from entry {}, but the log is trimmed up to {}",
                 item.position, item.entry.index, self.trimmed
             )),
             None => Ok(()),
         }
     }
 
-    /// A start has found this. It must be what there was after some record, and all that was durable; after a kill all that was written.
+    /// Checks that the recovered log matches the state after some record. It must include all durable appends and,
+    /// after a kill, all written ones.
     fn found(&mut self, found: &Recovered, least: AppendId) -> Result<(), String> {
         let mut told = self.durable.clone();
         let mut waiting = self.waiting.iter().peekable();
@@ -231,12 +235,12 @@ impl Held {
         }
         why.dedup();
         Err(format!(
-            "its log is {found:?}, and after no record that it wrote it was: the log had {}",
+            "recovered log {found:?} matches no prefix of the written records, which had {}",
             why.join("; then ")
         ))
     }
 
-    /// Everything that is there now counts as durable.
+    /// Makes the recovered log the new durable baseline.
     fn begin(&mut self, found: &Recovered, told: &Told) {
         let term_of = |index: LogIndex| {
             let after = found.terms.partition_point(|&(first, _)| first <= index);
@@ -261,7 +265,7 @@ impl Held {
     }
 }
 
-/// What must hold of any log by itself.
+/// Checks the internal consistency of a recovered log.
 fn sound(found: &Recovered) -> Result<(), String> {
     let rising = found.terms.windows(2).all(|two| two[0].0 < two[1].0 && two[0].1 < two[1].1);
     let within = |index: LogIndex| index <= found.last.index;
@@ -270,10 +274,10 @@ fn sound(found: &Recovered) -> Result<(), String> {
     let inside = found.terms.iter().all(|&(first, _)| within(first))
         && found.members.iter().all(|members| within(members.index))
         && found.holes.iter().all(|hole| within(hole.index) && hole.index > found.base.index);
-    if rising && members && holes && inside { Ok(()) } else { Err(format!("its log makes no sense: {found:?}")) }
+    if rising && members && holes && inside { Ok(()) } else { Err(format!("recovered log is inconsistent: {found:?}")) }
 }
 
-/// All segments of a disk, ascending.
+/// Returns a disk's segments in ascending order.
 fn segments(disk: &ServerDisk) -> Vec<Segment> {
     let names = disk.list(FOLDER).unwrap_or_default();
     let segment = |base: Lsn| {
@@ -284,27 +288,27 @@ fn segments(disk: &ServerDisk) -> Vec<Segment> {
 }
 
 impl World {
-    /// A server without a log, or with another than it had.
+    /// Resets the expected log after a server has lost or replaced its log.
     pub fn holds_nothing(&mut self, at: usize) {
         let server = &mut self.servers[at];
         server.held = Held { agreed: server.held.agreed, failed_syncs: server.disk.failed_syncs(), ..Held::default() };
     }
 
-    /// A server has another of its disks than it had, on which this must be.
+    /// Sets the expected log after a server has switched to another of its disks.
     pub fn holds(&mut self, at: usize, held: Held) {
         let server = &mut self.servers[at];
         let agreed = server.held.agreed.max(held.agreed);
         server.held = Held { agreed, ..held };
     }
 
-    /// A server has opened its log.
+    /// Checks a log that a server has just opened.
     pub fn check_opened(&mut self, at: usize, opened: &mut OpenedData<ServerDisk>) {
         let result = self.opened(at, opened);
-        self.check(result.map_err(|text| format!("{} starts: {text}", server_id(at))));
+        self.check(result.map_err(|text| format!("{} at startup: {text}", server_id(at))));
     }
 
     fn opened(&mut self, at: usize, opened: &mut OpenedData<ServerDisk>) -> Result<(), String> {
-        // The crimes of a sabotage must be noticed by what comes of them.
+        // A sabotage must be detected by its effects, not by inspecting the disk.
         let honest = self.sabotage.is_none();
         let found = &opened.recovered;
         let server = &mut self.servers[at];
@@ -320,7 +324,7 @@ impl World {
         } else {
             let held = &mut server.held;
             let least = if held.lossy { AppendId(0) } else { held.written };
-            // A checkpoint of the leader was there, and the end came before the log began behind it.
+            // The server installed the leader's checkpoint but crashed before it reset its log to that base.
             let begun = found.base == found.last && held.durable.base.index < found.base.index;
             let committed = self.oracle.entries().get(found.base.index.0.wrapping_sub(1) as usize);
             let installed = begun && committed.is_some_and(|entry| entry.term == found.base.term);
@@ -338,7 +342,7 @@ impl World {
         let from = LogIndex(last.0.saturating_sub(8)).max(found.base.index).next();
         let entries = read_entries(&mut opened.reader, from, LogIndex(last.0 + 1_000))?;
         if !spoilt && !entries.iter().map(|entry| entry.index.0).eq(from.0..=last.0) {
-            return Err(format!("its log ends at {last}, and from {from} on it reads {entries:?}"));
+            return Err(format!("log ends at {last}, but reading from {from} returns {entries:?}"));
         }
         if honest {
             self.disk_is_clean(at, &opened.log)?;
@@ -346,7 +350,8 @@ impl World {
         self.trimmed_is_gone(at, opened)
     }
 
-    /// All that a start has found is synced, and nothing stands behind it that later records could line up with.
+    /// Checks that all recovered data is synced, and that no stale bytes follow it that later records could line up
+    /// with.
     fn disk_is_clean(&mut self, at: usize, log: &Log<ServerDisk>) -> Result<(), String> {
         let disk = &self.servers[at].disk;
         let (current, end) = (log.segment(), log.end());
@@ -354,16 +359,16 @@ impl World {
             let name = segment.file();
             let used = (end.0.saturating_sub(segment.base.0)).min(segment.size);
             if !disk.disk.is_durable(&name, used) {
-                return Err(format!("{name} counts up to {used}, and isn't synced up to there"));
+                return Err(format!("{name} is in use up to offset {used}, but not synced that far"));
             }
             if segment.base >= current.base && disk.disk.has_data_from(&name, used) && !self.servers[at].damaged {
-                return Err(format!("{name} isn't empty behind its end at {used}"));
+                return Err(format!("{name} has data after its end at offset {used}"));
             }
         }
         Ok(())
     }
 
-    /// What was trimmed isn't shown by a server that has just started.
+    /// Checks that a freshly started server does not serve trimmed events.
     fn trimmed_is_gone(&mut self, at: usize, opened: &mut OpenedData<ServerDisk>) -> Result<(), String> {
         let trimmed = opened.state.trimmed();
         self.servers[at].held.trimmed = trimmed;
@@ -379,7 +384,8 @@ impl World {
         Ok(())
     }
 
-    /// The log writer has got on: it has written all it took (`synced` says whether it has synced it, too, up to this append).
+    /// Checks the log writer's progress after it has written a batch. `synced` is the last synced append, if it also
+    /// synced.
     pub fn check_written(&mut self, at: usize, synced: Option<AppendId>) {
         let Some(process) = &self.servers[at].process else {
             return;
@@ -391,7 +397,7 @@ impl World {
             let before = held.written;
             let last = held.waiting.back().map_or(before, |&(id, _)| id);
             held.written = taken.map_or(last, |next| AppendId(next.0 - 1));
-            // What has no records isn't written, and needs no sync.
+            // An append without records writes nothing and needs no sync.
             let new = |id: AppendId| before < id && id <= held.written;
             if held.waiting.iter().any(|&(id, _)| new(id)) {
                 held.end = end;
@@ -403,36 +409,37 @@ impl World {
         let disk = &self.servers[at].disk;
         if self.sabotage.is_none() && !disk.disk.is_durable(&segment.file(), used) {
             self.fail(format!(
-                "{} says that append {id:?} is durable, and {} isn't synced up to {used}",
+                "{} reported append {id:?} as durable, but {} is not synced up to {used}",
                 server_id(at),
                 segment.file()
             ));
         }
     }
 
-    /// After a thread of the log got on: a sync that failed must have ended it, if it is one that matters.
+    /// Checks after a storage worker's step that a failed sync stopped the server, if `matters` is set.
     pub fn check_syncs(&mut self, at: usize, goes_on: bool, matters: bool) {
         let server = &mut self.servers[at];
         let failed = server.disk.failed_syncs();
         let more = failed > server.held.failed_syncs;
         server.held.failed_syncs = failed;
         if more && matters && goes_on {
-            self.fail(format!("a sync of {} has failed, and it goes on", server_id(at)));
+            self.fail(format!("{} kept running after a failed sync", server_id(at)));
         } else if more && matters {
             self.counts.one("syncs that failed");
         }
     }
 
-    /// A server has made a checkpoint: of the committed log, and of nothing else.
+    /// Checks that a new checkpoint matches the committed log.
     pub fn check_made(&mut self, at: usize, id: &CheckpointId) {
         let index = id.at.index;
         let entry = self.oracle.entries().get(index.0.wrapping_sub(1) as usize);
         if entry.is_none_or(|entry| entry.term != id.at.term) || self.oracle.digest_at(index) != Some(id.digest) {
-            self.fail(format!("{} counts a checkpoint that isn't what the log makes: {id:?}", server_id(at)));
+            self.fail(format!("{} created a checkpoint that does not match the committed log: {id:?}", server_id(at)));
         }
     }
 
-    /// A server keeps its log from `first` on. What was before must have been agreed on by a majority, or have come with a checkpoint.
+    /// Checks a server that now keeps its log from `first` on. A majority must have agreed on the state before it,
+    /// unless that state came from an installed checkpoint.
     pub fn check_kept(&mut self, at: usize, first: LogIndex) {
         let gone = first.previous();
         let begun = self.servers[at].held.durable.base.index;
@@ -441,13 +448,13 @@ impl World {
         if gone <= begun || begins {
             return;
         }
-        // Its own word needn't have gone out.
+        // The server may not have announced its own digest yet.
         let agrees = |server: &&Server| server.at == at || server.held.agreed >= gone;
         let agree = self.servers.iter().filter(agrees).count();
         self.counts.one("times that old segments went");
         if 2 * agree <= self.servers.len() {
             self.fail(format!(
-                "{} has removed entries up to {gone}, and only {agree} servers have said what state they make",
+                "{} removed entries up to {gone}, but only {agree} servers have announced a digest that far",
                 server_id(at)
             ));
         }

@@ -1,5 +1,5 @@
-//! A closed cluster: an operator makes an account for everybody, people log in, and now and then one of them is suspended for a while. Whoever
-//! may not talk must not be heard, and must not be sent anything.
+//! The workload for a closed cluster: an operator creates an account for every user, users log in, and occasionally one
+//! is suspended for a while. Unauthorized users must neither post nor receive anything.
 
 use std::collections::BTreeSet;
 
@@ -17,15 +17,15 @@ use syncnet::wire::auth::{key_id, operator_key};
 use super::people::Errand;
 use super::world::{Happening, World};
 
-/// How long the operator rests between two things, and somebody who wasn't let in before the next try.
+/// The pause between operator actions, and between login attempts.
 const REST: (u64, u64) = (200_000, 1_500_000);
 
-/// What the operator has done.
+/// The state of the simulated operator.
 #[derive(Debug, Default)]
 pub struct Operator {
-    /// Which of the people it is.
+    /// The operator's client index.
     pub at: Option<usize>,
-    /// For whom there is an account.
+    /// The number of accounts created so far.
     members: usize,
     suspended: Option<usize>,
 }
@@ -41,7 +41,7 @@ impl World {
         self.later(Span(REST.0), Happening::Operate);
     }
 
-    /// The operator asks for the next thing, if the last one is done.
+    /// Sends the operator's next request, if the previous one has completed.
     pub fn operate(&mut self) {
         let Some(at) = self.operator.at else { return };
         let rest = Span(self.people[at].rng.between(REST.0, REST.1));
@@ -59,7 +59,7 @@ impl World {
                 let name = name(self.operator.members);
                 AdminAsk::Add { password: password(&name), name, rank: Rank::Member }
             }
-            // Also after the storm: everybody is to be served in the end.
+            // Also after fault injection ends, because every client must eventually be served.
             Some(person) => suspend(person, false),
             None if !self.storm => return,
             None => {
@@ -71,7 +71,7 @@ impl World {
         self.ask_about_accounts(at, errand, AccountAsk::Administer(ask));
     }
 
-    /// Somebody who wasn't let in shows the password.
+    /// Logs in with a password after a rejection.
     pub fn log_in(&mut self, at: usize, incarnation: u64) {
         let person = &mut self.people[at];
         if person.incarnation != incarnation || person.closed {
@@ -79,7 +79,7 @@ impl World {
         }
         person.logs_in = false;
         let key = KeySecret(person.key);
-        // The tries of a password are counted.
+        // Failed password attempts are rate limited, so wait until the login can succeed.
         if at >= self.operator.members || self.operator.suspended == Some(at) {
             return self.log_in_soon(at);
         }
@@ -94,7 +94,7 @@ impl World {
         self.tell_person(at, Input::Timer);
     }
 
-    /// Somebody follows a private room, and acts there from now on, or tries to.
+    /// Subscribes a client to a private room and makes that room a target of its operations, authorized or not.
     pub(super) fn come_into(&mut self, at: usize, room: RoomId) {
         if !self.people[at].own_rooms.contains(&room) {
             self.people[at].own_rooms.push(room);
@@ -102,7 +102,7 @@ impl World {
         }
     }
 
-    /// People make rooms of their own, let each other in and out, and change what was said there.
+    /// Performs a random private-room action: create a room, change its members, post, or amend a message.
     pub(super) fn private_life(&mut self, at: usize) {
         if let Some(&guessed) = self.oracle.insiders.private.last()
             && self.people[at].rng.chance(5)
@@ -162,7 +162,7 @@ impl World {
         person.call(Call::Submit { ticket, act, deadline: None });
     }
 
-    /// Somebody has found messages: those that there are, the newest first, and none that they may not read.
+    /// Checks that search hits exist, are sorted newest first, and are readable by the user.
     pub(super) fn check_found(&mut self, at: usize, hits: &Hits) -> Result<(), String> {
         self.counts.add("messages found", hits.hits.len() as u64);
         for hit in &hits.hits {
@@ -170,10 +170,10 @@ impl World {
             self.oracle.insiders.check(hit.item.room, &self.people[at].key, self.oracle.model())?;
         }
         let is_sorted = hits.hits.is_sorted_by(|one, next| one.item.lamport > next.item.lamport);
-        if is_sorted { Ok(()) } else { Err(format!("found out of order: {hits:?}")) }
+        if is_sorted { Ok(()) } else { Err(format!("search hits are out of order: {hits:?}")) }
     }
 
-    /// Another try, a little later.
+    /// Schedules another login attempt.
     pub fn log_in_soon(&mut self, at: usize) {
         if std::mem::replace(&mut self.people[at].logs_in, true) {
             return;
@@ -183,7 +183,7 @@ impl World {
         self.later(rest, Happening::LogIn { person: at, incarnation });
     }
 
-    /// What was asked about accounts was done.
+    /// Handles a successful account request.
     pub(super) fn account_changed(&mut self, at: usize, errand: &Errand) {
         match errand {
             Errand::Login => {
@@ -201,31 +201,31 @@ impl World {
         }
     }
 
-    /// An earlier try, whose answer was lost, may have done it all the same.
+    /// Handles a rejected operator request. An earlier attempt whose response was lost may still have taken effect.
     pub(super) fn operator_was_refused(&mut self, ask: &AdminAsk) {
         if let AdminAsk::Change { name, change: AccountChange::Suspended(true) } = ask {
             self.operator.suspended = name.trim_start_matches("person").parse().ok();
         }
     }
 
-    /// Whether everybody has an account, and nobody is suspended.
+    /// Returns true if every user has an account and none is suspended.
     pub fn everybody_is_let_in(&self) -> bool {
         self.operator.at.is_none()
             || (self.operator.members == self.plan.people.count && self.operator.suspended.is_none())
     }
 
-    /// A server is about to send items to somebody.
+    /// Checks that a client may read before a server sends it events.
     pub fn check_reader(&self, server: usize, person: usize) -> Result<(), String> {
         let Some(node) = self.servers[server].node() else { return Ok(()) };
         let (state, person) = (node.state(), &self.people[person]);
         if state.auth() != Auth::Closed || is_member(state, &key_id(&person.key)) {
             return Ok(());
         }
-        Err(format!("{} is sent items, and may not read", person.name))
+        Err(format!("{} was sent events without permission to read", person.name))
     }
 }
 
-/// Who could ever read the rooms that not everybody may find.
+/// Tracks every account that was ever allowed to read each private room.
 #[derive(Debug, Default)]
 pub struct Insiders {
     private: BTreeSet<RoomId>,
@@ -233,7 +233,7 @@ pub struct Insiders {
 }
 
 impl Insiders {
-    /// Something was applied, and this is the state since.
+    /// Records memberships from the state after `command` was applied.
     pub fn note(&mut self, command: &Command<'_>, state: &State) {
         let room = match command {
             Command::Act(Numbered { act: Act::Gather { .. }, .. }) => Some(RoomId(state.applied().0)),
@@ -248,17 +248,17 @@ impl Insiders {
         }
     }
 
-    /// Somebody with that key is shown what stands in a room.
+    /// Checks that the owner of `key` was allowed to see the room at some point.
     pub fn check(&self, room: RoomId, key: &[u8; 32], state: &State) -> Result<(), String> {
         let account = state.accounts().key(&key_id(key)).map(|key| key.account);
         if !self.private.contains(&room) || account.is_some_and(|account| self.ever.contains(&(room, account))) {
             return Ok(());
         }
-        Err(format!("{account:?} is shown room {room}, and never belonged to it"))
+        Err(format!("{account:?} was shown room {room} without ever being a member"))
     }
 }
 
-/// Whether whoever says something may: asked of the state before it was said.
+/// Checks that a command's author is authorized, based on the state before the command.
 pub fn check_speaker(state: &State, command: &Command<'_>, time_ms: u64) -> Result<(), String> {
     let Command::Act(Numbered { head, user, act }) = command else { return Ok(()) };
     let key = state.session(head.session).map_or(KeyId::default(), |session| session.key);
@@ -275,13 +275,13 @@ pub fn check_speaker(state: &State, command: &Command<'_>, time_ms: u64) -> Resu
             _ => None,
         };
         if group.is_archived || standing.map_or(group.privacy != Privacy::Everybody, |is| is < Standing::Member) {
-            return Err(format!("{user} is heard in room {room}, as {standing:?} of {group:?}"));
+            return Err(format!("{user} posted in room {room} with role {standing:?} in {group:?}"));
         }
     }
     if state.auth() != Auth::Closed || key == KeyId::AGENTS || is_member(state, &key) {
         return Ok(());
     }
-    Err(format!("{user} is heard, and may not talk"))
+    Err(format!("{user} posted without permission"))
 }
 
 fn is_member(state: &State, key: &KeyId) -> bool {

@@ -1,10 +1,10 @@
-//! What the seeds of each mix must have seen, or their being green proves nothing: about half of what they see today (a third in the
-//! swarm, whose seeds differ more), for each thousand seeds. A run of fewer is asked for its share.
+//! Minimum coverage for each mix; without it, a passing run proves nothing. The values are per thousand seeds and scale
+//! with the run. They are about half of the measured counts (a third for the swarm, whose seeds vary more).
 
 use super::mixes::Mix;
 use super::plan::SERVERS_REPAIR;
 
-/// What so many seeds of a mix must have seen.
+/// Returns the minimum coverage counts for a number of seeds of a mix.
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     if seeds < SEEDS_MIN {
         return vec![("worlds", seeds)];
@@ -17,7 +17,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     };
     let awaited = if SERVERS_REPAIR && mix != Mix::Authorization { REPAIRS } else { &[] };
     let share = |&(what, rate): &(&'static str, u64)| (what, rate * seeds / 1000);
-    // What is rare comes by chance: so much less is no surprise.
+    // Allow three standard deviations, because rare events vary by chance.
     let spread = |(what, least): (&'static str, u64)| (what, least.saturating_sub(3 * least.isqrt()));
     let mut minimums: Vec<_> =
         rates.iter().chain(awaited).map(share).filter(|&(_, least)| least >= LEAST).map(spread).collect();
@@ -32,12 +32,12 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     minimums
 }
 
-/// Fewer seeds than this may each have drawn the same.
+/// Smaller runs are too uniform to check coverage.
 const SEEDS_MIN: u64 = 50;
-/// What is expected less often than this may not come at all.
+/// Counters with a lower expected value are not checked.
 const LEAST: u64 = 10;
 
-/// What servers that repair themselves must have done, in both mixes. To be counted where it is done.
+/// Minimum coverage of self-repair, in every mix except `Authorization`.
 const REPAIRS: &[(&str, u64)] = &[
     ("checkpoints made", 500),
     ("checkpoint transfers", 50),
@@ -219,7 +219,7 @@ const SWARM: &[(&str, u64)] = &[
     ("writes that waited for space", 160),
 ];
 
-/// Error codes, such as `muted` and `not_permitted`, count commands that the state machine refused.
+/// Error codes, such as `muted` and `not_permitted`, count commands that the state machine rejected.
 const AUTHORIZATION: &[(&str, u64)] = &[
     ("HTTP requests accepted", 37_000),
     ("account lists read", 3_400),

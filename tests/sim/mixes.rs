@@ -1,8 +1,10 @@
-//! The mixes that seeds are run in. `Standard` is the case that people have: three servers, the default times, a minute of
-//! messages, a fault of any kind every five seconds. `Swarm` is everything else: one to seven servers, other times, small limits,
-//! storms of faults. `Early` is the swarm as it was drawn when the seeds in `seeds.txt` failed that don't name a mix: what was added to the
-//! swarm since then comes from generators of its own, so that such a seed still means what it meant.
-//! `Authorization` checks requests of many principals against a reference model.
+//! The mixes in which seeds run:
+//!
+//! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
+//!   five seconds.
+//! - `Swarm` varies everything: one to seven servers, other timeouts, small limits and frequent faults.
+//! - `Early` is the original swarm, kept so that the entries of `seeds.txt` without a mix name still reproduce.
+//! - `Authorization` checks requests of many principals against a reference model.
 
 use std::sync::Arc;
 
@@ -13,14 +15,14 @@ use syncnet::types::Span;
 
 use super::plan::{DAMAGES, Delay, FAULTS, Fault, MORE_FAULTS, Plan, SERVERS_REPAIR, config};
 
-/// How long clients are at work and faults come in a seed of the standard mix.
+/// The duration of the workload and of fault injection in the standard mix.
 pub const STANDARD_SPAN: Span = Span::from_ms(60_000);
 /// The time between two faults in the standard mix.
 const STANDARD_FAULT_EVERY: u64 = 5_000_000;
-/// What people ask a cluster to do in a seed of the standard mix, at least.
+/// The minimum number of client operations per seed in the standard mix.
 pub const STANDARD_OPERATIONS_MIN: u64 = 500;
 
-/// From what a seed draws its plan.
+/// The distribution from which a seed draws its plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mix {
     Standard,
@@ -43,7 +45,7 @@ impl Mix {
         [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization].into_iter().find(|mix| mix.name() == name)
     }
 
-    /// What a seed means.
+    /// Generates the plan for a seed.
     pub fn draw(self, seed: u64) -> Plan {
         match self {
             Mix::Standard => closed(standard(seed)),
@@ -83,7 +85,7 @@ fn authorization(seed: u64) -> Plan {
     plan
 }
 
-/// In some seeds everybody needs an account.
+/// Makes some seeds require an account for every user.
 fn closed(mut plan: Plan) -> Plan {
     if Rng::new(plan.seed ^ 0xC105_ED00).chance(20) {
         let mut config = (*plan.config).clone();
@@ -93,7 +95,7 @@ fn closed(mut plan: Plan) -> Plan {
     plan
 }
 
-/// What the swarm has gained since the early one.
+/// Extends an early swarm plan with the features added since, using separate RNGs.
 fn wider(mut plan: Plan) -> Plan {
     let mut rng = Rng::new(plan.seed ^ 0x71DE_5EED);
     plan.faults_apart = true;
@@ -115,7 +117,7 @@ fn wider(mut plan: Plan) -> Plan {
         age_fast(&mut plan, &mut rng);
     }
     if rng.chance(4) {
-        // A long and quiet time, in which keys are forgotten too.
+        // A long, quiet run in which idempotency keys also expire.
         plan.storm = Span::from_ms(rng.between(90_000, 150_000));
         plan.people.pace = Delay::new(100_000, 2_000_000);
         plan.people.keyed = 50;
@@ -130,7 +132,7 @@ fn wider(mut plan: Plan) -> Plan {
     plan
 }
 
-/// Checkpoints often, segments of a few records, and history that is given up: what a large cluster does in months.
+/// Configures frequent checkpoints, tiny segments and retention, to cover what takes a large cluster months.
 fn small_storage(plan: &mut Plan, seed: u64) {
     let mut rng = Rng::new(seed ^ 0x5707_A6E5);
     let mut config = (*plan.config).clone();
@@ -146,7 +148,7 @@ fn small_storage(plan: &mut Plan, seed: u64) {
     plan.config = Arc::new(config);
 }
 
-/// Names and sessions of silent people go within seconds.
+/// Makes the names and sessions of idle users expire within seconds.
 fn age_fast(plan: &mut Plan, rng: &mut Rng) {
     let mut config = (*plan.config).clone();
     let release = rng.between(1_500, 5_000);
@@ -157,7 +159,7 @@ fn age_fast(plan: &mut Plan, rng: &mut Rng) {
     plan.ages = true;
 }
 
-/// Three servers for a minute, with the default times.
+/// Generates a plan for three servers and one minute, with default timeouts.
 fn standard(seed: u64) -> Plan {
     let mut rng = Rng::new(seed ^ 0x57A9_DA2D);
     let mut rings = [0, 1, 2];
@@ -193,7 +195,7 @@ fn standard(seed: u64) -> Plan {
     let people = &mut plan.people;
     people.count = rng.between(4, 8) as usize;
     people.rooms = rng.between(1, 3) as usize;
-    // So that all of them together do some ten things a second.
+    // About ten actions per second across all clients.
     let pace = people.count as u64 * 100_000;
     people.pace = Delay::new(pace / 10, pace * 19 / 10);
     people.burst = *rng.pick(&[1, 1, 3]).expect("three");

@@ -1,63 +1,68 @@
-//! The deterministic simulator: whole nodes on real logs, simulated disks, a simulated network and many clients with the real
-//! client core, in one process, on virtual time. Everything that happens follows from one seed.
+//! The deterministic simulator. It runs complete nodes with the real log and many clients with the real client core, on
+//! simulated disks and a simulated network, in one process and in virtual time. One seed determines the whole run.
 //!
-//! Reading order: `mixes` and `plan` (what a seed draws), `world` (time and what happens in it), `server` (a node driven as the poll loop
-//! drives it), `threads` (its log) and `clock`, `net` and `streams` (links, datagrams, connections), `people`, `acts` and `absences` (clients, and
-//! what they do), `callers` (clients without an outbox), `members` (accounts), `faults` and `more_faults` (what goes wrong, and the way back), `recipes` and `ambushes` (what goes wrong in a certain order,
-//! and at the worst moment), `oracle`, `ages`, `numbers`, `quorums` and `held` (what must hold), `run` (a seed from beginning to end), `counts`
-//! and `minimums` (what was seen, and what must have been), `sabotage` (crimes that the oracle must notice), `shrink` (a failure with the
-//! fewest faults), `script` (scenarios in text). `authorization` is a mix with its own clients and reference model.
+//! Suggested reading order:
 //!
-//! The standard mix is three servers for a minute of virtual time with the default times, at least 500 things that people ask for, and a
-//! fault of any kind every five seconds; the swarm is everything else. Both are drawn from the seed alone:
+//! - Configuration: `mixes`, `plan`.
+//! - Event loop: `world`; `run` executes one seed.
+//! - Servers: `server`, `threads` (storage workers), `clock`.
+//! - Network: `net` (peer links and datagrams), `streams` (client connections).
+//! - Workload: `people`, `acts`, `absences`, `callers` (clients without an outbox), `members` (accounts).
+//! - Fault injection: `faults`, `more_faults`, `recipes` (fixed sequences), `ambushes` (faults at critical moments).
+//! - Invariants: `oracle`, `ages`, `numbers`, `quorums`, `held`.
+//! - Coverage: `counts`, `minimums`.
+//! - Tools: `sabotage` (bugs that the oracle must detect), `shrink` (minimizes a failure), `script` (text scenarios).
+//! - `authorization` is a mix with its own clients and reference model.
+//!
+//! The standard mix runs three servers with default timeouts for one virtual minute, with at least 500 client
+//! operations and a fault every five seconds. The swarm varies all of these. Both depend only on the seed:
 //!
 //! ```text
-//! scripts/simulate.sh --mix standard --seeds 10000          # many, on all cores, with a summary
-//! scripts/simulate.sh --shrink 7 --mix standard             # leaves out faults for as long as it still fails
+//! scripts/simulate.sh --mix standard --seeds 10000          # run on all cores and print a summary
+//! scripts/simulate.sh --shrink 7 --mix standard             # minimize the faults of a failing seed
 //! SYNCNET_MIX=standard SYNCNET_SEED=7 SYNCNET_TRACE=1 cargo test --release --test simulator replay -- --exact --nocapture
 //! ```
 //!
-//! With `SYNCNET_FAULTS=3,7` a replay has only those two faults. Whatever is added to a mix draws from a generator of its own
-//! (`Rng::new(seed ^ CONSTANT)`), and each fault has one too, so that a seed stays what it was as far as that is possible. A seed that
-//! failed is kept in `seeds.txt`.
+//! With `SYNCNET_FAULTS=3,7`, a replay injects only those two faults. Every addition to a mix uses its own RNG
+//! (`Rng::new(seed ^ CONSTANT)`), as does each fault, so that existing seeds change as little as possible. Seeds that
+//! once failed are kept in `seeds.txt`.
 //!
-//! # What it notices of broken code
+//! # Mutation testing
 //!
-//! The code was broken by hand, one rule at a time, and 80 seeds of the standard mix were run (1 to 80; all hold when nothing is broken).
-//! The seed is the lowest of those that were listed first. Of those that weren't noticed, three were also tried with 30 seeds of the
-//! swarm, as the table says; the other tests were tried on none.
-//! What is broken in the log is noticed by `held` at the disk itself, before anything comes of it; the first needed `ambushes`, too.
+//! Each bug below was introduced on its own, and seeds 1 to 80 of the standard mix were run (all pass on correct code).
+//! The table gives the lowest of the first failing seeds reported. `held` detects the storage bugs directly on the
+//! disk, before they have any effect; the first of them also needs `ambushes`.
 //!
-//! What is about members, holes, commits by counting, numbers and reads is noticed by `quorums` and `numbers`, which judge each step, and
-//! because `recipes` brings about the moments at which it matters; for these the lowest seed of all is given.
+//! Bugs in membership, holes, commit counting, sequence numbers and reads are detected by `quorums` and `numbers`,
+//! which check every step, in situations that `recipes` creates. For these, the table gives the lowest failing seed.
 //!
-//! | broken | where | noticed by |
+//! | bug | location | detected by |
 //! |---|---|---|
-//! | a vote is answered before it is durable | `cluster::election::votes`, `pay_vote` | seed 1: a server forgot a promise |
-//! | the term before an append isn't compared | `cluster::replication::follower`, `take_entries` | seed 35: the running check differs |
-//! | neither that term nor the running check is | the same | seed 35: an entry is committed with two terms |
-//! | what is received is said to be durable | `cluster::replication::follower`, `flush_answer` | seed 1: an entry that was durable is lost |
-//! | damage below what was synced is taken for a torn end | `log::walk`, `was_synced` | seed 20: a server lacks an entry |
-//! | one segment too many is removed | `log::remove` | seed 3: a gap is told that isn't all gone |
-//! | a session forgets outcomes that aren't acknowledged | `chat::sessions` | seed 5: a person waits for ever |
-//! | pending items of a checkpoint are dropped | `keep::open` | seed 1: a panic, items out of order |
-//! | an entry of an older term is committed by counting | `cluster::replication::leader`, `advance_commit` | seed 1: a leader counts an entry of another's term |
-//! | an entry voids nothing above it when a log is read | `log::tail`, `place` | seed 17: a log that makes no sense is found at a start |
-//! | what stands behind the last seal isn't written anew | `log::recovery`, `make_durable` | seed 23: what counts after a start isn't synced |
-//! | what was cut isn't zeroed | the same | seed 4: after a start a segment isn't empty behind its end |
-//! | the error of a sync is ignored | `log::writer`, `sync_file` | seed 1: a sync has failed, and the server goes on |
-//! | a checkpoint's digest isn't compared | `keep::making` | the sabotage of other states: no server says a word |
-//! | a trim doesn't wait until a majority agrees | `keep::keeper` | seed 9: entries are gone, and only their own server has said what they make |
-//! | a hole counts as held | `cluster::replication::repair`, `durable` | seed 4: a server vouches for what it can't read |
-//! | a server with holes stands | `cluster::election::nomination`, `may_stand` | seed 4: a server stands that can't read an entry |
-//! | the vote of a directory that isn't the member's counts | `cluster::election::votes`, `on_vote_answer` | seed 5: a leader without a majority's votes |
-//! | the former directory counts while an admission waits | `cluster::membership::roster`, `is_certain` | seed 5: a leader without a majority's votes |
+//! | a vote is granted before it is durable | `cluster::election::votes`, `pay_vote` | seed 1: a server forgot its vote |
+//! | the previous entry's term is not compared | `cluster::replication::follower`, `take_entries` | seed 35: the chain checksum differs |
+//! | neither that term nor the chain checksum is compared | same | seed 35: an entry is committed with two terms |
+//! | received entries are reported as durable | `cluster::replication::follower`, `flush_answer` | seed 1: an entry that was durable is lost |
+//! | corruption in synced data is treated as a torn write | `log::walk`, `was_synced` | seed 20: a server lacks an entry |
+//! | one segment too many is removed | `log::remove` | seed 3: a reported gap includes retained events |
+//! | a session forgets outcomes that aren't acknowledged | `chat::sessions` | seed 5: a client waits forever |
+//! | pending events of a checkpoint are dropped | `keep::open` | seed 1: a panic, events out of order |
+//! | an entry of an older term is committed by counting | `cluster::replication::leader`, `advance_commit` | seed 1: a leader counts an entry of an earlier term |
+//! | recovery does not truncate the log at an overwriting entry | `log::tail`, `place` | seed 17: the recovered log is inconsistent |
+//! | data after the last seal is not rewritten | `log::recovery`, `make_durable` | seed 23: recovered data is not synced |
+//! | the truncated tail is not zeroed | same | seed 4: a segment has data after its end |
+//! | the error of a sync is ignored | `log::writer`, `sync_file` | seed 1: the server keeps running after a failed sync |
+//! | a checkpoint's digest isn't compared | `keep::making` | the `OtherStates` sabotage: no server reports the mismatch |
+//! | a trim doesn't wait until a majority agrees | `keep::keeper` | seed 9: entries are removed before a majority announces their digest |
+//! | a hole counts as durable | `cluster::replication::repair`, `durable` | seed 4: a server acknowledges an unreadable entry |
+//! | a server with holes becomes a candidate | `cluster::election::nomination`, `may_stand` | seed 4: a candidate has an unreadable entry |
+//! | a vote from a non-member data directory counts | `cluster::election::votes`, `on_vote_answer` | seed 5: a leader without a majority's votes |
+//! | the replaced directory counts while an admission is pending | `cluster::membership::roster`, `is_certain` | seed 5: a leader without a majority's votes |
 //! | an admission counts before it is committed | `cluster::membership::roster`, `in_force` and `is_certain` | seed 2: a commit that a majority doesn't hold |
-//! | a command with any number is applied | `chat::state::commands` | seed 1: something is made of a number that isn't the next |
-//! | a read is answered without a round of a majority | `cluster::replication::read_index`, `flush_questions` | seed 1: a read misses what was acknowledged |
-//! | items of trimmed entries are shown after a start | `keep::open` | seed 5: an item of a trimmed entry is read at a start |
+//! | sequence numbers are not checked | `chat::state::commands` | seed 1: an out-of-sequence command produces an event |
+//! | a read is served without a quorum round | `cluster::replication::read_index`, `flush_questions` | seed 1: a read misses an acknowledged message |
+//! | events of trimmed entries are served after a restart | `keep::open` | seed 5: a trimmed event is read at startup |
 
-// Two test programs share this, and each uses a part.
+// Two test binaries share this module, and each uses only part of it.
 #![allow(dead_code)]
 
 pub mod absences;

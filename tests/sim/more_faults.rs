@@ -1,5 +1,4 @@
-//! More that goes wrong: clocks that run at another rate, datagrams of minutes ago, files that differ between servers, full disks,
-//! bits that rot, disks that are lost.
+//! Additional faults: clock drift, replayed datagrams, mismatched configurations, full disks, bit rot and disk loss.
 
 use std::sync::Arc;
 
@@ -17,7 +16,7 @@ use super::run::compare_logs;
 use super::server::SCRUB_WITHIN;
 use super::world::{Happening, World};
 
-/// Datagrams that are kept for the fault that repeats them.
+/// The number of datagrams kept for replay.
 const OLD_DATAGRAMS_MAX: usize = 200;
 
 impl World {
@@ -62,7 +61,7 @@ impl World {
             Fault::HangClient if !self.people.is_empty() => {
                 let forgotten = self.fault_rng().chance(50);
                 self.hang_person(person, forgotten);
-                // Long enough for what is forgotten about silent people.
+                // Long enough for an idle user's name or session to expire.
                 self.later(span.times(3), Happening::Heal(Healing::Person(person)));
             }
             Fault::FlippedBit => self.flip_some_bit(at),
@@ -71,7 +70,7 @@ impl World {
         }
     }
 
-    /// Gives a server the configuration of all, with a new start.
+    /// Restarts a server with the shared configuration, if it had its own.
     pub(super) fn common_config(&mut self, at: usize) {
         if self.servers[at].config.take().is_some() {
             self.kill(at);
@@ -79,9 +78,9 @@ impl World {
         }
     }
 
-    // --- Datagrams of minutes ago ---------------------------------------------------------------
+    // --- Replay of past datagrams ---------------------------------------------------------------
 
-    /// Some of what is sent is kept.
+    /// Keeps a sample of sent datagrams for replay.
     pub(super) fn keep_datagram(&mut self, from: usize, bytes: &[u8]) {
         self.net.sent += 1;
         if !self.plan.faults_apart || !self.net.sent.is_multiple_of(16) {
@@ -110,10 +109,10 @@ impl World {
         }
     }
 
-    // --- What only repair can mend ----------------------------------------------------------------
+    // --- Faults that need a repair ----------------------------------------------------------------
 
-    /// Whether what a server had lost is there again: it runs and misses nothing, and a start would find everything. What was looked at
-    /// twice since it was damaged has nothing left that nobody has found.
+    /// Returns true if a corrupted server is fully repaired: it is running, is not repairing, and would recover its
+    /// whole log. After two scrub periods, no corruption can remain undetected.
     fn is_whole_again(&mut self, at: usize) -> bool {
         let server = &self.servers[at];
         let since = self.now.since(server.damaged_at);
@@ -121,25 +120,25 @@ impl World {
         since > SCRUB_WITHIN.times(2) && server.node().is_some_and(well) && compare_logs(self, at, false).is_ok()
     }
 
-    /// Forgets damage that is mended, so that others may be damaged.
+    /// Clears the corruption flag of repaired servers, so that others may be corrupted.
     fn forget_mended(&mut self) {
         for at in 0..self.servers.len() {
             if self.servers[at].damaged && self.is_whole_again(at) {
-                self.say(|| format!("{} is whole again", server_id(at)));
+                self.say(|| format!("{} is fully repaired", server_id(at)));
                 self.counts.one("servers that were whole again");
                 self.servers[at].damaged = false;
             }
         }
     }
 
-    /// What a server has lost a part of: the others are spared until it is whole again.
+    /// Marks a server as corrupted. No other server is corrupted until it is repaired.
     pub(super) fn damage(&mut self, at: usize) {
         self.servers[at].damaged = true;
         self.servers[at].damaged_at = self.now;
         self.servers[at].held.unsure = true;
     }
 
-    /// Whether all servers but this one have on their disks all that is committed: only then nothing is lost with it.
+    /// Returns true if all other servers have every committed entry on disk, so that corrupting this one loses no data.
     pub(super) fn others_hold_everything(&mut self, at: usize) -> bool {
         self.forget_mended();
         let all = self.oracle.entries().len() as u64;
@@ -150,7 +149,7 @@ impl World {
         self.servers.len() > 2 && all > 0 && self.servers.iter().all(holds)
     }
 
-    /// A bit of what was synced changes, in any file of the server, or the disk can't read the page any more.
+    /// Flips a synced bit in one of the server's files, or makes its page unreadable.
     fn flip_some_bit(&mut self, at: usize) {
         if !self.others_hold_everything(at) {
             return;
@@ -164,12 +163,13 @@ impl World {
         let Some(name) = self.fault_rng().pick(&files).cloned() else {
             return;
         };
-        // A record begins with what isn't zero: a bit of the empty rest of a segment says nothing.
+        // Target only the used part of the file. Records start with a nonzero byte, and a flip in the unused tail has
+        // no effect.
         let contents = disk.contents(&name).unwrap_or_default();
         let used = contents.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1);
         let offset = self.fault_rng().below(used as u64);
         let bit = self.fault_rng().below(8) as u32;
-        // What is still written is in the system's cache, and isn't read from the disk.
+        // A file that is still being written is read from the page cache, not from the disk.
         let is_written = match name.rsplit_once('.') {
             Some((stem, "seg" | "idx")) => !files.contains(&format!("{stem}.idx")),
             Some((_, ending)) => ending != "ckpt",
@@ -182,14 +182,14 @@ impl World {
         };
         if self.shows_damage(at, &spoil) && spoil(&disk) {
             let what = if is_lost { "pages lost" } else { "bits flipped" };
-            self.say(|| format!("{what} at {}: byte {offset} of {name}, bit {bit}", server_id(at)));
+            self.say(|| format!("{what} on {}: byte {offset} of {name}, bit {bit}", server_id(at)));
             self.counts.one(what);
             self.damage(at);
         }
     }
 
-    /// Whether a server could tell this damage from a write that never got to the disk, even if the power is lost now. Nobody can tell when
-    /// what was written last is hit, and no later record is on the disk that says it was synced.
+    /// Returns true if the server could distinguish this corruption from a torn write, even after an immediate power
+    /// cut. That is impossible if the last write is hit and no later record on disk proves that it was synced.
     fn shows_damage(&self, at: usize, spoil: &dyn Fn(&SimDisk) -> bool) -> bool {
         let promised = |spoils: bool| {
             let disk = self.servers[at].disk.disk.copy();
@@ -202,7 +202,7 @@ impl World {
         promised(true) >= promised(false)
     }
 
-    /// The whole data directory of a server is gone.
+    /// Destroys a server's data directory.
     fn lose_disk(&mut self, at: usize, span: Span) {
         if !self.others_hold_everything(at) {
             return;
@@ -211,7 +211,7 @@ impl World {
         self.lose_disk_for(at, directory, span);
     }
 
-    /// There is an empty one instead, for a new directory.
+    /// Replaces a server's disk with an empty one that has the given directory id.
     pub(super) fn lose_disk_for(&mut self, at: usize, directory: DirectoryId, span: Span) {
         self.counts.one("disks lost");
         self.kill(at);
@@ -229,7 +229,7 @@ impl World {
     }
 }
 
-/// A file that differs where files of one cluster may differ for a while.
+/// Returns a configuration that differs only in settings on which servers may temporarily disagree.
 fn other_config(config: &Config, rng: &mut Rng) -> Config {
     let mut other = config.clone();
     if rng.chance(40) {

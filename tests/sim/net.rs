@@ -1,6 +1,6 @@
-//! The simulated network between servers. Links are reliable, ordered streams, one a pair, dialled by the lower ring position and
-//! begun with a handshake: a cut one loses nothing and delivers later, or is given up by one end or both; a reset one loses what
-//! was on the way. Datagrams are lost, delayed, repeated and overtaken.
+//! The simulated network between servers. Each pair has one link: a reliable, ordered stream that the lower ring
+//! position dials and that starts with a handshake. A cut link delays data until it heals or an end times out. A reset
+//! link loses the data in flight. Datagrams can be lost, delayed, duplicated and reordered.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,50 +18,52 @@ use super::plan::server_id;
 use super::server::Arrival;
 use super::world::{Happening, World};
 
-/// What comes out of a link.
+/// A unit of data delivered by a link.
 #[derive(Clone, Debug)]
 pub enum Bits {
-    /// The last frame of the handshake, with the sender's hello; for this process only.
-    Proof { hello: Vec<u8>, life: u64 },
-    /// A frame.
+    /// The last handshake frame, with the sender's hello. Valid only for the given process incarnation.
+    Proof {
+        hello: Vec<u8>,
+        life: u64,
+    },
     Frame(Vec<u8>),
-    /// The end.
+    /// End of stream.
     End,
 }
 
 /// One end of a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct End {
-    /// The link's number, if it is up at this end.
+    /// The link's epoch, if it is up at this end.
     pub open: Option<u64>,
     heard: Tick,
 }
 
-/// All links and cuts.
+/// The state of all links and partitions.
 pub struct Net {
     count: usize,
     ends: Vec<End>,
-    /// Nothing of links gets from one to the other.
+    /// Per direction: whether link traffic is blocked.
     links_cut: Vec<bool>,
-    /// No datagram gets from one to the other.
+    /// Per direction: whether datagrams are blocked.
     datagrams_cut: Vec<bool>,
-    /// What waits behind a cut, in the order in which it was sent, and whether it had got there.
+    /// Data blocked by a cut, in send order, with a flag for whether its transit delay has already elapsed.
     stalled: Vec<BTreeMap<u64, (u64, Bits, bool)>>,
-    /// Counts what is put on links and streams.
+    /// The sequence counter for data sent on links and client streams.
     pub numbers: u64,
     last: Vec<Tick>,
     epochs: u64,
-    /// For the server that dials: when it tried last, and how long it rests.
+    /// Per dialing server: the time of the last attempt and the current backoff.
     tried: Vec<(Tick, Span)>,
     dialling: BTreeSet<(usize, usize)>,
     seen: BTreeSet<(usize, DirectoryId, Boot, u64)>,
     pub multicast_dead: bool,
-    /// Up to so many times as long takes what is sent between servers.
+    /// The maximum factor applied to delays between servers.
     pub jitter: u64,
-    /// Some datagrams of long ago, and how many were sent.
+    /// A sample of earlier datagrams, for replay.
     pub old: Vec<(usize, Vec<u8>)>,
     pub sent: u64,
-    /// (person, server) that don't reach each other.
+    /// The (client, server) pairs that are partitioned.
     pub clients_cut: BTreeSet<(usize, usize)>,
 }
 
@@ -92,7 +94,7 @@ impl Net {
         from * self.count + to
     }
 
-    /// The end of the link at one server, towards another.
+    /// Returns the end at server `at` of its link to server `of`.
     pub fn end(&self, at: usize, of: usize) -> End {
         self.ends[self.pair(at, of)]
     }
@@ -105,20 +107,20 @@ impl Net {
 impl World {
     // --- Cuts -----------------------------------------------------------------------------------
 
-    /// Cuts what goes from one server to another.
+    /// Blocks traffic in one direction.
     pub fn cut(&mut self, from: usize, to: usize, links: bool, datagrams: bool) {
         let pair = self.net.pair(from, to);
         self.net.links_cut[pair] |= links;
         self.net.datagrams_cut[pair] |= datagrams;
     }
 
-    /// What waited behind the cut arrives, in order.
+    /// Unblocks one direction and delivers the blocked data in order.
     pub fn uncut(&mut self, from: usize, to: usize) {
         let pair = self.net.pair(from, to);
         self.net.datagrams_cut[pair] = false;
         if std::mem::take(&mut self.net.links_cut[pair]) {
             for (number, (epoch, bits, was_there)) in std::mem::take(&mut self.net.stalled[pair]) {
-                // What was there already comes before what is still on its way.
+                // Data whose delay has elapsed arrives before data still in transit.
                 if was_there {
                     self.arrive(to, Arrival::Bits { from, epoch, bits });
                 } else {
@@ -128,7 +130,7 @@ impl World {
         }
     }
 
-    /// Both ends of a link are told that it is gone; what was on the way is lost.
+    /// Resets a link: both ends are notified, and data in flight is lost.
     pub fn reset_link(&mut self, a: usize, b: usize) {
         self.counts.one("link resets");
         for (at, of) in [(a, b), (b, a)] {
@@ -148,10 +150,10 @@ impl World {
         ring(from) < ring(to)
     }
 
-    /// A process has started: it dials, and is dialled when it is seen.
+    /// Handles a process start. The server dials its peers, and is dialed once they see it.
     pub fn net_started(&mut self, at: usize) {
         if self.plan.faults_apart {
-            // What it has seen before, it doesn't know any more.
+            // A new process has an empty replay window.
             self.net.seen.retain(|seen| seen.0 != at);
         }
         for other in 0..self.servers.len() {
@@ -167,7 +169,7 @@ impl World {
         }
     }
 
-    /// A process has ended: its ends are gone, and the others hear of it if the machine goes on.
+    /// Closes the links of a process that ended. Peers are notified only if the machine stays up.
     pub fn net_ended(&mut self, at: usize, machine_goes_on: bool) {
         for other in 0..self.servers.len() {
             let pair = self.net.pair(at, other);
@@ -194,7 +196,7 @@ impl World {
         let rest = self.net.tried[pair].1;
         self.net.tried[pair] = (self.now, rest.times(2).min(Span::from_ms(1_000)));
         let reached = self.servers[to].is_running() && !self.net.is_cut(from, to) && !self.net.is_cut(to, from);
-        // If it fails, the next try comes after the rest; if it works, that try finds the link.
+        // Always schedule a retry. It does nothing if this attempt succeeds.
         let silent = !reached && !self.servers[to].powered;
         let wait = if silent { self.plan.config.timing.connect_timeout } else { Span(0) };
         self.plan_dial(from, to, Span(rest.0 + wait.0 + 2 * self.plan.link.high));
@@ -208,7 +210,7 @@ impl World {
             let hello = self.hello(a);
             let life = self.servers[b].life;
             let pair = self.net.pair(a, b);
-            // The frames of an older link don't hold up those of a newer one, nor overtake them at the node.
+            // Frames of an older link neither delay those of a newer link nor overtake them at the node.
             self.net.last[pair] = self.net.last[pair].max(self.now.after(round_trip));
             self.put_on_link(a, b, epoch, Bits::Proof { hello, life });
         }
@@ -230,16 +232,16 @@ impl World {
         bytes
     }
 
-    /// A node says something to another.
+    /// Sends a peer message.
     pub fn send_to_peer(&mut self, at: usize, to: ServerId, message: &PeerMessage) {
         let Some(to) = (0..self.servers.len()).find(|&other| server_id(other) == to) else {
-            return self.fail(format!("{} sends to {to}, whom nobody knows", server_id(at)));
+            return self.fail(format!("{} sent a message to unknown server {to}", server_id(at)));
         };
         let Some(epoch) = self.net.end(at, to).open else { return };
         let mut bytes = Vec::new();
         encode_message(message, &mut bytes);
         if bytes.len() > limits::PEER_FRAME_BYTES_MAX + LENGTH_BYTES {
-            return self.fail(format!("{} sends a frame of {} bytes", server_id(at), bytes.len()));
+            return self.fail(format!("{} sent an oversized frame of {} bytes", server_id(at), bytes.len()));
         }
         self.put_on_link(at, to, epoch, Bits::Frame(bytes));
     }
@@ -268,14 +270,14 @@ impl World {
     pub fn bits_arrive(&mut self, from: usize, to: usize, epoch: u64, bits: Bits, number: u64) {
         let pair = self.net.pair(from, to);
         if self.net.links_cut[pair] {
-            // Sent again and again until the cut heals.
+            // Models retransmission until the cut heals.
             self.net.stalled[pair].insert(number, (epoch, bits, true));
             return;
         }
         self.arrive(to, Arrival::Bits { from, epoch, bits });
     }
 
-    /// Something stands in the sockets of a server. Nobody is there to read it: the machine says so, if it has power.
+    /// Delivers data to a server's sockets. A powered machine without a process responds with a reset.
     pub fn arrive(&mut self, at: usize, arrival: Arrival) {
         if self.servers[at].process.is_some() {
             self.servers[at].inbox.push_back(arrival);
@@ -287,7 +289,7 @@ impl World {
         }
     }
 
-    /// The server reads what came: what the node hears of it.
+    /// Converts data read from a socket into node inputs.
     pub fn read_socket(&mut self, at: usize, arrival: Arrival) -> Vec<Input> {
         match arrival {
             Arrival::Input(input) => vec![input],
@@ -316,7 +318,7 @@ impl World {
                 self.counts.one("links made");
                 let silence = self.plan.link_silence();
                 self.later(silence, Happening::Silence { at, of: from, epoch });
-                // Some clusters have a server that is older.
+                // Some seeds simulate one server with an older protocol version.
                 let is_old = self.plan.seed.is_multiple_of(8) && at.min(from) == 0;
                 let is_old = is_old && self.operator.at.is_none() && self.authorization.is_none();
                 let version = if is_old { VERSIONS.0 } else { VERSIONS.1 };
@@ -332,14 +334,14 @@ impl World {
                 let body = match split(&bytes, limits::PEER_FRAME_BYTES_MAX) {
                     Split::Complete { body, consumed } if consumed == bytes.len() => body,
                     other => {
-                        self.fail(format!("a frame of {server} can't be split: {other:?}"));
+                        self.fail(format!("cannot split a frame from {server}: {other:?}"));
                         return Vec::new();
                     }
                 };
                 match decode_message(body) {
                     Ok(message) => vec![Input::Peer(server, self.forge(from, at, message))],
                     Err(error) => {
-                        self.fail(format!("a frame of {server}: {error}"));
+                        self.fail(format!("cannot decode a frame from {server}: {error}"));
                         Vec::new()
                     }
                 }
@@ -358,20 +360,20 @@ impl World {
         match decode_handshake(body) {
             Ok(Handshake::Hello { sender, .. }) => {
                 let ours = self.servers[at].node()?.sender();
-                // The other may have been formed since it said hello; two clusters would be the end of all promises.
+                // A sender may not have joined a cluster yet. Two different clusters would break every guarantee.
                 if sender.cluster.0 != 0 && ours.cluster.0 != 0 && sender.cluster != ours.cluster {
                     self.fail(format!("{} and {} belong to different clusters", sender.server, ours.server));
                 }
                 Some(sender)
             }
             other => {
-                self.fail(format!("a hello can't be read: {other:?}"));
+                self.fail(format!("cannot decode a hello: {other:?}"));
                 None
             }
         }
     }
 
-    /// A server gives up its end.
+    /// Closes one end of a link.
     fn close_end(&mut self, at: usize, of: usize) -> Vec<Input> {
         let pair = self.net.pair(at, of);
         let Some(epoch) = self.net.ends[pair].open.take() else {
@@ -406,7 +408,7 @@ impl World {
 
     pub fn multicast(&mut self, at: usize, bytes: &[u8]) {
         if bytes.len() > limits::DATAGRAM_BYTES_MAX {
-            return self.fail(format!("{} sends a datagram of {} bytes", server_id(at), bytes.len()));
+            return self.fail(format!("{} sent an oversized datagram of {} bytes", server_id(at), bytes.len()));
         }
         self.keep_datagram(at, bytes);
         for to in (0..self.servers.len()).filter(|&to| to != at) {
@@ -441,7 +443,7 @@ impl World {
         let sealed = match datagram::open(bytes, &self.plan.config.secrets) {
             Ok(sealed) => sealed,
             Err(error) => {
-                self.fail(format!("a datagram of {}: {error}", server_id(from)));
+                self.fail(format!("cannot decode a datagram from {}: {error}", server_id(from)));
                 return None;
             }
         };

@@ -1,5 +1,5 @@
-//! The numbers of commands, counted apart from the state: of each session only the next is taken, whatever has become of those before.
-//! A number that comes again or too early makes nothing and is no outcome.
+//! Checks command sequence numbers independently of the state machine. A session accepts only its next number, whatever
+//! the results of earlier commands. A duplicate or early number must have no effect.
 
 use std::collections::BTreeMap;
 
@@ -9,17 +9,17 @@ use syncnet::types::{ClientSeq, LogIndex, SessionId};
 
 #[derive(Clone, Debug, Default)]
 pub struct Numbers {
-    /// The last number that was taken.
+    /// The last accepted sequence number of each session.
     taken: BTreeMap<SessionId, ClientSeq>,
 }
 
 impl Numbers {
-    /// Whether a command belongs to a session that is there: asked before it is applied.
+    /// Returns true if the command belongs to an existing session. Call it before applying the command.
     pub fn concerns(command: &Command, model: &State) -> bool {
         command.head().is_some_and(|head| model.session(head.session).is_some())
     }
 
-    /// A command of a session was applied, and made items or not.
+    /// Checks an applied command. `made` is true if it produced a room event.
     pub fn applied(
         &mut self,
         (index, command): (LogIndex, &Command),
@@ -35,13 +35,13 @@ impl Numbers {
             *taken = head.seq;
         } else if made {
             return Err(format!(
-                "entry {index} makes something of number {} of session {}, whose last was {taken}",
+                "entry {index} produced an event for sequence number {} of session {}, whose last was {taken}",
                 head.seq, head.session
             ));
         }
         match model.session(head.session) {
             Some(session) if session.last != *taken => Err(format!(
-                "session {} stands at {} after entry {index}, and {taken} was the last that was due",
+                "session {} is at sequence number {} after entry {index}, expected {taken}",
                 head.session, session.last
             )),
             _ => Ok(()),

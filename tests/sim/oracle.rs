@@ -1,5 +1,6 @@
-//! What must hold, checked while it happens: one leader a term, one vote a term, one log, one state, everything that was
-//! acknowledged exactly once and in order. The oracle keeps a replica of its own, made from what the servers say is committed.
+//! The oracle checks safety invariants during the run: one leader and one vote per term, one log, one state, and every
+//! acknowledged message stored exactly once and in order. It builds its own replica from the entries that servers
+//! report as committed.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +21,7 @@ use super::members::{Insiders, check_speaker};
 use super::numbers::Numbers;
 use super::plan::server_id;
 
-/// An item of a room as the log has it.
+/// A room event according to the committed log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Made {
     pub seq: Seq,
@@ -34,23 +35,23 @@ pub struct Made {
     pub repeats: Option<Seq>,
 }
 
-/// What is known of one server over all its processes.
+/// What the oracle knows about one server, across restarts.
 #[derive(Clone, Debug, Default)]
 struct Watched {
     term: Term,
     commit: LogIndex,
-    /// Committed entries up to here were compared.
+    /// Committed entries up to this index have been compared.
     compared: LogIndex,
     applied: LogIndex,
-    /// The highest term in which it gave a vote or led: its disk must know.
+    /// The highest term in which it voted or led. This term must be on its disk.
     promised: Term,
-    /// Whether it has been without a vote.
+    /// Whether it was a learner when last observed.
     learner: bool,
-    /// Entries that it said to be durable: (term of the leader, last index).
+    /// The entries that it reported as durable: (leader's term, last index).
     durable: (Term, LogIndex),
 }
 
-/// The judge.
+/// The reference replica and the history needed to check the invariants.
 pub struct Oracle {
     model: State,
     entries: Vec<Entry>,
@@ -58,7 +59,7 @@ pub struct Oracle {
     pub rooms: BTreeMap<RoomId, Vec<Made>>,
     texts: BTreeMap<String, (RoomId, Position)>,
     refused: BTreeSet<String>,
-    /// The last number of a session whose command made an item.
+    /// Per session, the sequence number of the last command that produced an event.
     sessions: BTreeMap<SessionId, ClientSeq>,
     lamport: Lamport,
     leaders: BTreeMap<Term, usize>,
@@ -67,7 +68,7 @@ pub struct Oracle {
     /// The highest acknowledged position of each room.
     pub acked: BTreeMap<RoomId, Position>,
     pub acks: u64,
-    /// Rooms that clients were told of.
+    /// Rooms whose ids were returned to clients.
     pub known_rooms: BTreeMap<String, RoomId>,
     in_flight_leader: Option<usize>,
     ages: Ages,
@@ -99,45 +100,45 @@ impl Oracle {
         }
     }
 
-    /// The replica that was made from the committed entries.
+    /// Returns the replica built from the committed entries.
     pub fn model(&self) -> &State {
         &self.model
     }
 
-    /// The committed entries.
+    /// Returns the committed entries.
     pub fn entries(&self) -> &[Entry] {
         &self.entries
     }
 
-    /// The digest of the state that the entries up to this one make.
+    /// Returns the digest of the state after applying the entries up to `index`.
     pub fn digest_at(&self, index: LogIndex) -> Option<u64> {
         self.digests.get(index.0.checked_sub(1)? as usize).copied()
     }
 
-    /// A server has recovered its log.
+    /// Checks the state that a server recovered at startup.
     pub fn restarted(&mut self, at: usize, recovered: &Recovered) -> Result<(), String> {
         let server = &mut self.servers[at];
         if recovered.state.term < server.promised {
             return Err(format!(
-                "{} forgot a promise: it voted or led in term {}, and its disk knows {}",
+                "{} voted or led in term {}, but recovered only term {}",
                 server_id(at),
                 server.promised,
                 recovered.state.term
             ));
         }
         let (term, index) = server.durable;
-        // Only a later leader may have replaced entries that it said were durable.
+        // Only a later leader may replace entries that were reported as durable.
         if recovered.last.index < index && recovered.state.term <= term {
             return Err(format!(
-                "{} lost what it said was durable: entry {index}, and its log ends at {}",
+                "{} lost entry {index}, which it reported as durable: its log ends at {}",
                 server_id(at),
                 recovered.last.index
             ));
         }
         if recovered.state.commit > LogIndex(self.entries.len() as u64) {
-            return Err(format!("{} recovers a commit that nobody made", server_id(at)));
+            return Err(format!("{} recovered a commit index that was never reached", server_id(at)));
         }
-        // What wasn't durable may be forgotten; from here on nothing goes back again.
+        // State that was not durable may be lost in a restart. From here on it must be monotonic again.
         server.term = recovered.state.term;
         server.commit = recovered.state.commit;
         server.compared = LogIndex(0);
@@ -145,13 +146,13 @@ impl Oracle {
         Ok(())
     }
 
-    /// A server begins anew with another directory: what it promised with the old one is void, and never heard of again.
+    /// Forgets a server's votes and acknowledgments when it starts over with a new data directory.
     pub fn begins_anew(&mut self, at: usize) {
         self.servers[at] = Watched::default();
         self.votes.retain(|&(server, _), _| server != at);
     }
 
-    /// A server says something to another: promises are noted.
+    /// Records the votes and durability acknowledgments in an outgoing peer message.
     pub fn sends(&mut self, at: usize, to: ServerId, message: &PeerMessage) -> Result<(), String> {
         let PeerMessage::Cluster(message) = message else {
             return Ok(());
@@ -179,7 +180,7 @@ impl Oracle {
         Ok(())
     }
 
-    /// Looks at a server after a turn. `older` reads entries that the node doesn't keep in memory.
+    /// Checks a server after a loop iteration. `older` reads entries that the node no longer has in memory.
     pub fn observe(
         &mut self,
         at: usize,
@@ -229,21 +230,22 @@ impl Oracle {
                 self.servers[at].compared = index;
                 continue;
             }
-            // Beyond what is durable the disk may still show entries that are being replaced.
+            // Past the durable index, the disk may still hold entries that are being overwritten.
             let entries = older(index, commit.min(cluster.durable()))?;
             if entries.first().is_none_or(|first| first.index != index) && index < cluster.base().index.next() {
-                // A checkpoint stands for it.
+                // The entry is covered by a checkpoint.
                 self.servers[at].compared = cluster.base().index;
                 continue;
             }
             let missing = entries.first().is_none_or(|first| first.index != index);
             if missing && index <= cluster.durable() && index.0 <= self.entries.len() as u64 {
-                // It can't be read here, which isn't noticed before somebody reads it; what it is was seen elsewhere.
+                // The entry is corrupt here, which the server notices only on a read. Another server has already
+                // reported it.
                 self.servers[at].compared = index;
                 continue;
             }
             if missing {
-                // Known to be committed, and not here yet.
+                // The entry is committed but has not arrived here yet.
                 break;
             }
             for entry in entries {
@@ -254,27 +256,27 @@ impl Oracle {
         let state = node.state();
         let applied = state.applied();
         if applied > commit {
-            return Err(format!("{name} has applied {applied}, and only {commit} is committed"));
+            return Err(format!("{name} applied {applied}, but the commit index is {commit}"));
         }
         if applied < self.servers[at].applied {
-            return Err(format!("{name} has applied {applied}, and had applied more"));
+            return Err(format!("the applied index of {name} went back to {applied}"));
         }
         self.servers[at].applied = applied;
         if let Some(&digest) = applied.0.checked_sub(1).and_then(|at| self.digests.get(at as usize))
             && digest != state.digest()
         {
-            return Err(format!("{name} has another state than the log makes at {applied}"));
+            return Err(format!("the state of {name} differs from the reference replica at {applied}"));
         }
         Ok(())
     }
 
-    /// A server says that this entry is committed.
+    /// Checks and records an entry that a server reports as committed.
     pub fn committed(&mut self, at: usize, entry: &Entry, counts: &mut Counts) -> Result<(), String> {
         let place = entry.index.0.wrapping_sub(1) as usize;
         if let Some(known) = self.entries.get(place) {
             if known != entry {
                 return Err(format!(
-                    "entry {} was committed with term {} and is committed at {} with term {}",
+                    "entry {} was committed with term {}, but {} committed it with term {}",
                     entry.index,
                     known.term,
                     server_id(at),
@@ -297,7 +299,7 @@ impl Oracle {
             self.model.skip(entry.index);
             return Ok(());
         }
-        let unreadable = |error| format!("entry {} can't be read: {error}", entry.index);
+        let unreadable = |error| format!("cannot decode entry {}: {error}", entry.index);
         self.model.begin(entry.index);
         let mut commands = 0;
         for opened in entry::open(&entry.payload).map_err(unreadable)? {
@@ -336,12 +338,13 @@ impl Oracle {
         self.numbers.applied((index, command), concerns, made, &self.model)?;
         let keyed = match command {
             Command::Act(numbered) => ages::key_of(&numbered.act).is_some(),
-            // What an operator does may be done again.
+            // Other commands, such as an operator's, may be repeated.
             _ => true,
         };
         for &(room, position, seq) in applied.items.iter() {
             let item = command.item(stamp, (room, position, seq));
-            let item = item.ok_or_else(|| format!("entry {index} makes an item of nothing"))?;
+            let item =
+                item.ok_or_else(|| format!("entry {index} produced an event that cannot be built from its command"))?;
             let made = Made {
                 seq,
                 stamp: *stamp,
@@ -360,7 +363,7 @@ impl Oracle {
         Ok(())
     }
 
-    /// What the log shows of retries.
+    /// Updates the coverage counters for retries, gaps and skipped commands.
     fn count(&self, command: &Command, counts: &mut Counts) {
         if let Some(head) = command.head()
             && let Some(session) = self.model.session(head.session)
@@ -379,27 +382,30 @@ impl Oracle {
     fn made(&mut self, room: RoomId, position: Position, made: Made, keyed: bool) -> Result<(), String> {
         let items = self.rooms.entry(room).or_default();
         if position.0 != items.len() as u64 + 1 {
-            return Err(format!("room {room} has {} items, and the next is at {position}", items.len()));
+            return Err(format!("room {room} has {} events, but the next is at position {position}", items.len()));
         }
         if let Some(last) = items.last()
             && made.stamp.time_ms < last.stamp.time_ms
         {
-            return Err(format!("time goes back in room {room} at {position}"));
+            return Err(format!("time went backward in room {room} at {position}"));
         }
-        // What has a key may stand twice once the key is forgotten.
+        // A message with an idempotency key may be stored again after the key expires.
         if made.what.is_message() && !keyed {
             let text = said(&made.what);
             if let Some((room, position)) = self.texts.insert(text.clone(), (room, position)) {
-                return Err(format!("\"{text}\" stands twice: first in room {room} at {position}"));
+                return Err(format!("\"{text}\" is stored twice, first in room {room} at {position}"));
             }
             if self.refused.contains(&text) {
-                return Err(format!("\"{text}\" was refused, and stands in room {room}"));
+                return Err(format!("\"{text}\" was rejected, but is stored in room {room}"));
             }
         }
         if made.session.0 > 0 && made.client_seq.0 > 0 {
             let last = self.sessions.entry(made.session).or_default();
             if made.client_seq < *last {
-                return Err(format!("session {}: {} stands behind {last}", made.session, made.client_seq));
+                return Err(format!(
+                    "session {}: sequence number {} is stored after {last}",
+                    made.session, made.client_seq
+                ));
             }
             *last = made.client_seq;
         }
@@ -407,9 +413,9 @@ impl Oracle {
         Ok(())
     }
 
-    // --- What clients are told ------------------------------------------------------------------
+    // --- Responses to clients - ------------------------------------------------------------------
 
-    /// A client was told that its message was posted.
+    /// Checks the acknowledgment of a message against the log.
     pub fn acknowledged(
         &mut self,
         text: &str,
@@ -419,7 +425,7 @@ impl Oracle {
         outcome: &Outcome,
     ) -> Result<(), String> {
         let Outcome::Posted { room, seq, position, lamport, time_ms } = *outcome else {
-            return Err(format!("\"{text}\" was answered with {outcome:?}"));
+            return Err(format!("\"{text}\" had the unexpected outcome {outcome:?}"));
         };
         self.acks += 1;
         let made = self.item(room, position)?;
@@ -431,42 +437,42 @@ impl Oracle {
             && said(&made.what) == text;
         if !right {
             return Err(format!(
-                "\"{text}\" of {session}/{number} was acknowledged as {outcome:?}, and there stands {made:?}"
+                "\"{text}\" of {session}/{number} was acknowledged as {outcome:?}, but the log has {made:?}"
             ));
         }
         if lamport <= seen {
-            return Err(format!("\"{text}\" was sent after {seen} was seen, and has Lamport time {lamport}"));
+            return Err(format!("\"{text}\" was sent after {seen} was seen, but has Lamport time {lamport}"));
         }
         let highest = self.acked.entry(room).or_default();
         *highest = position.max(*highest);
         Ok(())
     }
 
-    /// A client was told that its message with a key was posted, now or earlier, in this session or another.
+    /// Checks the acknowledgment of a message with an idempotency key, which any session may have posted earlier.
     pub fn acknowledged_by_key(&mut self, text: &str, outcome: &Outcome) -> Result<(), String> {
         let Outcome::Posted { room, seq, position, .. } = *outcome else {
-            return Err(format!("\"{text}\" was answered with {outcome:?}"));
+            return Err(format!("\"{text}\" had the unexpected outcome {outcome:?}"));
         };
         self.acks += 1;
         let made = self.item(room, position)?;
         if made.seq != seq || said(&made.what) != text {
-            return Err(format!("\"{text}\" was acknowledged as {outcome:?}, and there stands {made:?}"));
+            return Err(format!("\"{text}\" was acknowledged as {outcome:?}, but the log has {made:?}"));
         }
         let highest = self.acked.entry(room).or_default();
         *highest = position.max(*highest);
         Ok(())
     }
 
-    /// A client was told that its message was refused.
+    /// Records a rejected message and checks that it was not stored.
     pub fn refused(&mut self, text: &str) -> Result<(), String> {
         if let Some((room, position)) = self.texts.get(text) {
-            return Err(format!("\"{text}\" was refused, and stands in room {room} at {position}"));
+            return Err(format!("\"{text}\" was rejected, but is stored in room {room} at {position}"));
         }
         self.refused.insert(text.to_string());
         Ok(())
     }
 
-    /// A client was shown an item.
+    /// Checks an event delivered to a client against the log.
     pub fn shown(&self, item: &Item) -> Result<(), String> {
         let made = self.item(item.room, item.position)?;
         // A repetition quotes its message, so it is hidden with it.
@@ -481,36 +487,35 @@ impl Oracle {
             && (made.what == item.what
                 || What::Message(said(&made.what).into()) == item.what
                 || (*item == item.clone().withdrawn() && is_deleted));
-        if right { Ok(()) } else { Err(format!("a reader was shown {item:?}, and there stands {made:?}")) }
+        if right { Ok(()) } else { Err(format!("a client received {item:?}, but the log has {made:?}")) }
     }
 
     fn item(&self, room: RoomId, position: Position) -> Result<&Made, String> {
         let items = self.rooms.get(&room).map_or(&[][..], Vec::as_slice);
         items
             .get(position.0.wrapping_sub(1) as usize)
-            .ok_or_else(|| format!("a client knows of room {room} at {position}, which isn't committed"))
+            .ok_or_else(|| format!("a client saw position {position} of room {room}, which is not committed"))
     }
 
-    /// Where the message of that number stands.
+    /// Returns the position of the message with this sequence number.
     pub fn position_of(&self, room: RoomId, seq: Seq) -> Option<Position> {
         let items = self.rooms.get(&room)?;
         let at = items.iter().position(|made| made.seq == seq)?;
         Some(Position(at as u64 + 1))
     }
 
-    /// The Lamport time of the item at a position.
+    /// Returns the Lamport time of the event at a position.
     pub fn lamport_at(&self, room: RoomId, position: Position) -> Option<Lamport> {
         self.item(room, position).ok().map(|made| made.stamp.lamport)
     }
 
-    /// Where the first item after a Lamport time stands, or will.
+    /// Returns the position, possibly a future one, of the first event after a Lamport time.
     pub fn position_after(&self, room: RoomId, lamport: Lamport) -> Position {
         let items = self.rooms.get(&room).map_or(&[][..], Vec::as_slice);
         Position(items.partition_point(|made| made.stamp.lamport <= lamport) as u64 + 1)
     }
 
-    /// Whether there is a message among the items of a room from one position up to another, which isn't among them; `None` if some
-    /// of them are still to be shown.
+    /// Returns whether the events in `from..to` include a message, or `None` unless all of them have been trimmed.
     pub fn skipped(&self, room: RoomId, from: Position, to: Position) -> Option<bool> {
         let items = self.rooms.get(&room).map_or(&[][..], Vec::as_slice);
         let from = from.0.saturating_sub(1) as usize;
@@ -519,13 +524,13 @@ impl Oracle {
         gone.then(|| skipped.iter().any(|made| made.seq != Seq(0)))
     }
 
-    /// The room's last item.
+    /// Returns the position of the room's last event.
     pub fn last_position(&self, room: RoomId) -> Position {
         Position(self.rooms.get(&room).map_or(0, |items| items.len() as u64))
     }
 }
 
-/// What was said, as clients of the first protocol are shown it; nothing if it isn't a message.
+/// Returns a message's text as protocol version 1 clients see it, or an empty string for other events.
 fn said(what: &What<'_>) -> String {
     match what {
         What::Message(text) => text.to_string(),

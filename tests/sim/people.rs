@@ -1,5 +1,5 @@
-//! The clients: the real core of the client over simulated connections, and people who make use of it. They post, follow rooms, ask
-//! for history, close their sessions, crash; and they check what they are told.
+//! Simulated clients: the real client core over simulated connections. They post, subscribe, read history, close their
+//! sessions and crash, and they check every response.
 
 use std::collections::{BTreeMap, VecDeque};
 use syncnet::doors::Conversation;
@@ -16,28 +16,28 @@ use super::plan::server_id;
 use super::sabotage::{Sabotage, renumbered};
 use super::world::{Happening, World};
 
-/// A client's connection, both ends of it.
+/// Both ends of a client connection.
 pub struct Conn {
     pub id: u64,
     pub person: usize,
     pub incarnation: u64,
     pub server: usize,
-    /// The server's process.
+    /// The incarnation of the server's process.
     pub life: u64,
     pub client_open: bool,
     pub server_open: bool,
-    /// Bytes that came to the server and aren't whole frames yet.
+    /// Bytes that the server has received but not parsed yet.
     pub input: Vec<u8>,
-    /// The server's side of the door.
+    /// The server's protocol state.
     pub conversation: Conversation,
-    /// What the client speaks.
+    /// The client's protocol version.
     pub version: u16,
     pub output: Vec<u8>,
     pub in_flight: usize,
     pub closing: bool,
     pub client_input: Vec<u8>,
     pub last: [Tick; 2],
-    /// What waits behind a cut, in the order in which it was sent: whether to the server, what, and whether it had got there.
+    /// Data blocked by a cut, in send order: (toward the server, bytes, transit delay has elapsed).
     pub stalled: BTreeMap<u64, (bool, Option<Vec<u8>>, bool)>,
 }
 
@@ -64,50 +64,50 @@ impl Conn {
     }
 }
 
-/// What a ticket stands for.
+/// The pending request behind a ticket.
 #[derive(Clone, Debug)]
 pub(super) enum Errand {
-    /// A message, what the client had seen when it was submitted, and whether it must be refused.
+    /// A message, with the client's Lamport time at submission and the expected rejection, if any.
     Post {
         text: String,
         seen: Lamport,
         refusal: Option<Code>,
         /// Whether it has an idempotency key.
         keyed: bool,
-        /// Whether it is a notice, which is refused while a server is too old for it.
+        /// Whether it is a notice. Notices are rejected while any server is too old to support them.
         noted: bool,
     },
-    /// A room by that name.
+    /// The creation of the named room.
     Room(String),
-    /// Something whose outcome doesn't matter.
+    /// An operation whose outcome is not checked.
     Other,
-    /// The operator's.
+    /// An operator request.
     Operate(AdminAsk),
     Login,
-    /// In a room that not everybody may find, or about one.
+    /// An operation on a private room.
     Private,
-    /// A question for messages.
+    /// A message search.
     Search,
-    /// A question for a room that is there.
+    /// A lookup of an existing room.
     Lookup {
         name: String,
         known: Option<RoomId>,
     },
 }
 
-/// A room that is read.
+/// A subscription to a room.
 #[derive(Clone, Debug)]
 pub(super) struct Reading {
     pub from: Begin,
     pub next: Option<Position>,
-    /// For `Until::Now`: what was acknowledged in the room when it was asked for.
+    /// For `Until::Now`: the room's highest acknowledged position when the read was requested.
     pub acked: Option<Position>,
 }
 
-/// Someone with a client.
+/// A simulated user and their client.
 pub struct Person {
     pub at: usize,
-    /// Counts the processes of this client.
+    /// Incremented when the client restarts.
     pub incarnation: u64,
     pub core: Core,
     pub conn: Option<u64>,
@@ -121,22 +121,22 @@ pub struct Person {
     pub(super) readings: BTreeMap<RoomId, Reading>,
     calls: VecDeque<Call>,
     pub closed: bool,
-    /// It has asked for the end of its session.
+    /// Whether the client has asked to close its session.
     pub(super) closing: bool,
-    /// Follows a scenario, not its own mind.
+    /// Whether a script drives the client instead of the random workload.
     pub scripted: bool,
     pub(super) messages: u64,
-    /// Messages with keys that may be sent again: since when, the room, the text, the key.
+    /// Messages with idempotency keys that may be resent: (first sent, room, text, key).
     pub(super) keyed: VecDeque<(Tick, RoomId, String, DedupKey)>,
-    /// For scenarios.
+    /// The number of acknowledged messages, for scenarios.
     pub acked: u64,
     pub server: Option<ServerId>,
     pub lines: Vec<(RoomId, String)>,
     pub ended: Vec<(RoomId, bool)>,
     pub refusals: Vec<Code>,
-    /// Rooms that not everybody may find.
+    /// The private rooms that the client knows of.
     pub(super) own_rooms: Vec<RoomId>,
-    /// It will show its password soon.
+    /// Whether a login attempt is scheduled.
     pub(super) logs_in: bool,
 }
 
@@ -160,7 +160,7 @@ impl Person {
         Core::new(options, rng.draw())
     }
 
-    /// It is woken anew: the moment for which that was planned has passed.
+    /// Clears the scheduled wakeup after its time has passed.
     pub(super) fn forget_wake(&mut self) {
         self.wake_at = None;
     }
@@ -175,20 +175,20 @@ impl Person {
         Ticket(self.tickets)
     }
 
-    /// Whether it waits for nothing: no message, no answer.
+    /// Returns true if the client has no pending request.
     pub fn is_served(&self) -> bool {
         self.closed || (self.errands.is_empty() && self.readings.values().all(|reading| reading.acked.is_none()))
     }
 
-    /// What it still waits for.
+    /// Describes the client's pending requests.
     pub fn waits_for(&self) -> String {
         let asked: Vec<_> = self.readings.iter().filter(|(_, reading)| reading.acked.is_some()).collect();
         let mut core = format!("{:?}", self.core);
         core.truncate(core.char_indices().nth(900).map_or(core.len(), |(end, _)| end));
-        format!("{} errands, readings {asked:?}, {core}", self.errands.len())
+        format!("{} pending requests, reads {asked:?}, {core}", self.errands.len())
     }
 
-    /// The rooms that it follows, and the position that comes next.
+    /// Returns the subscribed rooms, each with the next expected position.
     pub fn follows(&self) -> impl Iterator<Item = (RoomId, Option<Position>)> {
         let live = self.readings.iter().filter(|(_, reading)| reading.acked.is_none() && !self.closed);
         live.map(|(&room, reading)| (room, reading.next))
@@ -196,7 +196,7 @@ impl Person {
 }
 
 impl World {
-    /// One more person, who knows these servers.
+    /// Adds a client that knows the given servers.
     pub fn add_person(&mut self, name: &str, servers: &[usize], scripted: bool) -> usize {
         let at = self.people.len();
         let mut rng = self.rng.child();
@@ -205,7 +205,7 @@ impl World {
         self.add_with(name, servers, scripted, key, rng, at)
     }
 
-    /// The same with a key that it is given. Draws nothing that others would have drawn.
+    /// Adds a client with a given key, without drawing from the shared RNG.
     pub fn add_client(&mut self, name: &str, servers: &[usize], scripted: bool, key: [u8; 32]) -> usize {
         let (rng, at) = (Rng::new(self.plan.seed ^ 0x0FE7), self.people.len());
         self.add_with(name, servers, scripted, key, rng, at)
@@ -252,7 +252,7 @@ impl World {
         at
     }
 
-    /// The client's process is another one: a new session, nothing remembered.
+    /// Restarts a client with a new session and no state.
     pub fn restart_person(&mut self, at: usize) {
         self.disconnect(at);
         let all: Vec<usize> = (0..self.servers.len()).collect();
@@ -274,7 +274,7 @@ impl World {
 
     // --- The core -------------------------------------------------------------------------------
 
-    /// Something happens to a client.
+    /// Passes an input to a client core and processes its outputs.
     pub fn tell_person(&mut self, at: usize, input: Input) {
         self.people[at].core.step(self.now, input);
         self.drain_person(at);
@@ -310,13 +310,13 @@ impl World {
                 Output::Connect { address } => self.connect(at, &address),
                 Output::Send(request) => {
                     let Some(conn) = self.people[at].conn else {
-                        self.fail(format!("{} sends without a connection", self.people[at].name));
+                        self.fail(format!("{} sent a request without a connection", self.people[at].name));
                         return;
                     };
                     let mut bytes = Vec::new();
                     encode_ask(&request, &mut bytes);
                     if matches!(request, Ask::Hello { .. }) && at % 2 == 1 && self.operator.at.is_none() {
-                        // Every second one is a program of the first release: the highest version that it speaks is 1.
+                        // Every second client simulates the first release, whose highest protocol version is 1.
                         bytes[11] = 1;
                     }
                     if self.sabotage == Some(Sabotage::RenumberedRetries) {
@@ -330,23 +330,23 @@ impl World {
         }
     }
 
-    /// What a client's program hears, and checks.
+    /// Handles and checks an event from a client core.
     fn hear(&mut self, at: usize, event: Event) {
-        self.say(|| format!("{} hears {event:?}", self.people[at].name));
+        self.say(|| format!("{} receives {event:?}", self.people[at].name));
         let result = match event {
             Event::Done { ticket, session, seq, outcome } => {
                 match self.people[at].errands.remove(&ticket) {
                     Some(errand) => {
-                        // Questions are answered when they are; actions in their order.
+                        // Operations must complete in order. Queries may complete at any time.
                         let is_question =
                             |errand: &Errand| matches!(errand, Errand::Lookup { .. } | Errand::Login | Errand::Search);
                         if self.people[at].errands.range(..ticket).any(|(_, earlier)| !is_question(earlier)) {
-                            Err(format!("{ticket:?} of {} is done before an earlier one", self.people[at].name))
+                            Err(format!("{ticket:?} of {} completed before an earlier ticket", self.people[at].name))
                         } else {
                             self.done(at, errand, session, seq, &outcome)
                         }
                     }
-                    None => Err(format!("{ticket:?} of {} is done twice, or never was", self.people[at].name)),
+                    None => Err(format!("{ticket:?} of {} completed twice or was never issued", self.people[at].name)),
                 }
             }
             Event::Unknown { ticket } => {
@@ -365,7 +365,7 @@ impl World {
                 self.counts.one("subscriptions refused");
                 let is_out = matches!(code, Code::LoginNeeded | Code::Suspended) && self.operator.at.is_some();
                 if room == RoomId::LOBBY && !is_out {
-                    Err(format!("the lobby can't be read: {code:?}"))
+                    Err(format!("cannot subscribe to the lobby: {code:?}"))
                 } else {
                     Ok(())
                 }
@@ -374,7 +374,7 @@ impl World {
                 let room = room.map(|room| room.room);
                 match self.people[at].errands.remove(&ticket) {
                     Some(Errand::Lookup { name, known }) if fresh && known.is_some() && room != known => {
-                        Err(format!("room {name} was acknowledged as {known:?}, and a fresh answer says {room:?}"))
+                        Err(format!("room {name} was acknowledged as {known:?}, but a fresh lookup returned {room:?}"))
                     }
                     _ => {
                         self.counts.one(if fresh { "fresh lookups" } else { "stale lookups" });
@@ -408,12 +408,12 @@ impl World {
             }
             Event::Expired => {
                 self.counts.one("sessions gone");
-                // Where nothing is old enough to expire, only who has closed its session may find it gone.
+                // Unless sessions can expire in this plan, only a client that closed its session may find it gone.
                 let person = &self.people[at];
                 if person.closing || self.plan.ages || self.operator.at.is_some() {
                     Ok(())
                 } else {
-                    Err(format!("the session of {} is gone", person.name))
+                    Err(format!("the session of {} expired unexpectedly", person.name))
                 }
             }
             Event::Invited(info) => {
@@ -456,13 +456,13 @@ impl World {
                 self.people[at].server = Some(server);
                 Ok(())
             }
-            // Of a notice that comes before it is known that all servers can read it.
+            // Expected for a notice sent before all servers are known to support notices.
             Event::Remark(text)
                 if text.starts_with("not every server") || text.starts_with("the cluster is being upgraded") =>
             {
                 Ok(())
             }
-            Event::Remark(text) => Err(format!("{} is told: {text}", self.people[at].name)),
+            Event::Remark(text) => Err(format!("{} received an unexpected remark: {text}", self.people[at].name)),
             _ => Ok(()),
         };
         self.check(result);
@@ -485,7 +485,7 @@ impl World {
                     || (noted && [Code::NotYet, Code::NotYet.released()].contains(code))
                     || (self.other_configs && *code == Code::TextTooLong);
                 if !expected {
-                    return Err(format!("\"{text}\" was refused: {code:?}"));
+                    return Err(format!("\"{text}\" was unexpectedly rejected: {code:?}"));
                 }
                 if *code == Code::LoginNeeded {
                     self.log_in_soon(at);
@@ -496,7 +496,7 @@ impl World {
                 Ok(())
             }
             (Errand::Post { text, refusal: Some(code), .. }, _) => {
-                Err(format!("\"{text}\" should have been refused with {code:?}, and wasn't"))
+                Err(format!("\"{text}\" was accepted, expected rejection with {code:?}"))
             }
             (Errand::Post { text, seen, refusal: None, keyed, noted }, _) => {
                 self.counts.add("notices posted", u64::from(noted));
@@ -525,7 +525,7 @@ impl World {
             }
             (Errand::Room(name), Outcome::Room { room, .. }) => {
                 let known = *self.oracle.known_rooms.entry(name.clone()).or_insert(*room);
-                if known == *room { Ok(()) } else { Err(format!("room {name} is {known} and {room}")) }
+                if known == *room { Ok(()) } else { Err(format!("room {name} has two ids: {known} and {room}")) }
             }
             _ => Ok(()),
         }
@@ -541,7 +541,7 @@ impl World {
             seq => self.oracle.position_of(item.room, seq).map(Position::next),
         };
         let Some(reading) = self.people[at].readings.get(&item.room) else {
-            return Err(format!("{name} is shown an item of room {}, which it doesn't read", item.room));
+            return Err(format!("{name} received an event of room {} without a subscription", item.room));
         };
         let expected = match (reading.next, reading.from) {
             (Some(next), _) => Some(next),
@@ -552,12 +552,15 @@ impl World {
         };
         let skips = expected.is_some_and(|expected| {
             let skipped = self.oracle.skipped(item.room, expected, item.position);
-            // Where nothing but joins and the like is gone, nothing is said; nor is it where a reader has named a time.
+            // No gap is reported if only non-message events were trimmed, or if the read starts after a Lamport time.
             let may_be_gone = reading.next.is_none() && matches!(reading.from, Begin::After(_));
             expected != item.position && skipped != Some(false) && !(may_be_gone && skipped.is_some())
         });
         if skips {
-            return Err(format!("{name} is shown room {} at {}, and {expected:?} was due", item.room, item.position));
+            return Err(format!(
+                "{name} received an event of room {} at {}, expected {expected:?}",
+                item.room, item.position
+            ));
         }
         let person = &mut self.people[at];
         if let Some(reading) = person.readings.get_mut(&item.room) {
@@ -573,11 +576,11 @@ impl World {
         Ok(())
     }
 
-    /// A reader is told that items are gone: none of them may be one that is still to be shown.
+    /// Checks a reported gap: every event in it must have been trimmed.
     fn gap(&mut self, at: usize, room: RoomId, (first, last): (Position, Position)) -> Result<(), String> {
         let name = &self.people[at].name;
         let Some(reading) = self.people[at].readings.get(&room) else {
-            return Err(format!("{name} is told of a gap in room {room}, which it doesn't read"));
+            return Err(format!("{name} received a gap in room {room} without a subscription"));
         };
         let due = match (reading.next, reading.from) {
             (Some(next), _) => next,
@@ -586,14 +589,14 @@ impl World {
                 self.oracle.position_of(room, seq).map_or(Position(1), Position::next)
             }
             (None, Begin::AfterSeq(_)) => Position(1),
-            // Wherever these begin.
+            // The start position of these reads is unknown, so accept any.
             (None, Begin::Last(_) | Begin::After(_) | Begin::Time(_) | Begin::Ago(_)) => Position(first.0.max(1)),
         };
         if first != Position(0) && first != due {
-            return Err(format!("{name} is told of a gap in room {room} from {first} on, and {due} was due"));
+            return Err(format!("{name} received a gap in room {room} starting at {first}, expected {due}"));
         }
         if self.oracle.skipped(room, due, last.next()).is_none() {
-            return Err(format!("{name} is told of a gap in room {room} up to {last}, and not all of that is gone"));
+            return Err(format!("{name} received a gap in room {room} up to {last}, which includes retained events"));
         }
         if let Some(reading) = self.people[at].readings.get_mut(&room) {
             reading.next = Some(last.next());
@@ -605,7 +608,7 @@ impl World {
         let person = &mut self.people[at];
         person.ended.push((room, fresh));
         let Some(reading) = person.readings.remove(&room) else {
-            return Err(format!("{} reads room {room} to its end, and doesn't read it", person.name));
+            return Err(format!("{} reached the end of room {room} without a subscription", person.name));
         };
         self.counts.one(if fresh { "fresh readings" } else { "stale readings" });
         let shown = reading.next.map_or(Position(0), Position::previous);
@@ -614,7 +617,7 @@ impl World {
             _ => Position(1),
         };
         match reading.acked {
-            // What is gone isn't shown, and who asks for the last ones isn't told.
+            // Trimmed events are not delivered, and a read of the last N events reports no gap.
             Some(acked)
                 if fresh
                     && began <= acked
@@ -622,8 +625,9 @@ impl World {
                     && self.oracle.skipped(room, shown.next(), acked.next()).is_none() =>
             {
                 Err(format!(
-                    "{} was acknowledged up to {acked} in room {room} before {} asked, and was shown up to {shown}",
-                    "something", person.name
+                    "{} was acknowledged at {acked} in room {room} before the read by {}, which ended at \
+                         {shown}",
+                    "a message", person.name
                 ))
             }
             _ => Ok(()),

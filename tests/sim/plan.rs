@@ -1,6 +1,6 @@
-//! What a seed draws before it begins: how many servers and clients, how the network and the disks behave, which faults come and
-//! how often. Each seed has a mix of its own ("swarm testing", Groce et al., ISSTA 2012): a fault that is always there hides what
-//! happens without it.
+//! The plan that a seed generates before its run: the number of servers and clients, network and disk behavior, and
+//! which faults occur how often. Each seed enables a different subset ("swarm testing", Groce et al., ISSTA 2012),
+//! because a fault that is always present can mask other bugs.
 
 use std::sync::{Arc, OnceLock};
 
@@ -17,7 +17,7 @@ use syncnet::types::{RingPosition, ServerId, Span, Tick};
 pub struct Delay {
     pub low: u64,
     pub high: u64,
-    /// Out of a hundred: how often it takes ten times as long.
+    /// The percentage of delays that take ten times as long.
     pub slow: u64,
 }
 
@@ -32,7 +32,7 @@ impl Delay {
     }
 }
 
-/// The faults that may come.
+/// The kinds of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
     Kill,
@@ -69,7 +69,7 @@ pub enum Fault {
     FormerVotes,
     BrokenBurst,
     LateLeader,
-    /// What `ambushes` has, and no plan draws.
+    /// This and the following faults are injected only by `ambushes`, never by a plan.
     Overruled,
     Upstart,
     TornBatch,
@@ -77,7 +77,7 @@ pub enum Fault {
     SyncFailsTwice,
 }
 
-/// What the early swarm doesn't have.
+/// Faults that the early swarm does not have.
 pub const MORE_FAULTS: [Fault; 7] = [
     Fault::SkewedClock,
     Fault::OldDatagrams,
@@ -88,9 +88,9 @@ pub const MORE_FAULTS: [Fault; 7] = [
     Fault::HangClient,
 ];
 
-/// What only a server survives that repairs itself from its peers.
+/// Faults that a server survives only by repairing itself from its peers.
 pub const DAMAGES: [Fault; 2] = [Fault::FlippedBit, Fault::LostDisk];
-/// Whether servers repair themselves: until they do, their disks are spared.
+/// Whether servers repair themselves. If false, disks are never corrupted or lost.
 pub const SERVERS_REPAIR: bool = true;
 
 pub const FAULTS: [Fault; 19] = [
@@ -115,69 +115,69 @@ pub const FAULTS: [Fault; 19] = [
     Fault::JumpClock,
 ];
 
-/// How people behave.
+/// The parameters of the client workload.
 #[derive(Clone, Debug)]
 pub struct PeoplePlan {
     pub count: usize,
     pub rooms: usize,
-    /// Between two things that a person does.
+    /// The time between two actions of a client.
     pub pace: Delay,
-    /// How many messages a person sends at once at most.
+    /// The maximum number of messages in a burst.
     pub burst: u64,
-    /// Bytes of the longest text.
+    /// The maximum text length in bytes.
     pub text_max: u64,
-    /// Out of a hundred things that a person does.
+    /// This and the next three fields are percentages of a client's actions.
     pub asks: u64,
     pub follows: u64,
     pub closes: u64,
     pub odd: u64,
-    /// Out of a hundred messages: those with an idempotency key, of which some are sent again in any session.
+    /// The percentage of messages with an idempotency key. Some of them are resent, possibly in another session.
     pub keyed: u64,
-    /// Bytes on the way to one client before its server must wait.
+    /// The bytes in flight to one client before its server must wait.
     pub window: usize,
 }
 
-/// Everything that a seed has drawn.
+/// All parameters generated from a seed.
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub seed: u64,
     pub config: Arc<Config>,
-    /// Between servers.
+    /// The latency between servers.
     pub link: Delay,
     pub datagram: Delay,
     pub loss: u64,
     pub repeat: u64,
-    /// Whether repetitions of datagrams reach the node, as if there were no replay window.
+    /// Whether duplicate datagrams reach the node, as if there were no replay window.
     pub replays: bool,
-    /// Between clients and servers.
+    /// The latency between clients and servers.
     pub client: Delay,
     pub write: Delay,
     pub sync: Delay,
-    /// Between two looks of the pre-writer at whether a segment is wanted.
+    /// How often the prewriter checks whether a new segment is needed.
     pub prewrite: Span,
     pub read: Delay,
-    /// How long a server is busy with a turn before the next.
+    /// The duration of one iteration of a server's poll loop.
     pub turn: Delay,
-    /// Whether effects are drained after each input, not once a turn.
+    /// Whether effects are drained after each input instead of once per iteration.
     pub drain_each: bool,
     pub people: PeoplePlan,
-    /// With repetition: what is there twice comes twice as often.
+    /// The enabled faults, weighted by repetition.
     pub faults: Vec<Fault>,
-    /// Whether each fault draws from a generator of its own, so that it is the same if another is left out.
+    /// Whether each fault has its own RNG, so that omitting one does not change the others.
     pub faults_apart: bool,
-    /// Whether silent people may lose their names and sessions.
+    /// Whether the names and sessions of idle users can expire during the run.
     pub ages: bool,
     /// Whether this is the standard mix.
     pub standard: bool,
-    /// Between two faults.
+    /// The time between two faults.
     pub fault_pace: Delay,
     /// How long a fault lasts.
     pub fault_span: Delay,
-    /// How long faults come.
+    /// The duration of fault injection.
     pub storm: Span,
 }
 
-/// The id of a server by its number, from 0.
+/// Returns the id of the server with this zero-based index.
 pub fn server_id(at: usize) -> ServerId {
     static IDS: OnceLock<Vec<ServerId>> = OnceLock::new();
     let ids = IDS.get_or_init(|| {
@@ -187,7 +187,7 @@ pub fn server_id(at: usize) -> ServerId {
     ids[at]
 }
 
-/// A checked configuration of so many servers, with the default times.
+/// Returns a valid configuration with default timeouts.
 pub fn config(servers: usize, rings: &[u16]) -> Config {
     let ms = Span::from_ms;
     Config {
@@ -237,7 +237,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
 }
 
 impl Plan {
-    /// A quiet world: no faults, short and steady delays. What scenarios begin with.
+    /// Returns a plan without faults and with short, steady delays. Scenarios start from it.
     pub fn calm(servers: usize) -> Plan {
         let rings: Vec<u16> = (0..servers as u16).collect();
         Plan {
@@ -278,7 +278,7 @@ impl Plan {
         }
     }
 
-    /// What a seed means.
+    /// Generates the early swarm's plan for a seed.
     pub fn draw(seed: u64) -> Plan {
         let mut rng = Rng::new(seed);
         let servers = match rng.below(10) {
@@ -311,7 +311,7 @@ impl Plan {
             timing.failure_timeout = timing.failure_timeout.times(slower);
             timing.election_timeout = timing.election_timeout.times(slower);
         }
-        // From a generator of its own, so that the rest of what a seed draws stays what it is.
+        // Use a separate RNG so that the seed's other draws do not change.
         let segments = [32 * 1024, 128 * 1024, limits::SEGMENT_BYTES_MIN];
         config.log.segment_size = *Rng::new(seed ^ 0xD15C).pick(&segments).expect("three");
         let quick = rng.between(50, 500);
@@ -353,7 +353,7 @@ impl Plan {
             storm: Span::from_ms(rng.between(4_000, 14_000)),
         };
         for fault in FAULTS {
-            // A world without it is as worth seeing as one that is full of it.
+            // Runs without a fault are as valuable as runs in which it is frequent.
             let weight = *rng.pick(&[0, 0, 1, 1, 3]).expect("five");
             plan.faults.extend(std::iter::repeat_n(fault, weight));
         }
@@ -364,17 +364,17 @@ impl Plan {
         self.config.servers.len()
     }
 
-    /// How long a link may be silent before it is given up: as the server does it.
+    /// Returns the idle timeout of a link, computed as in the real server.
     pub fn link_silence(&self) -> Span {
         let timing = self.config.timing;
         timing.connect_timeout.max(timing.failure_timeout.times(2))
     }
 
-    /// One line for the trace.
+    /// Returns a one-line summary for the trace.
     pub fn summary(&self) -> String {
         let c = &self.config;
         format!(
-            "{} servers, {:?}, {:?}, {:?}, rings {:?}, {} clients in {} rooms, loss {} %, storm {} ms, faults {:?}",
+            "{} servers, {:?}, {:?}, {:?}, rings {:?}, {} clients in {} rooms, loss {} %, fault injection {} ms, faults {:?}",
             self.servers(),
             c.election,
             c.leader,
@@ -389,7 +389,7 @@ impl Plan {
     }
 }
 
-/// The moment as people read it.
+/// Formats a time as seconds.
 pub fn shown(tick: Tick) -> String {
     format!("{:>4}.{:06}", tick.0 / 1_000_000, tick.0 % 1_000_000)
 }

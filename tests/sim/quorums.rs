@@ -1,6 +1,6 @@
-//! Who counts, judged by what goes to the disks and over the links and by nothing that a server makes of it: what each data directory
-//! holds and has promised, which directories a server's log says to be members, and whether a majority of them stands behind every
-//! leader, every commit and every answer to a reader. Nobody vouches for what it can't read, and nobody stands who can't.
+//! Quorum invariants, checked only from disk writes and link traffic, never from a server's own bookkeeping. Tracks
+//! each data directory's log, vote and membership entries. A majority of member directories must back every leader,
+//! commit and read. A server must not acknowledge an unreadable entry, or become a candidate while it has one.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -17,27 +17,27 @@ use syncnet::wire::peer::PeerMessage;
 use super::counts::Counts;
 use super::plan::server_id;
 
-/// For whom a server voted in a term, with which of its directories.
+/// A term and the vote cast in it: the candidate and its data directory.
 type Vote = (Term, Option<(ServerId, DirectoryId)>);
 
-/// A data directory, whether anybody uses it now or not.
+/// A data directory, in use or not.
 #[derive(Debug, Default)]
 struct Directory {
     /// Its log, synced or not.
     log: BTreeMap<LogIndex, Term>,
-    /// The terms of the entries that were last on the disk, by index: what was cut off since is still here.
+    /// The term of the last synced entry at each index, including entries truncated since.
     durable: BTreeMap<LogIndex, Term>,
-    /// What is at or before this is in a checkpoint.
+    /// Entries up to this index are covered by a checkpoint.
     base: LogIndex,
-    /// The members entries of the log.
+    /// The log's membership entries.
     members: BTreeMap<LogIndex, ClusterMembers>,
-    /// The vote that is on the disk.
+    /// The durable vote.
     vote: Vote,
-    /// What waits for a sync.
+    /// Appends waiting for a sync.
     waiting: VecDeque<(AppendId, Vec<Line>)>,
 }
 
-/// What a record will make durable.
+/// The effect of a record once it is synced.
 #[derive(Debug)]
 enum Line {
     Entry(LogIndex, Term),
@@ -111,13 +111,13 @@ impl Directory {
         }
     }
 
-    /// Whether it has had this very entry on its disk.
+    /// Returns true if this exact entry was ever durable here.
     fn has_held(&self, index: LogIndex, term: Term) -> bool {
         index <= self.base || self.durable.get(&index) == Some(&term)
     }
 
-    /// The members whose word counts while the log is known to be committed so far: of the last entry that is, as long as no later
-    /// one gives the member another directory. And how many members there are.
+    /// Returns the voters at a commit index, and the total number of members. Voters are the members of the last
+    /// committed membership entry, except those to which a later entry assigns another directory.
     fn electorate(&self, commit: LogIndex) -> (Vec<ClusterMember>, usize) {
         let committed = self.members.range(..=commit).next_back();
         let Some((&at, members)) = committed.or(self.members.first_key_value()) else {
@@ -133,29 +133,29 @@ impl Directory {
     }
 }
 
-/// A server as it was when it was last looked at, and what its process was told since it began.
+/// A server's last observed state, and the messages that its current process has received.
 #[derive(Debug, Default)]
 struct Seen {
     directory: DirectoryId,
     commit: LogIndex,
-    /// Whether there was something that it can't read.
+    /// Whether its log has unreadable entries.
     has_holes: bool,
     /// The last term that it led.
     led: Term,
-    /// At the other end of each link.
+    /// The peer's directory on each link.
     links: BTreeMap<ServerId, DirectoryId>,
-    /// The votes that it was given in a term.
+    /// The votes that it received in a term.
     votes: (Term, BTreeSet<(ServerId, DirectoryId)>),
-    /// Its questions for a read position: to whom, the number, and how far the log was known to be committed when it asked.
+    /// Its pending read index requests: (peer, request id) to the global commit index when the request was sent.
     questions: BTreeMap<(ServerId, u64), LogIndex>,
 }
 
-/// The judge of majorities.
+/// Checks the quorum invariants.
 #[derive(Debug, Default)]
 pub struct Quorums {
     directories: BTreeMap<DirectoryId, Directory>,
     servers: Vec<Seen>,
-    /// How far any server has known the log to be committed.
+    /// The highest commit index that any server has reached.
     committed: LogIndex,
 }
 
@@ -164,7 +164,7 @@ impl Quorums {
         Quorums { servers: (0..servers).map(|_| Seen::default()).collect(), ..Quorums::default() }
     }
 
-    /// A process begins with what recovery has found in a directory. All of that is synced.
+    /// Records a process start. Everything that recovery found is durable.
     pub fn started(&mut self, at: usize, directory: DirectoryId, recovered: &Recovered) {
         let mut found = Directory::recovered(recovered);
         if let Some(before) = self.directories.remove(&directory) {
@@ -180,12 +180,12 @@ impl Quorums {
         };
     }
 
-    /// Records go to the disk of a server.
+    /// Records an append sent to a server's disk.
     pub fn writes(&mut self, at: usize, append: &Append) {
         self.directory_mut(at).write(append);
     }
 
-    /// Its disk has them.
+    /// Records that appends up to `id` are synced.
     pub fn synced(&mut self, at: usize, id: AppendId) {
         self.directory_mut(at).synced(id);
     }
@@ -198,13 +198,14 @@ impl Quorums {
         self.directories.get(&self.servers[at].directory)
     }
 
-    /// Whether a members entry that changes something waits in a server's log to be committed.
+    /// Returns true if the server's log has an uncommitted membership change.
     pub fn admission_waits(&self, at: usize) -> bool {
         let last = self.directory(at).and_then(|directory| directory.members.last_key_value());
         last.is_some_and(|(&index, _)| index.0 > 1 && index > self.committed)
     }
 
-    /// Whether a directory is, or is about to be, that of a member: by the last members entry that any of the directories holds.
+    /// Returns true if the directory belongs to a member according to the latest membership entry in any directory,
+    /// committed or not.
     pub fn is_member(&self, server: ServerId, directory: DirectoryId) -> bool {
         let last = self.directories.values().filter_map(|held| held.members.last_key_value());
         let last = last.max_by_key(|(index, _)| **index);
@@ -214,7 +215,7 @@ impl Quorums {
         })
     }
 
-    /// A server hears something, and is going to act on it.
+    /// Checks and records an input before the server processes it.
     pub fn hears(&mut self, at: usize, input: &Input) -> Result<(), String> {
         let seen = &mut self.servers[at];
         match input {
@@ -236,7 +237,7 @@ impl Quorums {
             Input::Peer(from, PeerMessage::Cluster(ClusterMessage::ReadIndexAnswer { id, index: Some(index), .. })) => {
                 if let Some(asked) = seen.questions.remove(&(*from, *id)).filter(|asked| asked > index) {
                     return Err(format!(
-                        "{} asked how far to read when {asked} was committed, and {from} says {index}",
+                        "{} requested a read index when {asked} was committed, but {from} returned {index}",
                         server_id(at)
                     ));
                 }
@@ -246,7 +247,7 @@ impl Quorums {
         Ok(())
     }
 
-    /// A server says something to another.
+    /// Checks and records an outgoing peer message.
     pub fn says(&mut self, at: usize, to: ServerId, message: &PeerMessage, cluster: &Cluster) -> Result<(), String> {
         let PeerMessage::Cluster(message) = message else {
             return Ok(());
@@ -259,25 +260,25 @@ impl Quorums {
             }
             ClusterMessage::PreVote { .. } | ClusterMessage::Vote { .. } if self.servers[at].has_holes => {
                 if let Some(hole) = cluster.first_hole() {
-                    return Err(format!("{name} stands, and can't read entry {hole}"));
+                    return Err(format!("{name} became a candidate, but cannot read entry {hole}"));
                 }
             }
             ClusterMessage::VoteAnswer { term, granted: true, .. } => {
                 let vote = self.directory(at).map(|directory| directory.vote);
                 if !vote.is_some_and(|(of, vote)| of == *term && vote.is_some_and(|(voted, _)| voted == to)) {
-                    return Err(format!("{name} votes for {to} in term {term}, and its disk knows {vote:?}"));
+                    return Err(format!("{name} voted for {to} in term {term}, but its durable vote is {vote:?}"));
                 }
             }
             ClusterMessage::AppendAnswer { result: AppendResult::Matched { durable, .. }, .. } => {
                 if let Some(hole) = cluster.first_hole().filter(|hole| hole <= durable) {
-                    return Err(format!("{name} vouches for the log up to {durable}, and can't read entry {hole}"));
+                    return Err(format!("{name} acknowledged the log up to {durable}, but cannot read entry {hole}"));
                 }
                 let held = |directory: &Directory| match directory.log.get(durable) {
                     Some(&term) => directory.has_held(*durable, term),
                     None => *durable <= directory.base,
                 };
                 if !self.directory(at).is_none_or(held) {
-                    return Err(format!("{name} says that entry {durable} is on its disk, and it isn't"));
+                    return Err(format!("{name} reported entry {durable} as durable, but it is not on disk"));
                 }
             }
             _ => {}
@@ -285,7 +286,7 @@ impl Quorums {
         Ok(())
     }
 
-    /// Looks at a server after a turn.
+    /// Checks a server after a loop iteration.
     pub fn observe(&mut self, at: usize, cluster: &Cluster, counts: &mut Counts) -> Result<(), String> {
         let (term, commit) = (cluster.term(), cluster.commit());
         if cluster.role() == ReplicaRole::Leader && self.servers[at].led < term {
@@ -305,15 +306,15 @@ impl Quorums {
         Ok(())
     }
 
-    /// A server leads a term: a majority of the members has given it its votes, with the directories that are members, and its own is
-    /// on its disk.
+    /// Checks that a new leader has the votes of a majority of member directories. Its own vote counts only if it is
+    /// durable.
     fn check_election(&self, at: usize, cluster: &Cluster) -> Result<(), String> {
         let (me, term, seen) = (server_id(at), cluster.term(), &self.servers[at]);
         let Some(directory) = self.directory(at) else {
             return Ok(());
         };
         if let Some(hole) = cluster.first_hole().filter(|_| seen.has_holes) {
-            return Err(format!("{me} leads term {term}, and can't read entry {hole}"));
+            return Err(format!("{me} leads term {term}, but cannot read entry {hole}"));
         }
         let mut votes = BTreeSet::new();
         if directory.vote == (term, Some((me, seen.directory))) {
@@ -322,7 +323,7 @@ impl Quorums {
         if seen.votes.0 == term {
             votes.extend(&seen.votes.1);
         }
-        // In the same turn it may have heard of a commit that admits somebody.
+        // In the same iteration, it may have learned that an admission was committed.
         let elected = [seen.commit, cluster.commit()].into_iter().any(|commit| {
             let (electors, members) = directory.electorate(commit);
             let voted = electors.iter().filter(|member| votes.contains(&(member.id, member.directory)));
@@ -332,21 +333,25 @@ impl Quorums {
             return Ok(());
         }
         let (electors, members) = directory.electorate(seen.commit);
-        Err(format!("{me} leads term {term} with the votes of {votes:?}; of {members} members {electors:?} count"))
+        Err(format!(
+            "{me} leads term {term} without a majority: votes {votes:?}, {members} members, voters {electors:?}"
+        ))
     }
 
-    /// A leader is the first to know that the log is committed so far: it has counted, and what it has counted is of its own term and
-    /// was on the disks of a majority of the members, an entry that changes them by those before it.
+    /// Checks a leader that advances the global commit index. The entry must be from the leader's term and durable on a
+    /// majority. A membership change needs a majority of the previous membership.
     fn check_commit(&self, at: usize, term: Term, commit: LogIndex) -> Result<(), String> {
         let (me, seen) = (server_id(at), &self.servers[at]);
         let Some(directory) = self.directory(at) else {
             return Ok(());
         };
         let Some(&last) = directory.log.get(&commit) else {
-            return Err(format!("{me} commits entry {commit}, which isn't in its log"));
+            return Err(format!("{me} committed entry {commit}, which is not in its log"));
         };
         if last != term {
-            return Err(format!("{me} leads term {term}, and commits entry {commit} of term {last} by counting"));
+            return Err(format!(
+                "{me} leads term {term}, but committed entry {commit} of term {last} by counting replicas"
+            ));
         }
         let before = seen.commit.max(self.committed);
         let changes = directory.members.range(before.next()..commit).map(|(&index, _)| index);
@@ -360,7 +365,7 @@ impl Quorums {
             let holders: Vec<_> = electors.iter().filter(holds).map(|member| member.id).collect();
             if 2 * holders.len() <= members {
                 return Err(format!(
-                    "{me} commits entry {index}, and of the {members} members only {holders:?} have it on their disks"
+                    "{me} committed entry {index}, but of {members} members only {holders:?} have it on disk"
                 ));
             }
         }

@@ -1,8 +1,9 @@
-//! Faults that come in a certain order, for what single ones meet too seldom: an election beside a log with holes, an admission that is
-//! cut off, a directory that has been replaced and is back, a burst of commands of which a part dies, a leader that wakes from the past.
+//! Fault sequences for situations that independent faults rarely produce: an election while a log has holes, an
+//! interrupted admission, the return of a replaced data directory, a partly lost burst of commands, and a stale leader
+//! that resumes.
 //!
-//! Half of the seeds of the standard mix have two of them. They draw from a generator of their own and have numbers of their own, so that
-//! they can be left out as other faults can.
+//! Half of the standard mix's seeds run two sequences. They have their own RNG and fault numbers, so they can be
+//! omitted like other faults.
 
 use syncnet::cluster::ReplicaRole;
 use syncnet::cluster::message::{ClusterMessage, EntryKind, Record};
@@ -21,11 +22,11 @@ use super::plan::{Fault, server_id};
 use super::server::open_log;
 use super::world::{Happening, World};
 
-/// Draws of recipes are those of nothing else.
+/// Salt that separates the fault sequence RNG from all others.
 const RECIPE_DRAWS: u64 = 0x2EC1_9E5D;
-/// Their numbers begin here.
+/// The first fault number for sequences.
 pub const RECIPES_FROM: usize = 1_000;
-/// How long an admission is awaited.
+/// How long to wait for an admission.
 const ADMISSION_WITHIN: Span = Span::from_ms(12_000);
 
 pub const RECIPES: [Fault; 6] = [
@@ -37,7 +38,7 @@ pub const RECIPES: [Fault; 6] = [
     Fault::LateLeader,
 ];
 
-/// What comes next of a recipe.
+/// The next step of a fault sequence.
 #[derive(Clone, Debug)]
 pub enum Step {
     Begin {
@@ -45,41 +46,41 @@ pub enum Step {
         fault: Fault,
         tries: u32,
     },
-    /// A server with a rotten log starts, and for so long gets nothing of what it asks for.
+    /// Start a server with a corrupt log, and drop responses to its repair requests for `span`.
     StartRotten {
         at: usize,
         span: Span,
     },
-    /// Whoever leads, if it isn't this one, dies for so long.
+    /// Kill the leader for `span`, unless it is server `but`.
     LeaderDies {
         but: usize,
         span: Span,
     },
-    /// The former disk of a server takes the place of the new one.
+    /// Swap a server's new disk for its old one.
     Former {
         at: usize,
     },
-    /// The new one is back.
+    /// Swap the new disk back in.
     Back {
         at: usize,
     },
-    /// Whoever asks for votes isn't heard by the others, but by this one, until then.
+    /// Until `until`, let vote requests reach only server `but`.
     VotesCut {
         but: usize,
         until: Tick,
     },
-    /// A person says so many things more, one at a time.
+    /// A client posts `left` more messages, one at a time.
     Burst {
         person: usize,
         left: u64,
     },
-    /// The leader that was cut off and hung goes on, and somebody asks it at once.
+    /// Resume the isolated, paused leader and read from it immediately.
     Wakes {
         at: usize,
     },
 }
 
-/// A disk with the directory on it, and what its server remembers of it.
+/// A disk with its data directory and the simulator's state for it.
 struct Drive {
     disk: ServerDisk,
     directory: DirectoryId,
@@ -89,19 +90,19 @@ struct Drive {
     held: Held,
 }
 
-/// What is under way.
+/// The state of the running fault sequences.
 pub struct Recipes {
     rng: Rng,
-    /// Until when the admission of a server is awaited, and what is to be done then.
+    /// The server whose admission is awaited, the fault to inject then, and the deadline.
     awaited: Option<(usize, Fault, Tick)>,
-    /// A server's other drive.
+    /// A server's detached drive.
     aside: Option<(usize, Drive)>,
-    /// The former directory that was put back.
+    /// The old directory that was swapped back in.
     former: Option<DirectoryId>,
     votes_cut: Option<(usize, Tick)>,
-    /// So many frames with commands that a follower forwards are lost.
+    /// A follower, and how many of its forwarded command frames to drop.
     forwards_lost: Option<(usize, u64)>,
-    /// What a server fetches of entries that it can't read is lost until then.
+    /// A server, and until when to drop the entries that it fetches for repair.
     fetches_lost: Option<(usize, Tick)>,
 }
 
@@ -120,7 +121,7 @@ impl Recipes {
 }
 
 impl World {
-    /// Plans those of the seed.
+    /// Schedules this seed's fault sequences.
     pub(super) fn plan_recipes(&mut self) {
         let rng = &mut self.recipes.rng;
         if !self.plan.standard || !rng.chance(50) {
@@ -160,7 +161,7 @@ impl World {
         }
     }
 
-    /// The end of all faults: what is under way is given up, and every server has the drive that it should have.
+    /// Aborts running sequences and gives every server its proper drive.
     pub(super) fn end_recipes(&mut self) {
         self.recipes.awaited = None;
         self.recipes.votes_cut = None;
@@ -200,7 +201,7 @@ impl World {
             }
             return;
         };
-        self.say(|| format!("recipe {number}: {fault:?} at {}", server_id(at)));
+        self.say(|| format!("fault sequence {number}: {fault:?} on {}", server_id(at)));
         self.note_struck(number, fault, at, Span(0));
     }
 
@@ -211,7 +212,8 @@ impl World {
 
     // --- A log with holes ---------------------------------------------------------------------------
 
-    /// Bits of a log flip, mostly of its end, while its server is down. When it is back, and not mended yet, the leader dies.
+    /// Flips bits in a stopped server's log, mostly near the end. The leader is killed after the restart, before the
+    /// repair.
     fn rot(&mut self, at: usize) -> Option<usize> {
         if !self.others_hold_everything(at) {
             return None;
@@ -228,7 +230,7 @@ impl World {
         let name = files.pop()?;
         let used = used(&name);
         self.kill(at);
-        // A seal is never synced. Were it lost with the power in the same moment, the last records before it would look torn.
+        // A seal is never synced. If a power cut lost it now, the records before it would look like a torn write.
         disk.write_back();
         let rng = &mut self.recipes.rng;
         let reach = *rng.pick(&[600, 3_000, 100_000]).unwrap_or(&600);
@@ -237,7 +239,7 @@ impl World {
         let whole = self.what_is_promised(at, disk.copy());
         for (offset, bit) in flips {
             disk.flip_bit(&name, offset, bit);
-            // A last record that was written a moment ago, and can't be read, looks like one that never got to the disk: nobody can tell.
+            // Undo the flip if it hit the most recent record, where corruption is indistinguishable from a torn write.
             if self.what_is_promised(at, disk.copy()) < whole {
                 disk.flip_bit(&name, offset, bit);
             }
@@ -251,7 +253,8 @@ impl World {
         Some(at)
     }
 
-    /// The term and the end of the log that a start with this disk would find; all that there is if it would find that nothing can be trusted.
+    /// Returns the term and last index that recovery would find on this disk, or the maximum values if it would reject
+    /// the disk.
     pub(super) fn what_is_promised(&self, at: usize, disk: SimDisk) -> (Term, LogIndex) {
         let disk = ServerDisk { disk, ..ServerDisk::default() };
         match open_log(self, at, disk) {
@@ -260,11 +263,11 @@ impl World {
         }
     }
 
-    // --- Admissions and former directories -----------------------------------------------------------
+    // --- Admissions and former data directories -----------------------------------------------------------
 
-    /// A server gets a new and empty disk. The former is kept.
+    /// Gives a server a new, empty disk and keeps the old one.
     fn replace_drive(&mut self, at: usize, fault: Fault) -> Option<usize> {
-        // A directory that has not been admitted yet would be none of the former.
+        // The old directory must have been admitted, so skip learners.
         let votes = self.servers[at].node().is_some_and(|node| node.cluster().role() != ReplicaRole::Learner);
         let busy = self.recipes.aside.is_some() || self.recipes.awaited.is_some();
         if busy || !votes || !self.others_hold_everything(at) {
@@ -291,7 +294,7 @@ impl World {
         }
     }
 
-    /// Exchanges the drive of a server for the one that was set aside.
+    /// Swaps a server's drive with the detached one.
     fn exchange_drives(&mut self, at: usize) {
         let Some((_, other)) = self.recipes.aside.take() else {
             return;
@@ -307,7 +310,7 @@ impl World {
         self.recipes.aside = Some((at, own));
     }
 
-    /// Records go to the disk of a server. That is the moment if the awaited admission is among them.
+    /// Interrupts the awaited admission if the leader's append contains it.
     pub(super) fn watch_admission(&mut self, leader: usize, append: &Append) {
         let Some((at, fault, until)) = self.recipes.awaited else {
             return;
@@ -325,26 +328,26 @@ impl World {
 
     fn cut_admission(&mut self, leader: usize, at: usize, fault: Fault) {
         self.counts.one("admissions cut off");
-        self.say(|| format!("the admission of {} is cut off", server_id(at)));
+        self.say(|| format!("interrupting the admission of {}", server_id(at)));
         let others = (0..self.servers.len()).filter(|&other| other != leader && other != at);
         let others: Vec<usize> = others.collect();
         let back = others.iter().map(|&other| (other, leader));
         let mut cuts: Vec<_> = back.collect();
         let mut heals = Span::from_ms(self.recipes.rng.between(400, 2_000));
         match fault {
-            // The others don't hear of it. The leader has the word of the server itself, which doesn't count.
+            // The others do not receive the entry. Only the joining server acknowledges it, which must not count.
             Fault::AdmissionCutOff => {
                 cuts.extend(others.iter().map(|&other| (leader, other)));
                 self.recipes.aside = None;
             }
-            // And then that server has its former disk again, whose word doesn't count either.
+            // In addition, the server gets its old disk back, whose acknowledgment must not count either.
             Fault::FormerIsBack => {
                 cuts.extend(others.iter().map(|&other| (leader, other)));
                 self.next(5, 60, Step::Former { at });
                 self.next(2_200, 4_000, Step::Back { at });
             }
-            // The others hold the entry, and the leader, whom they can't tell, gives up. Then there is an election, and the former
-            // directory is the only one whose vote arrives.
+            // The others store the entry but cannot acknowledge it, so the leader steps down. In the next election,
+            // only the old directory's vote arrives.
             _ => {
                 heals = Span::from_ms(950);
                 let later = self.now.after(Span::from_ms(3_500));
@@ -367,23 +370,23 @@ impl World {
         self.exchange_drives(at);
         self.recipes.former = Some(self.servers[at].directory);
         self.counts.one("former directories that were back");
-        self.say(|| format!("{} has its former disk", server_id(at)));
+        self.say(|| format!("{} switches to its old disk", server_id(at)));
         self.start(at);
     }
 
     fn bring_back(&mut self, at: usize) {
-        // It may have begun anew meanwhile: then nobody will ever ask for the other one. And whoever doesn't remember it any more, because
-        // that is in a checkpoint only, may have admitted it anew: then the other one is a former directory.
+        // Do not swap back if the server has started over in the meantime, because the other drive is then obsolete.
+        // The same applies if the old directory was readmitted by a leader that knew of it only through a checkpoint.
         let (server, directory) = (self.servers[at].id, self.servers[at].directory);
         if self.recipes.former.take() == Some(directory) && !self.quorums.is_member(server, directory) {
             self.exchange_drives(at);
-            self.say(|| format!("{} has its new disk again", server_id(at)));
+            self.say(|| format!("{} switches back to its new disk", server_id(at)));
             self.start(at);
         }
         self.recipes.aside = None;
     }
 
-    /// A server says something to another: a vote that is asked for isn't heard where it would count.
+    /// Blocks a vote request from reaching the servers whose votes would count.
     pub(super) fn watch_votes(&mut self, from: usize, to: ServerId, message: &PeerMessage) {
         let Some((but, until)) = self.recipes.votes_cut else {
             return;
@@ -394,16 +397,16 @@ impl World {
             let others = (0..self.servers.len()).filter(|&other| other != from && other != but);
             let cuts: Vec<_> = others.map(|other| (from, other)).collect();
             cuts.iter().for_each(|&(from, to)| self.cut(from, to, true, false));
-            self.say(|| format!("the vote that {} asks {to} for isn't heard", server_id(from)));
+            self.say(|| format!("blocking the vote request from {} to {to}", server_id(from)));
             self.counts.one("votes asked of former directories");
             self.recipes.votes_cut = None;
-            // Whoever is linked while somebody stands is asked for its vote.
+            // A candidate requests a vote from every peer that connects, so force a reconnect.
             self.reset_link(from, but);
             self.later(Span::from_ms(900), Happening::Heal(Healing::Uncut(cuts)));
         }
     }
 
-    /// Whether what a server says to another is lost on the way.
+    /// Returns true if a fault sequence drops this peer message.
     pub(super) fn loses(&mut self, from: usize, to: ServerId, message: &PeerMessage) -> bool {
         match (message, self.recipes.forwards_lost, self.recipes.fetches_lost) {
             (PeerMessage::Forward { .. }, Some((at, left)), _) if from == at => {
@@ -420,7 +423,7 @@ impl World {
 
     // --- A burst of commands --------------------------------------------------------------------------
 
-    /// Somebody sends many commands by way of a follower. Some of them never reach a leader, and those behind them do.
+    /// Sends many commands through a follower. Some never reach a leader, while later ones do.
     fn begin_burst(&mut self, leader: usize) -> Option<usize> {
         let follower = |at: usize| self.servers[at].id;
         let able: Vec<(usize, usize)> = (0..self.people.len())
@@ -463,9 +466,9 @@ impl World {
         self.next(0, 60, Step::Burst { person, left: left - 1 });
     }
 
-    // --- A leader from the past -----------------------------------------------------------------------
+    // --- A leader that is stale -----------------------------------------------------------------------
 
-    /// The leader hangs, and hears of nobody for a while after that.
+    /// Pauses and isolates the leader. The isolation outlasts the pause.
     fn cut_and_hang(&mut self, leader: usize) -> Option<usize> {
         let others = (0..self.servers.len()).filter(|&other| other != leader);
         let cuts: Vec<_> = others.flat_map(|other| [(leader, other), (other, leader)]).collect();
@@ -474,7 +477,7 @@ impl World {
         let asleep = self.recipes.rng.between(1_500, 3_500);
         self.later(Span::from_ms(asleep), Happening::Recipe(Step::Wakes { at: leader }));
         self.later(Span::from_ms(asleep + 600), Happening::Heal(Healing::Uncut(cuts)));
-        // Whatever becomes of the recipe.
+        // Resume it even if the sequence is aborted.
         self.later(Span::from_ms(asleep + 700), Happening::Heal(Healing::Resume(leader)));
         Some(leader)
     }

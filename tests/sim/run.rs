@@ -1,4 +1,4 @@
-//! One seed from its beginning to its end, and many of them.
+//! Runs one seed from start to finish, or many seeds in parallel.
 
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -17,40 +17,40 @@ use super::sabotage::Sabotage;
 use super::server::{SCRUB_WITHIN, open_log, read_entries};
 use super::world::{Happening, World};
 
-/// How long after the last fault everything must be well: what the design promises, for the default times. Longer times in the
-/// configuration make it longer.
+/// The design's bound on convergence after the last fault, with default timeouts. It scales with the configured
+/// timeouts.
 const WELL_WITHIN: Span = Span::from_ms(10_000);
-/// What the clients' own time-outs may take beyond that.
+/// Extra time for the clients' own timeouts.
 const CLIENTS_WITHIN: Span = Span::from_ms(5_000);
 
-/// How often it is looked whether all know who is connected.
+/// How many times to poll for presence to converge.
 const PRESENCE_TRIES: usize = 100;
-/// How long a server may take to make a checkpoint when nothing else goes on, perhaps of its whole log.
+/// How long an idle server may take to create a checkpoint, possibly of its whole log.
 const MADE_WITHIN: Span = Span::from_ms(120_000);
-/// How often that is looked at; and how long it may take to mend what is found damaged on the way.
+/// The polling interval for that checkpoint. Also the time allowed to repair corruption that it uncovers.
 const MADE_LOOK: Span = Span::from_ms(3_000);
 
-/// A seed that broke a promise.
+/// A seed that violated an invariant.
 #[derive(Clone, Debug)]
 pub struct Failure {
     pub case: Case,
     pub text: String,
-    /// The faults that struck, by their numbers.
+    /// The faults of the run.
     pub struck: Vec<Struck>,
 }
 
-/// What is to be run.
+/// The parameters of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Case {
     pub mix: Mix,
     pub seed: u64,
     pub sabotage: Option<Sabotage>,
-    /// The numbers of the faults that strike; the others are left out.
+    /// If set, only the faults with these numbers are injected.
     pub only: Option<BTreeSet<usize>>,
     pub trace: bool,
 }
 
-/// What came of it.
+/// The result of a run.
 #[derive(Debug)]
 pub struct Outcome {
     pub counts: Counts,
@@ -66,7 +66,6 @@ impl Case {
         Case { sabotage: Some(sabotage), ..self }
     }
 
-    /// Runs it.
     pub fn run(&self) -> Outcome {
         let mut world = World::new(self.mix.draw(self.seed));
         world.trace = self.trace;
@@ -90,7 +89,7 @@ impl Case {
         Outcome { counts: world.counts, failure }
     }
 
-    /// The command that replays it.
+    /// Returns the shell command that replays this case.
     pub fn command(&self) -> String {
         let numbers = |only: &BTreeSet<usize>| only.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
         let only = self.only.as_ref().map(|only| format!(" SYNCNET_FAULTS={}", numbers(only)));
@@ -106,7 +105,7 @@ impl Case {
 }
 
 impl Failure {
-    /// What failed, and the one line that replays it.
+    /// Describes the failure and gives its replay command.
     pub fn line(&self) -> String {
         let mut text = self.text.clone();
         text.truncate(text.char_indices().nth(1_500).map_or(text.len(), |(end, _)| end));
@@ -121,7 +120,7 @@ fn live(world: &mut World) {
         world.later(after, Happening::Start { server });
     }
     if world.sabotage == Some(Sabotage::ForgedAppends) {
-        // What was never on a disk is missed only when the power goes.
+        // Data that never reached a disk is only missed after a power cut.
         world.plan.faults = vec![Fault::PowerCut, Fault::PowerCutAll, Fault::HungDisk];
     }
     world.people_arrive();
@@ -133,11 +132,11 @@ fn live(world: &mut World) {
     }
     world.storm = true;
     if world.sabotage == Some(Sabotage::LyingDisks) {
-        // Not from the start: a log without its first record is noticed too easily.
+        // Not from the start, because a log without its first record is too easy to detect.
         world.run_for(Span::from_ms(1_000));
         world.servers.iter().for_each(|server| server.disk.lie());
     }
-    // Some seeds let the cluster form in peace, some don't.
+    // Some seeds let the cluster form before the first fault.
     let peace = if world.rng.chance(70) { Span::from_ms(2_000) } else { Span(0) };
     world.later(peace, Happening::Fault);
     world.plan_recipes();
@@ -146,7 +145,7 @@ fn live(world: &mut World) {
     if !world.run_for(Span(peace.0 + storm.0)) {
         return;
     }
-    // A minute and some more, if people were held up for long.
+    // Extend the run if faults blocked the clients for too long.
     let late = world.now.after(STANDARD_SPAN);
     while world.plan.standard && world.now < late && world.counts.get("client operations") < STANDARD_OPERATIONS_MIN {
         if !world.run_for(Span::from_ms(1_000)) {
@@ -162,22 +161,22 @@ fn live(world: &mut World) {
             world.counts.add("ways back in ms", took.as_ms());
         }
         Err(text) => {
-            return world.fail(format!("not well {} ms after the last fault: {text}", most.as_ms()));
+            return world.fail(format!("not converged {} ms after the last fault: {text}", most.as_ms()));
         }
     }
     if world.servers.iter().any(|server| server.damaged) {
-        // What nobody has asked for is found by looking at everything, and mended: by the look that begins after this one, at the latest,
-        // and each takes a little longer than its rests.
+        // The scrub finds corruption that no read touched, at the latest in its next full pass. A pass takes slightly
+        // longer than its nominal period.
         world.run_for(Span(3 * SCRUB_WITHIN.0));
         if let Err(text) = world.settle(most) {
-            return world.fail(format!("damage isn't mended: {text}"));
+            return world.fail(format!("corruption was not repaired: {text}"));
         }
     }
-    // A server is noticed by its next heartbeat.
+    // A server is detected by its next heartbeat.
     world.run_for(Span(world.plan.config.timing.heartbeat_interval.0 * 4));
     let result = world.compare_memories();
     world.check(result);
-    // People go on changing their servers.
+    // Clients keep switching servers, so retry.
     for _ in 0..PRESENCE_TRIES {
         if world.compare_presence().is_ok() || !world.run_for(Span::from_ms(37)) {
             break;
@@ -193,7 +192,7 @@ fn live(world: &mut World) {
     world.check(result);
     let operations = world.counts.get("client operations");
     if world.only.is_none() && world.plan.standard && operations < STANDARD_OPERATIONS_MIN {
-        world.fail(format!("people asked for {operations} things only"));
+        world.fail(format!("the workload ran only {operations} operations"));
     }
     world.counts.one("worlds");
     if world.servers.len() == 7 {
@@ -203,8 +202,8 @@ fn live(world: &mut World) {
     world.counts.add("messages acknowledged", world.oracle.acks);
 }
 
-/// A server that is well makes a checkpoint of what it has applied: one that can't, whatever it once lost, would remove nothing more. What
-/// it finds damaged at the first try must be mended by the second.
+/// Checks that every server can still create a checkpoint; otherwise it could never trim its log again. Corruption
+/// found by the first attempt must be repaired by the second.
 fn housekeeping_goes_on(world: &mut World) -> Result<(), String> {
     for last in [false, true] {
         for at in 0..world.servers.len() {
@@ -223,25 +222,26 @@ fn housekeeping_goes_on(world: &mut World) -> Result<(), String> {
             None => return Ok(()),
             Some((_, Some(_))) if !last => world.counts.one("damage found by a last checkpoint"),
             Some((at, why)) => {
-                let why = why.unwrap_or_else(|| "nothing comes of it".to_owned());
-                return Err(format!("{} makes no checkpoint any more: {why}", server_id(at)));
+                let why = why.unwrap_or_else(|| "timed out".to_owned());
+                return Err(format!("{} can no longer create a checkpoint: {why}", server_id(at)));
             }
         }
     }
     Ok(())
 }
 
-/// What a server has on its disk must be what was committed, all of it; where it is spoilt, what a start would fetch may be missing.
+/// Checks that a server's disk holds the whole committed log. If `spoilt` is set, entries that a restart would fetch
+/// may be missing.
 pub fn compare_logs(world: &mut World, at: usize, spoilt: bool) -> Result<(), String> {
     let disk = super::disk::ServerDisk { disk: world.servers[at].disk.disk.copy(), ..Default::default() };
     let opened = match open_log(world, at, disk) {
-        // What can't be trusted at a start is set aside then; up to then the server has all that it needs.
+        // A restart would quarantine this directory. Until then, the server has everything it needs.
         Err(OpenError::Untrusted { .. }) if spoilt => return Ok(()),
-        opened => opened.map_err(|error| format!("{} at the end: {error}", server_id(at)))?,
+        opened => opened.map_err(|error| format!("cannot open the log of {} after the run: {error}", server_id(at)))?,
     };
     // A follower may know of a commit while its own write is still on the way. It applies only what is durable.
     let commit = world.servers[at].node().map_or(LogIndex(0), |node| node.state().applied());
-    // What retention has given up may be damaged, and nobody mends it, though the segment that has it is still there.
+    // Entries past retention are not repaired, even if their segment still exists.
     let given_up = world.servers[at].node().map_or(LogIndex(0), |node| node.cluster().base().index);
     let base = opened.recovered.base.index.max(given_up);
     let mut next = LogIndex(1);
@@ -253,12 +253,12 @@ pub fn compare_logs(world: &mut World, at: usize, spoilt: bool) -> Result<(), St
             continue;
         }
         if entries.is_empty() && spoilt && opened.recovered.holes.iter().any(|hole| hole.index == next) {
-            // A start would fetch it.
+            // A restart would fetch it.
             next = next.next();
             continue;
         }
         if entries.is_empty() {
-            return Err(format!("{} has no entry {next}, and {commit} is committed", server_id(at)));
+            return Err(format!("{} lacks entry {next}, but {commit} is committed", server_id(at)));
         }
         for entry in entries {
             let mut counts = Counts::default();
@@ -269,16 +269,16 @@ pub fn compare_logs(world: &mut World, at: usize, spoilt: bool) -> Result<(), St
     Ok(())
 }
 
-/// What came of many cases.
+/// The combined result of many cases.
 #[derive(Debug, Default)]
 pub struct Many {
     pub counts: Counts,
     pub failures: Vec<Failure>,
-    /// The time that the threads had of their cores: what it cost, whoever else is at work on the machine.
+    /// The CPU time of all threads, which does not depend on other load on the machine.
     pub core_seconds: f64,
 }
 
-/// Runs cases on so many threads, until so many fail or all are done.
+/// Runs cases in parallel until all are done or `failures_max` have failed.
 pub fn run_many(cases: &[Case], threads: usize, failures_max: usize) -> Many {
     let next = AtomicU64::new(0);
     let seen = Mutex::new(Many::default());
@@ -310,10 +310,10 @@ pub fn run_many(cases: &[Case], threads: usize, failures_max: usize) -> Many {
     seen.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
-/// The seconds that this thread has had of its core.
+/// Returns this thread's CPU time in seconds.
 fn core_seconds() -> f64 {
     let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap_or_default();
-    // Behind the thread's name: fields 14 and 15, in hundredths of a second on Linux.
+    // Fields 14 and 15 (utime and stime) follow the thread name. Linux reports them in hundredths of a second.
     let fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields).split_whitespace();
     let ticks: u64 = fields.skip(11).take(2).filter_map(|field| field.parse::<u64>().ok()).sum();
     ticks as f64 / 100.0

@@ -1,5 +1,5 @@
-//! What the sabotage tests break, each at the edge of the simulation: the code under test is never touched. That a judge notices a
-//! crime is known only when it has seen one.
+//! Deliberate bugs that prove the invariant checks can fail. Each is injected in the simulated environment; the code
+//! under test is not modified.
 
 use syncnet::chat::command::{Command, Open, ServerCommand};
 use syncnet::cluster::message::{AppendResult, ClusterMessage, Entry, EntryKind, PreVoteRefusal};
@@ -14,26 +14,26 @@ use syncnet::wire::{command, entry};
 use super::plan::server_id;
 use super::world::World;
 
-/// What is broken.
+/// A deliberate bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sabotage {
-    /// Disks say that they have synced, and haven't.
+    /// Disks report syncs as successful without performing them.
     LyingDisks,
-    /// The network turns refused votes into granted ones.
+    /// The network turns rejected votes into granted ones.
     ForgedVotes,
-    /// The network says of entries that a follower has received that they are on its disk.
+    /// The network reports a follower's received entries as durable.
     ForgedAppends,
-    /// Each message of a client comes a second time under the next number, as from a client that counts anew when it repeats.
+    /// Each client message is sent again with the next sequence number, as if the client renumbered its retries.
     RenumberedRetries,
-    /// A machine that lost power comes back with the disk that it had at an earlier fault: a backup was restored.
+    /// After a power cut, a machine restarts from a backup of its disk taken at an earlier fault.
     RestoredDisks,
-    /// The reader of a log gives other bytes than stand there, as if it didn't look at checks: another letter in a message.
+    /// The log reader changes one character of a message, as if it ignored checksums.
     AlteredItems,
-    /// A replica that reads its log anew forgets who opened a session.
+    /// A replica that rereads its log misses the commands that open sessions.
     ForgottenSessions,
-    /// The live state is another than the log makes, as after a fault of the memory: its digest at a checkpoint is.
+    /// The live state's digest differs from that of the log at a checkpoint, as after memory corruption.
     OtherStates,
-    /// Servers send each connection what is for the one before: so somebody reads who may not.
+    /// Servers send each client's events to the next client, which may not be authorized to read them.
     MixedUpReaders,
 }
 
@@ -73,13 +73,13 @@ impl World {
         }
     }
 
-    /// Whom a server sends what is for that person.
+    /// Returns the client that actually receives the events meant for `person`.
     pub fn reader(&self, person: usize) -> usize {
         let is_mixed_up = self.sabotage == Some(Sabotage::MixedUpReaders);
         if is_mixed_up { (person + 1) % self.plan.people.count.max(1) } else { person }
     }
 
-    /// What the network makes of a message.
+    /// Applies the sabotage to a peer message.
     pub fn forge(&mut self, from: usize, to: usize, message: PeerMessage) -> PeerMessage {
         let (Some(sabotage), PeerMessage::Cluster(message)) = (self.sabotage, &message) else {
             return message;
@@ -113,7 +113,7 @@ impl World {
     }
 }
 
-/// What the sabotage makes of what the housekeeper is asked for.
+/// Applies the sabotage to a maintenance job.
 pub fn misled(sabotage: Option<Sabotage>, mut job: KeepJob) -> KeepJob {
     if let (Some(Sabotage::OtherStates), KeepJob::Make { digest, .. }) = (sabotage, &mut job) {
         *digest ^= 1;
@@ -121,7 +121,7 @@ pub fn misled(sabotage: Option<Sabotage>, mut job: KeepJob) -> KeepJob {
     job
 }
 
-/// What the sabotage makes of what a log reader answers.
+/// Applies the sabotage to a log reader's response.
 pub fn altered(sabotage: Option<Sabotage>, mut answer: ReadAnswer) -> ReadAnswer {
     match (sabotage, &mut answer) {
         (Some(Sabotage::AlteredItems), ReadAnswer::Items { items, .. }) => {
@@ -135,7 +135,7 @@ pub fn altered(sabotage: Option<Sabotage>, mut answer: ReadAnswer) -> ReadAnswer
     answer
 }
 
-/// Puts other commands into an entry, in the same form and with the same stamp.
+/// Rewrites an entry's commands, keeping its format and stamp.
 fn alter(entry: &mut Entry, change: impl Fn(Command<'_>) -> Option<Command<'_>>) {
     if entry.kind != EntryKind::Command {
         return;
@@ -167,7 +167,7 @@ fn nobody(command: Command<'_>) -> Option<Command<'_>> {
         .then(|| Command::Server(ServerCommand::Touch { server: server_id(0), sessions: Vec::new() }))
 }
 
-/// The frames of a client that counts its repetitions anew.
+/// Appends a copy of a post with the next sequence number.
 pub fn renumbered(request: &Ask, bytes: &mut Vec<u8>) {
     if let Ask::Act(act @ Numbered { act: Act::Post { .. }, .. }) = request {
         let mut act = act.clone();

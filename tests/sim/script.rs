@@ -1,14 +1,17 @@
-//! Scenarios as text that people can read, run on the simulator: one command a line, `#` begins a comment. Time is virtual; a command
-//! takes none of it, except `wait`, and `expect`, which waits until it is so (1 s unless it says `within`).
+//! Runs text scenarios on the simulator. Each line is one command, and `#` starts a comment. Only `wait`, `create` and
+//! `expect` advance virtual time; `expect` waits for its condition for 1 s, or as given by `within`.
 //!
-//! The world: `servers N`, `rings 2 0 1`, `election highest|lcr`, `leader preferred|sticky`, `routing forward|redirect`, before all else.
-//! Processes: `start|kill|power-cut|pause|resume|stop all` or server names; `hang-disk server1 2s`,
-//! `fill-disk server1 5s` (nothing is left on it), `clock server1 -1h`.
-//! Network: `partition server1 | server2 server3`, `cut server1 server2`, `one-way server1 -> server2`, `reset server1 server2`,
-//! `cut-link server1 server2` and `one-way-link server1 -> server2` (datagrams arrive), `multicast dead|works`, `heal`.
-//! People: `client ann server1 server2` (whom she knows, in that order; all if she isn't introduced), `create ann ops`,
-//! `create-again ann ops`, `join ann ops`, `say ann ops hello world` (two messages), `follow ann ops`, `read ann ops`, `rename ann bea`.
-//! Expectations: see [`Script::expect`].
+//! - Setup, before any other command: `servers N`, `rings 2 0 1`, `election highest|lcr`, `leader preferred|sticky`,
+//!   `routing forward|redirect`.
+//! - Processes: `start|kill|power-cut|pause|resume|stop` with `all` or server names, `hang-disk server1 2s`, `fill-disk
+//!   server1 5s`, `clock server1 -1h`.
+//! - Network: `partition server1 | server2 server3`, `cut server1 server2`, `one-way server1 -> server2`, `reset
+//!   server1 server2`, `multicast dead|works`, `heal`. `cut-link server1 server2` and `one-way-link server1 -> server2`
+//!   let datagrams through.
+//! - Clients: `client ann server1 server2` (the servers to try, in order; an undeclared client knows all), `create ann
+//!   ops`, `create-again ann ops`, `join ann ops`, `say ann ops hello world` (two messages), `follow ann ops`, `read
+//!   ann ops`, `rename ann bea`.
+//! - Expectations: see [`Script::expect`].
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,12 +26,12 @@ use super::faults::Healing;
 use super::plan::{Plan, server_id, shown};
 use super::world::{Happening, World};
 
-/// How long an expectation waits if it doesn't say.
+/// The default timeout of an expectation.
 const PATIENCE: Span = Span::from_ms(1_000);
-/// How often it looks.
+/// The polling interval of an expectation.
 const LOOK: Span = Span::from_ms(2);
 
-/// A scenario that is being run.
+/// A running scenario.
 pub struct Script {
     plan: Plan,
     world: Option<World>,
@@ -36,7 +39,7 @@ pub struct Script {
     trace: bool,
 }
 
-/// Runs a scenario. The error names line, what was expected and what was found.
+/// Runs a scenario. An error gives the line, the expectation and the actual value.
 pub fn run(name: &str, text: &str, trace: bool) -> Result<(), String> {
     let mut script = Script { plan: Plan::calm(3), world: None, people: BTreeMap::new(), trace };
     for (number, line) in text.lines().enumerate() {
@@ -55,7 +58,7 @@ pub fn run(name: &str, text: &str, trace: bool) -> Result<(), String> {
 }
 
 fn span(text: &str) -> Result<Span, String> {
-    let number = |digits: &str| digits.parse::<u64>().map_err(|_| format!("{text} is no time"));
+    let number = |digits: &str| digits.parse::<u64>().map_err(|_| format!("invalid duration {text}"));
     if let Some(ms) = text.strip_suffix("ms") {
         return Ok(Span::from_ms(number(ms)?));
     }
@@ -65,7 +68,7 @@ fn span(text: &str) -> Result<Span, String> {
     if let Some(h) = text.strip_suffix('h') {
         return Ok(Span::from_ms(number(h)? * 3_600_000));
     }
-    Err(format!("{text} is no time: 10ms, 2s, 1h"))
+    Err(format!("invalid duration {text}: expected a value such as 10ms, 2s or 1h"))
 }
 
 impl Script {
@@ -81,7 +84,7 @@ impl Script {
 
     fn configure(&mut self, change: impl FnOnce(&mut Config)) -> Result<(), String> {
         if self.world.is_some() {
-            return Err("the world has begun already".into());
+            return Err("setup commands must come before all others".into());
         }
         change(Arc::make_mut(&mut self.plan.config));
         Ok(())
@@ -89,13 +92,13 @@ impl Script {
 
     fn unbroken(&self) -> Result<(), String> {
         let failure = self.world.as_ref().and_then(|world| world.failure.clone());
-        failure.map_or(Ok(()), |text| Err(format!("a promise was broken {text}")))
+        failure.map_or(Ok(()), |text| Err(format!("invariant violated {text}")))
     }
 
     fn last_events(&self) -> String {
         let Some(world) = &self.world else { return String::new() };
         let from = world.events.len().saturating_sub(12);
-        let mut text = format!("    at {}; what the servers said last:\n", shown(world.now).trim());
+        let mut text = format!("    at {}; last server log lines:\n", shown(world.now).trim());
         for (at, server, said) in &world.events[from..] {
             text += &format!("    {} {}: {said}\n", shown(*at), server_id(*server));
         }
@@ -104,7 +107,7 @@ impl Script {
 
     fn server(&self, name: &str) -> Result<usize, String> {
         let found = (0..self.plan.servers()).find(|&at| server_id(at).as_str() == name);
-        found.ok_or_else(|| format!("there is no server {name}"))
+        found.ok_or_else(|| format!("unknown server {name}"))
     }
 
     fn servers(&self, names: &[&str]) -> Result<Vec<usize>, String> {
@@ -116,7 +119,7 @@ impl Script {
 
     fn room(&mut self, name: &str) -> Result<RoomId, String> {
         let known = self.world().oracle.known_rooms.get(name).copied();
-        known.ok_or_else(|| format!("nobody has made a room {name} yet"))
+        known.ok_or_else(|| format!("room {name} has not been created"))
     }
 
     fn person(&mut self, name: &str) -> usize {
@@ -132,7 +135,7 @@ impl Script {
     fn command(&mut self, words: &[&str]) -> Result<(), String> {
         match words {
             ["servers", count] => {
-                let count: usize = count.parse().map_err(|_| "how many servers?")?;
+                let count: usize = count.parse().map_err(|_| "invalid number of servers")?;
                 self.plan = Plan::calm(count);
                 Ok(())
             }
@@ -199,7 +202,7 @@ impl Script {
         }
     }
 
-    /// `None` as error: no command of the network.
+    /// Runs a network command. Returns `Err(None)` for any other command.
     fn network(&mut self, words: &[&str]) -> Result<(), Option<String>> {
         let mut cuts = Vec::new();
         match words {
@@ -258,7 +261,7 @@ impl Script {
                 let room = (*room).to_string();
                 self.until(Span::from_ms(5_000), &|script| {
                     let known = script.world().oracle.known_rooms.contains_key(&room);
-                    if known { Ok(()) } else { Err("the room to be made: it isn't".into()) }
+                    if known { Ok(()) } else { Err("the room to be created".into()) }
                 })
             }
             ["create-again", name, room] => {
@@ -290,7 +293,7 @@ impl Script {
                 world.tell_person(at, Input::Timer);
                 Ok(())
             }
-            _ => Err("nobody knows this command".into()),
+            _ => Err("unknown command".into()),
         }
     }
 
@@ -301,7 +304,7 @@ impl Script {
         Ok(())
     }
 
-    /// Looks again and again until something is so.
+    /// Polls until a condition holds or the timeout expires.
     fn until(&mut self, patience: Span, look: &dyn Fn(&mut Script) -> Result<(), String>) -> Result<(), String> {
         let end = self.world().now.after(patience);
         loop {
@@ -314,12 +317,17 @@ impl Script {
         }
     }
 
-    /// `expect leader NAME|none` (all running servers agree), `expect leads NAME` (it says so itself), `expect role NAME ROLE`,
-    /// `expect acked NAME N`, `expect history ROOM = a b c` (at every running server), `expect shown NAME = a b c`,
-    /// `expect read NAME fresh|stale`, `expect rooms a b c` (at every running server), `expect people ROOM a b`, `expect connected NAME SERVER`,
-    /// `expect refused NAME Code`, `expect redirects`, `expect stopped NAME`, `expect said TEXT …` (some server, at any time),
-    /// `expect hops A B C A` (a ring election's token of A went this way), `expect healthy`. All may end with `within TIME`, or with
-    /// `for TIME`: then it must be so all the time.
+    /// Runs an `expect` command:
+    ///
+    /// - `leader NAME|none`: all running servers agree on the leader.
+    /// - `leads NAME`: the server considers itself the leader.
+    /// - `history ROOM = a b c`, `rooms a b c`, `people ROOM a b`: true on every running server.
+    /// - `said TEXT …`: some server has logged the text.
+    /// - `hops A B C A`: the ring election token of A took this path.
+    /// - `role NAME ROLE`, `acked NAME N`, `shown NAME = a b c`, `read NAME fresh|stale`, `connected NAME SERVER`,
+    ///   `refused NAME Code`, `redirects`, `stopped NAME`, `healthy`.
+    ///
+    /// Each may end with `within TIME`, or with `for TIME` if it must hold throughout.
     fn expect(&mut self, words: &[&str]) -> Result<(), String> {
         let (words, within, lasting) = match words {
             [words @ .., "within", time] => (words, span(time)?, None),
@@ -336,7 +344,7 @@ impl Script {
         };
         let end = self.world().now.after(lasting);
         while self.world().now < end {
-            look(self).map_err(|text| format!("expected all the time {text}"))?;
+            look(self).map_err(|text| format!("expected throughout: {text}"))?;
             self.world().run_for(LOOK);
             self.unbroken()?;
         }
@@ -385,12 +393,12 @@ impl Script {
                 let lines = self.world().people[at].lines.clone();
                 let messages: Vec<&str> =
                     lines.iter().map(|(_, text)| text.as_str()).filter(|text| !text.starts_with('(')).collect();
-                equal(&format!("{name} to be shown {texts:?}"), messages.clone(), texts.to_vec(), &messages)
+                equal(&format!("{name} to receive {texts:?}"), messages.clone(), texts.to_vec(), &messages)
             }
             ["read", name, kind] => {
                 let at = self.person(name);
                 let ended = self.world().people[at].ended.last().map(|&(_, fresh)| fresh);
-                equal(&format!("{name} to get a {kind} answer"), ended, Some(*kind == "fresh"), &ended)
+                equal(&format!("{name} to get a {kind} response"), ended, Some(*kind == "fresh"), &ended)
             }
             ["rooms", names @ ..] => {
                 self.look_same_states()?;
@@ -402,7 +410,7 @@ impl Script {
                 self.look_same_states()?;
                 let room = self.room(room)?;
                 let users = self.world().oracle.model().users_in(room);
-                equal(&format!("people {names:?}"), users.iter().map(String::as_str).collect(), names.to_vec(), &users)
+                equal(&format!("users {names:?}"), users.iter().map(String::as_str).collect(), names.to_vec(), &users)
             }
             ["connected", name, server] => {
                 let (at, server) = (self.person(name), self.server(server)?);
@@ -413,31 +421,31 @@ impl Script {
                 let at = self.person(name);
                 let codes: Vec<String> =
                     self.world().people[at].refusals.iter().map(|code| format!("{code:?}")).collect();
-                equal(&format!("{name} to be refused with {code}"), codes.iter().any(|c| c == code), true, &codes)
+                equal(&format!("{name} to be rejected with {code}"), codes.iter().any(|c| c == code), true, &codes)
             }
             ["redirects"] => {
                 let redirects = self.world().counts.get("redirects");
-                equal("a client to be sent to the leader", redirects > 0, true, &redirects)
+                equal("a client to be redirected to the leader", redirects > 0, true, &redirects)
             }
             ["stopped", name] => {
                 let at = self.server(name)?;
                 let runs = self.world().servers[at].node().is_some();
-                equal(&format!("{name} to have stopped"), runs, false, &"it runs")
+                equal(&format!("{name} to have stopped"), runs, false, &"still running")
             }
             ["said", text @ ..] => {
                 let text = text.join(" ");
                 let found = self.world().events.iter().any(|(_, _, said)| said.contains(&text));
-                equal(&format!("a server to say \"{text}\""), found, true, &"nobody did")
+                equal(&format!("a server to log \"{text}\""), found, true, &"no such line")
             }
             ["hops", path @ ..] => {
                 let paths = self.token_paths(path.first().copied().unwrap_or_default());
-                equal(&format!("a token to go {path:?}"), paths.iter().any(|p| p == path), true, &paths)
+                equal(&format!("a token to take the path {path:?}"), paths.iter().any(|p| p == path), true, &paths)
             }
             ["healthy"] => {
                 let missing = self.world().unsettled();
-                equal("all to be well", missing.is_none(), true, &missing)
+                equal("the cluster to be healthy", missing.is_none(), true, &missing)
             }
-            _ => Err("something that nobody understands".into()),
+            _ => Err("a known expectation".into()),
         }
     }
 
@@ -453,7 +461,7 @@ impl Script {
         equal(&format!("leader {name}"), agreed && leads, true, &views)
     }
 
-    /// Every running server has the same state: that of the whole log.
+    /// Checks that every running server has applied the whole log and has the same state.
     fn look_same_states(&mut self) -> Result<(), String> {
         let world = self.world();
         for server in &world.servers {
@@ -467,7 +475,7 @@ impl Script {
         Ok(())
     }
 
-    /// The ways that the tokens of a server went, of each round: told by what the servers say of them.
+    /// Returns the path of a server's election token in each round, parsed from the servers' log lines.
     fn token_paths(&mut self, origin: &str) -> Vec<Vec<String>> {
         let mark = format!("token of {origin} ");
         let mut paths: Vec<Vec<String>> = Vec::new();
@@ -486,10 +494,10 @@ impl Script {
     }
 }
 
-/// An error that says what was expected and what was found.
+/// Compares two values, and describes the expectation and the actual value on a mismatch.
 fn equal<T: PartialEq>(what: &str, is: T, wanted: T, found: &dyn std::fmt::Debug) -> Result<(), String> {
     if is == wanted { Ok(()) } else { Err(format!("{what}\n    found: {found:?}")) }
 }
 
-/// The moment at which a script's world begins.
+/// The virtual time at which a scenario starts.
 pub const BEGINS: Tick = Tick::from_ms(1_000);

@@ -1,5 +1,5 @@
-//! One simulated server: a real node on a real log on a simulated disk, driven as the poll loop drives it. A turn reads what has
-//! come, hands it in, gathers the effects; the log's threads are replaced by moments at which they get on.
+//! A simulated server: a real node and log on a simulated disk, driven like the real poll loop. Each iteration reads
+//! pending input, passes it to the node and executes the effects. Scheduled events replace the storage threads.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -31,12 +31,12 @@ use super::plan::server_id;
 use super::threads::DiskStep;
 use super::world::{Happening, World};
 
-/// How long a look at everything that is on a disk takes.
+/// The duration of one full scrub of a disk.
 pub const SCRUB_WITHIN: Span = Span::from_ms(5_000);
-/// Turns within a virtual tenth of a second; more is a loop that never rests.
+/// The maximum number of iterations per 100 ms of virtual time. More indicates a busy loop.
 const TURNS_MAX: u32 = 20_000;
 
-/// Something that waits in the sockets of a server.
+/// Input waiting in a server's sockets.
 #[derive(Clone, Debug)]
 pub enum Arrival {
     Bits { from: usize, epoch: u64, bits: Bits },
@@ -45,23 +45,23 @@ pub enum Arrival {
     Input(Input),
 }
 
-/// A machine and its data directory, and the process if it runs.
+/// A machine, its data directory and, if running, its process.
 pub struct Server {
     pub at: usize,
     pub id: ServerId,
     pub disk: ServerDisk,
     pub directory: DirectoryId,
-    /// The first entry that is in its log.
+    /// The first entry in its log.
     pub first_kept: LogIndex,
-    /// Whether the directory is new in the place of another.
+    /// Whether the data directory replaced an earlier one.
     pub replaced: bool,
     pub(super) boot: Boot,
-    /// Instead of the plan's.
+    /// Overrides the plan's configuration.
     pub config: Option<Arc<syncnet::config::Config>>,
-    /// Counts the processes: what was meant for an earlier one is void.
+    /// Incremented on every process start and exit. Events for an earlier incarnation are ignored.
     pub life: u64,
     pub process: Option<Box<Process>>,
-    /// Whether the machine answers (with resets) when no process does.
+    /// Whether the machine is up. Without a process, it responds with resets.
     pub powered: bool,
     pub paused: bool,
     pub frozen: Vec<Happening>,
@@ -69,28 +69,28 @@ pub struct Server {
     pub(super) rng: Rng,
     pub clock: Clock,
     turn_at: Option<Tick>,
-    /// When turns are planned, also such as an earlier one has made pointless.
+    /// The times of all scheduled iterations, including superseded ones.
     turns_planned: Vec<Tick>,
     turns: (Tick, u32),
     pub disk_factor: u64,
     pub disk_hangs_until: Tick,
-    /// The last hard state that a recovery has found.
+    /// The result of the last recovery.
     pub hard: Option<Recovered>,
-    /// Where its log ended when it was last opened: what the identity file remembers.
+    /// The end of the log when it was last opened, as stored in the identity file.
     pub reached: Lsn,
     /// Whether the process was asked to stop.
     pub stopping: bool,
-    /// Whether its disk has lost something that isn't mended yet.
+    /// Whether its disk has corruption that is not repaired yet.
     pub damaged: bool,
-    /// When that was.
+    /// When the corruption was injected.
     pub damaged_at: Tick,
-    /// The entry at which a checkpoint was asked for in the end, and why there is none, once that is known.
+    /// The index of the outstanding final checkpoint and, if it failed, the reason.
     pub unmade: Option<(LogIndex, Option<String>)>,
-    /// What its log must hold.
+    /// The expected contents of its log.
     pub held: Held,
-    /// What waits for its log writer.
+    /// The trigger armed on its log writer.
     pub ambush: Option<Ambush>,
-    /// The applied position at the start of the latest turn.
+    /// The applied position at the start of the latest iteration.
     pub applied_before_turn: LogIndex,
 }
 
@@ -106,12 +106,12 @@ pub struct Process {
     pub(super) jobs: ReaderQueue,
     pub(super) reading: bool,
     pub(super) keeper: Keeper<ServerDisk>,
-    /// When the housekeeper gets on.
+    /// The time of the maintenance worker's next step.
     pub(super) keep_at: Option<Tick>,
     datagrams: u64,
-    /// For callers.
+    /// The proxy sessions for HTTP clients.
     pub agents: Residents,
-    /// Connections whose subscriptions may have something.
+    /// Connections whose subscriptions may have events to send.
     pub ready: BTreeSet<u64>,
 }
 
@@ -164,7 +164,7 @@ impl Server {
     }
 }
 
-/// Opens the log of a directory as a starting server does.
+/// Opens a data directory's log as a starting server does.
 pub fn open_log(world: &World, at: usize, disk: ServerDisk) -> Result<OpenedData<ServerDisk>, OpenError> {
     let options = LogOptions {
         segment_size: world.plan.config.log.segment_size,
@@ -175,21 +175,21 @@ pub fn open_log(world: &World, at: usize, disk: ServerDisk) -> Result<OpenedData
     OpenedData::open(disk, world.servers[at].directory, options)
 }
 
-/// Entries as they stand on the disk of a server, a bounded number of them.
+/// Reads a bounded number of entries from a server's disk.
 pub fn read_entries(reader: &mut LogReader<ServerDisk>, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, String> {
     let (group, bytes_max) = (GroupId::ROOT, 1 << 20);
     match reader.read(&ReadRequest::Entries { token: 0, group, from, to, bytes_max }) {
         Ok(ReadAnswer::Entries { entries, .. }) => Ok(entries),
-        // Somebody has them, and will be asked.
+        // The server will fetch them from a peer.
         Ok(ReadAnswer::Damaged { .. }) => Ok(Vec::new()),
-        other => Err(format!("entries from {from} to {to} can't be read: {other:?}")),
+        other => Err(format!("cannot read entries {from} to {to}: {other:?}")),
     }
 }
 
 impl World {
-    // --- The life of a process ------------------------------------------------------------------
+    // --- The process lifecycle ------------------------------------------------------------------
 
-    /// Starts the server's process, if none runs.
+    /// Starts the server's process unless it is already running.
     pub fn start(&mut self, at: usize) {
         if self.servers[at].process.is_some() {
             return;
@@ -199,7 +199,7 @@ impl World {
             Ok(opened) => opened,
             Err(OpenError::Io { .. }) => {
                 self.check_syncs(at, false, true);
-                // The disk failed once more; whoever watches over the server starts it again.
+                // The disk failed again. A supervisor restarts the server.
                 self.counts.one("failed disks");
                 return self.later(Span::from_ms(300), Happening::Start { server: at });
             }
@@ -208,10 +208,12 @@ impl World {
                 self.set_aside(at, &why);
                 match open_log(self, at, self.servers[at].disk.clone()) {
                     Ok(opened) => opened,
-                    Err(error) => return self.fail(format!("{} can't begin anew: {error}", server_id(at))),
+                    Err(error) => {
+                        return self.fail(format!("{} cannot start with a new data directory: {error}", server_id(at)));
+                    }
                 }
             }
-            Err(error) => return self.fail(format!("{} can't be started: {error}", server_id(at))),
+            Err(error) => return self.fail(format!("{} cannot start: {error}", server_id(at))),
         };
         if opened.report.cut_bytes > 0 {
             self.counts.one("torn ends cut off");
@@ -253,7 +255,7 @@ impl World {
         };
         let node = match Node::new(setup, server.now(self.now)) {
             Ok(node) => node,
-            Err(text) => return self.fail(format!("{} can't be started: {text}", server_id(at))),
+            Err(text) => return self.fail(format!("{} cannot start: {text}", server_id(at))),
         };
         let mut own = [at as u8; 16];
         own[8..].copy_from_slice(&server.life.to_le_bytes());
@@ -277,7 +279,7 @@ impl World {
         }));
         let life = server.life;
         self.counts.one("starts");
-        self.say(|| format!("{} starts, life {life}", server_id(at)));
+        self.say(|| format!("{} starts, incarnation {life}", server_id(at)));
         self.net_started(at);
         let step = DiskStep::Prewrite;
         self.later(Span::from_ms(5), Happening::Disk { server: at, life, step });
@@ -285,7 +287,7 @@ impl World {
         self.wake_server(at);
     }
 
-    /// The process is gone, with what it had in memory. The other ends of its connections notice if the machine goes on.
+    /// Ends the process and discards its memory. Its peers and clients are notified only if the machine stays up.
     pub fn end_process(&mut self, at: usize, machine_goes_on: bool) {
         let server = &mut self.servers[at];
         if server.process.take().is_none() {
@@ -301,10 +303,10 @@ impl World {
         self.streams_ended(at, machine_goes_on);
     }
 
-    /// What is on the disk doesn't count any more: it is put aside, and the server begins anew with another directory.
+    /// Quarantines the data directory and gives the server a new, empty one.
     pub fn set_aside(&mut self, at: usize, why: &str) {
         self.counts.one("directories set aside");
-        self.say(|| format!("{} begins anew: {why}", server_id(at)));
+        self.say(|| format!("{} quarantines its data directory: {why}", server_id(at)));
         self.oracle.begins_anew(at);
         self.holds_nothing(at);
         let server = &mut self.servers[at];
@@ -315,7 +317,7 @@ impl World {
         server.replaced = true;
     }
 
-    /// The node has said that its directory's word doesn't count any more.
+    /// Restarts the server with a new data directory after the node has declared its own untrustworthy.
     fn renounce(&mut self, at: usize, why: &str) {
         self.counts.one("directories renounced");
         self.end_process(at, true);
@@ -323,7 +325,7 @@ impl World {
         self.later(Span::from_ms(200), Happening::Start { server: at });
     }
 
-    /// The process dies; what it wrote stays in the page cache.
+    /// Kills the process. Its writes remain in the page cache.
     pub fn kill(&mut self, at: usize) {
         if let Some(process) = &mut self.servers[at].process {
             self.counts.one("kills");
@@ -337,7 +339,7 @@ impl World {
         self.servers[at].disk.disk.kill();
     }
 
-    /// The machine loses power.
+    /// Cuts the machine's power.
     pub fn power_cut(&mut self, at: usize) {
         self.counts.one("power cuts");
         if let Some(process) = &mut self.servers[at].process
@@ -366,19 +368,19 @@ impl World {
         if !self.servers[at].paused {
             return;
         }
-        self.say(|| format!("{} goes on", server_id(at)));
+        self.say(|| format!("{} resumes (SIGCONT)", server_id(at)));
         self.servers[at].paused = false;
         self.wake_server(at);
         for happening in std::mem::take(&mut self.servers[at].frozen) {
-            // What waits in the sockets is read before silence is believed.
+            // Let the server read its sockets before it checks idle timeouts.
             let late = matches!(happening, Happening::Silence { .. });
             self.later(Span(if late { 1_000 } else { 0 }), happening);
         }
     }
 
-    // --- Turns ----------------------------------------------------------------------------------
+    // --- Iterations -----------------------------------------------------------------------------
 
-    /// Has the server take a turn soon.
+    /// Schedules an iteration of the server's poll loop.
     pub fn wake_server(&mut self, at: usize) {
         let busy = self.plan.turn.draw(&mut self.servers[at].rng);
         self.turn_at(at, self.now.after(busy));
@@ -390,7 +392,7 @@ impl World {
             return;
         }
         server.turn_at = Some(when);
-        // The early swarm planned the same turn anew each time, and its seeds mean that.
+        // The early swarm scheduled duplicate iterations, and its seeds depend on that.
         if self.plan.faults_apart {
             if server.turns_planned.contains(&when) {
                 return;
@@ -416,7 +418,7 @@ impl World {
         }
         *turns += 1;
         if *turns > TURNS_MAX {
-            return self.fail(format!("{} never rests: {TURNS_MAX} turns in 100 ms", server_id(at)));
+            return self.fail(format!("{} is in a busy loop: {TURNS_MAX} iterations in 100 ms", server_id(at)));
         }
         self.servers[at].applied_before_turn = self.applied(at);
         for _ in 0..self.servers[at].inbox.len() {
@@ -450,7 +452,7 @@ impl World {
         let deadline = [process.node.deadline(), process.agents.deadline()].into_iter().flatten().min();
         if let Some(deadline) = deadline {
             let soonest = self.now.after(self.plan.turn.draw(&mut self.rng));
-            // Rounded up, as a poll's time-out is.
+            // Rounded up, like a poll timeout.
             let when =
                 if deadline <= now.tick { soonest } else { self.servers[at].clock.world_time(deadline).max(soonest) };
             self.turn_at(at, when);
@@ -474,14 +476,16 @@ impl World {
         }
     }
 
-    /// A client's act came, in these bytes.
+    /// Passes an encoded client operation to the node.
     pub fn take_act(&mut self, at: usize, conn: u64, bytes: &[u8]) {
         let now = self.servers[at].now(self.now);
-        self.say(|| format!("{} < an act of {conn}: {:?}", server_id(at), decode_act(bytes)));
+        self.say(|| format!("{} < operation from {conn}: {:?}", server_id(at), decode_act(bytes)));
         let Some(process) = &mut self.servers[at].process else { return };
         match decode_act(bytes) {
             Ok(act) => process.node.act(now, ConnId(conn), act, bytes),
-            Err(error) => return self.fail(format!("what came through the door can't be read again: {error}")),
+            Err(error) => {
+                return self.fail(format!("cannot decode an operation that the protocol layer accepted: {error}"));
+            }
         }
         if self.plan.drain_each {
             self.drain(at);
@@ -552,7 +556,7 @@ impl World {
                     self.flush(id);
                 }
             }
-            Effect::Usage(..) => self.fail("nobody here asks for what only a system knows".to_string()),
+            Effect::Usage(..) => self.fail("unexpected request for system resource usage".to_string()),
             Effect::Deliver(conns) => {
                 if let Some(process) = &mut self.servers[at].process {
                     process.ready.extend(conns.iter().map(|conn| conn.0));
@@ -567,19 +571,19 @@ impl World {
                 }
             }
             Effect::Event(event) => {
-                self.say(|| format!("{} says ({:?}): {}", server_id(at), event.level, event.text));
-                // Where a disk was damaged it is said; that servers are at odds is never right.
+                self.say(|| format!("{} logs ({:?}): {}", server_id(at), event.level, event.text));
+                // Errors are expected while a disk is corrupt, but servers must never disagree.
                 let spoilt = self.servers.iter().any(|server| server.damaged);
                 let odds = event.text.contains("differ") || event.text.contains("also claims");
                 if event.level == Level::Error && (odds || !spoilt) {
-                    self.fail(format!("{} says: {}", server_id(at), event.text));
+                    self.fail(format!("{} logged an error: {}", server_id(at), event.text));
                 }
                 if self.keep_events {
                     self.events.push((self.now, at, event.text));
                 }
             }
             Effect::Stopped => {
-                // Its last words may be acknowledgements.
+                // Its last effects may include acknowledgments.
                 self.observe(at);
                 if let Some(process) = &mut self.servers[at].process {
                     let _ = process.log.flush();
@@ -604,9 +608,9 @@ impl World {
         }
     }
 
-    // --- What can be seen of it -------------------------------------------------------------------
+    // --- Observing the servers - -------------------------------------------------------------------
 
-    /// Who leads, as far as running servers say so of themselves.
+    /// Returns the servers that consider themselves the leader.
     pub fn leaders(&self) -> Vec<usize> {
         let leads = |server: &&Server| {
             server.node().is_some_and(|node| node.cluster().role() == syncnet::cluster::ReplicaRole::Leader)
@@ -614,7 +618,7 @@ impl World {
         self.servers.iter().filter(leads).map(|server| server.at).collect()
     }
 
-    /// The state of a server is looked at after each of its turns.
+    /// Runs the invariant checks after an iteration.
     fn observe(&mut self, at: usize) {
         let Some(process) = &mut self.servers[at].process else {
             return;
@@ -629,18 +633,18 @@ impl World {
         self.check(authorized.and(result).and(counted));
     }
 
-    /// How far the server has applied; 0 if it doesn't run.
+    /// Returns the server's applied index, or 0 if it is not running.
     pub fn applied(&self, at: usize) -> LogIndex {
         self.servers[at].node().map_or(LogIndex(0), |node| node.state().applied())
     }
 
-    /// Whether a request of this connection would be taken.
+    /// Returns true if the node would accept a request from this connection.
     pub fn accepts(&self, at: usize, conn: u64) -> bool {
         self.servers[at].node().is_some_and(|node| node.accepts_commands(ConnId(conn), limits::SESSION_RESULTS_MAX))
     }
 }
 
-/// What a password comes to here, where nobody guesses.
+/// A cheap stand-in for password hashing.
 fn hashed(job: HashJob) -> Hashed {
     let is_right = job.check.is_none_or(|(password, wanted)| wanted == Some(password_hash(&password)));
     Hashed { is_right, made: job.make.as_ref().filter(|_| is_right).map(password_hash) }

@@ -1,19 +1,19 @@
-//! Makes a failure shorter: faults are left out, half of them at a time, then fewer, down to one by one, for as long as the seed still
-//! breaks a promise ("delta debugging", Zeller and Hildebrandt, IEEE TSE 2002). What is left is the list that is worth reading.
+//! Minimizes a failure by omitting faults, first half at a time and finally one by one, as long as the seed still fails
+//! ("delta debugging", Zeller and Hildebrandt, IEEE TSE 2002).
 
 use std::collections::BTreeSet;
 
 use super::faults::Struck;
 use super::run::{Case, Failure};
 
-/// Runs that one failure may cost.
+/// The maximum number of runs spent on one failure.
 const RUNS_MAX: usize = 400;
 
-/// A failure with the fewest faults that were found for it.
+/// A failure with the smallest set of faults found.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
     pub failure: Failure,
-    /// How many faults struck before.
+    /// The number of faults before shrinking.
     pub before: usize,
     pub runs: usize,
 }
@@ -25,11 +25,11 @@ impl Shrunk {
         self.failure.struck.iter().filter(strikes).collect()
     }
 
-    /// What is left of it, and the command that shows it.
+    /// Lists the remaining faults and the replay command.
     pub fn lines(&self) -> String {
         let kept: Vec<String> = self.kept().iter().map(|fault| format!("    {}\n", fault.line())).collect();
         format!(
-            "{} of {} faults are enough (after {} runs):\n{}{}",
+            "{} of {} faults reproduce the failure (after {} runs):\n{}{}",
             kept.len(),
             self.before,
             self.runs,
@@ -39,7 +39,7 @@ impl Shrunk {
     }
 }
 
-/// The shortest list of faults that was found with which the case fails; `None` if it doesn't fail at all.
+/// Returns the smallest set of faults found that makes the case fail, or `None` if the case passes.
 pub fn shrink(case: &Case) -> Option<Shrunk> {
     let mut failure = case.run().failure?;
     let mut kept: Vec<usize> = struck(&failure);
@@ -72,7 +72,7 @@ pub fn shrink(case: &Case) -> Option<Shrunk> {
     Some(Shrunk { failure, before, runs })
 }
 
-/// The faults that struck before it failed, without those that were left out.
+/// Returns the numbers of the faults injected before the failure.
 fn struck(failure: &Failure) -> Vec<usize> {
     let only = failure.case.only.as_ref();
     let numbers = failure.struck.iter().map(|fault| fault.number);

@@ -1,4 +1,5 @@
-//! Somebody at the page of the cluster, who has the lead handed over now and then. Also what the servers know of each other in the end.
+//! Occasional leadership transfers requested through the web UI, and final checks of what the servers know about each
+//! other.
 
 use syncnet::doors::Codec;
 use syncnet::node::Input;
@@ -9,13 +10,13 @@ use syncnet::types::{ConnId, FeatureLevel, Origin, Span};
 use super::plan::server_id;
 use super::world::{Happening, World};
 
-/// From this level on servers tell each other who is connected.
+/// The feature level from which servers share presence.
 const TELLS: FeatureLevel = FeatureLevel(5);
-/// Between two hand-overs.
+/// The time between two leadership transfers.
 const REST: (u64, u64) = (4_000_000, 20_000_000);
 
 impl World {
-    /// In a quarter of the seeds.
+    /// Schedules leadership transfers in a quarter of the seeds.
     pub fn somebody_steers(&mut self) {
         let mut rng = Rng::new(self.plan.seed ^ 0x57EE);
         if rng.chance(25) {
@@ -23,7 +24,7 @@ impl World {
         }
     }
 
-    /// Asks whoever leads to let any server lead: also one that is behind or away.
+    /// Asks the leader to transfer leadership to a random server, which may be lagging or down.
     pub fn steer(&mut self, mut rng: Rng) {
         if !self.storm {
             return;
@@ -34,7 +35,7 @@ impl World {
         let leads =
             |at: &usize| self.servers[*at].node().is_some_and(|node| node.cluster().leader() == Some(server_id(*at)));
         let Some(at) = (0..self.servers.len()).find(leads) else { return };
-        self.say(|| format!("somebody asks {} to let {to} lead", server_id(at)));
+        self.say(|| format!("requesting a leadership transfer from {} to {to}", server_id(at)));
         self.counts.one("hand-overs asked for");
         self.steered_at = Some(self.now);
         self.conns_made += 1;
@@ -48,7 +49,7 @@ impl World {
         }
     }
 
-    /// All is well: every server must know who leads, and that nobody is away.
+    /// Checks after convergence that every server's cluster history shows the current leader and no unreachable server.
     pub fn compare_memories(&self) -> Result<(), String> {
         for at in 0..self.servers.len() {
             let Some(node) = self.servers[at].node() else { continue };
@@ -57,13 +58,16 @@ impl World {
             let leaders: Vec<_> = leaders.collect();
             let silent = past.changes.iter().find(|change| change.does == Doing::Silent);
             if leaders != node.cluster().leader().into_iter().collect::<Vec<_>>() || silent.is_some() {
-                return Err(format!("{} remembers that {leaders:?} lead and {silent:?} is silent", server_id(at)));
+                return Err(format!(
+                    "the cluster history of {} shows leaders {leaders:?} and unreachable server {silent:?}",
+                    server_id(at)
+                ));
             }
         }
         Ok(())
     }
 
-    /// Every server must know who is connected to the others, unless one has an older program.
+    /// Checks that every server knows who is connected to the others, if the feature level supports it.
     pub fn compare_presence(&self) -> Result<(), String> {
         for at in 0..self.servers.len() {
             let Some(node) = self.servers[at].node().filter(|node| node.state().level() >= TELLS) else { continue };
@@ -72,7 +76,7 @@ impl World {
                 let told = node.present(server_id(other));
                 if there.as_ref().is_some_and(|there| *there != told) {
                     let (at, other) = (server_id(at), server_id(other));
-                    return Err(format!("{at} takes {told:?} for connected to {other}, where {there:?} are"));
+                    return Err(format!("{at} believes {told:?} are connected to {other}, which has {there:?}"));
                 }
             }
         }

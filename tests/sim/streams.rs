@@ -1,5 +1,5 @@
-//! The connections of clients: ordered streams of bytes, cut into frames where they arrive. A server sends no more than the client's
-//! window takes, so that slow readers are slow.
+//! Client connections: ordered byte streams that the receiver splits into frames. A server sends no more than the
+//! client's window allows, so slow readers cause backpressure.
 
 use syncnet::agent::calls::Input as ClientInput;
 use syncnet::doors::native::{Decoded, decode_answer};
@@ -15,11 +15,11 @@ use super::server::Arrival;
 use super::world::{Happening, World};
 
 impl World {
-    /// A client begins to connect.
+    /// Starts a client's connection attempt.
     pub fn connect(&mut self, person: usize, address: &str) {
         let server = (0..self.servers.len()).find(|&at| address == format!("{}:8000", server_id(at)));
         let Some(server) = server else {
-            return self.fail(format!("a client connects to {address}, where nobody is"));
+            return self.fail(format!("a client connected to unknown address {address}"));
         };
         self.conns_made += 1;
         let id = self.conns_made;
@@ -38,7 +38,7 @@ impl World {
             return;
         }
         if self.net.clients_cut.contains(&(person, server)) || !self.servers[server].powered {
-            // Nothing comes back; the client gives up by itself.
+            // No response. The client times out.
             return;
         }
         if self.servers[server].process.is_none() {
@@ -54,7 +54,7 @@ impl World {
         self.tell_person(person, ClientInput::Connected);
     }
 
-    /// Puts bytes (or the end) on the way.
+    /// Sends bytes on a connection, or closes the stream if `bytes` is `None`.
     pub fn put_on_stream(&mut self, id: u64, to_server: bool, bytes: Option<Vec<u8>>) {
         self.net.numbers += 1;
         self.deliver_stream(id, to_server, bytes, self.net.numbers);
@@ -73,7 +73,7 @@ impl World {
         self.at(at, Happening::Stream { conn: id, to_server, bytes, number });
     }
 
-    /// The connections between a client and a server work again.
+    /// Heals the partition between a client and a server.
     pub fn uncut_client(&mut self, person: usize, server: usize) {
         self.net.clients_cut.remove(&(person, server));
         let of = |conn: &&mut Conn| conn.person == person && conn.server == server;
@@ -82,7 +82,8 @@ impl World {
             let stalled = std::mem::take(&mut conn.stalled);
             waiting.extend(stalled.into_iter().map(|(number, what)| (conn.id, number, what)));
         }
-        // What was there already comes now, before all that is still on its way; and what people say to it goes behind what they said before.
+        // Reschedule data still in transit first, then deliver the data whose delay has elapsed. That data arrives
+        // before the rest, and replies to it queue after what was sent earlier.
         let (there, sent): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|(.., (.., was_there))| *was_there);
         for (id, number, (to_server, bytes, _)) in sent {
             self.deliver_stream(id, to_server, bytes, number);
@@ -127,10 +128,10 @@ impl World {
         conn.client_input.extend_from_slice(&bytes);
         let frames = match take_frames(&mut conn.client_input, limits::CLIENT_FRAME_BYTES_MAX) {
             Ok(frames) => frames,
-            Err(text) => return self.fail(format!("what {} sends to a client: {text}", server_id(server))),
+            Err(text) => return self.fail(format!("{} sent invalid data to a client: {text}", server_id(server))),
         };
         if conn.server_open {
-            // There is room in the window again.
+            // The window has space again.
             if let Some(process) = &mut self.servers[server].process {
                 process.ready.insert(id);
             }
@@ -147,12 +148,12 @@ impl World {
                         self.tell_person(person, ClientInput::Answer(answer));
                     }
                 }
-                Err(error) => self.fail(format!("a response of {}: {error}", server_id(server))),
+                Err(error) => self.fail(format!("cannot decode a response from {}: {error}", server_id(server))),
             }
         }
     }
 
-    /// The client gives up its connection.
+    /// Closes the client's end of its connection.
     pub fn disconnect(&mut self, person: usize) {
         let Some(id) = self.people[person].conn.take() else {
             return;
@@ -163,7 +164,7 @@ impl World {
         }
     }
 
-    /// Both ends of a client's connection hear that it is gone.
+    /// Resets a client's connection at both ends.
     pub fn reset_stream(&mut self, person: usize) {
         let Some(id) = self.people[person].conn else { return };
         self.counts.one("client connections reset");
@@ -171,7 +172,7 @@ impl World {
         self.put_on_stream(id, true, None);
     }
 
-    /// The server reads what came of a client.
+    /// Buffers data from a client, or handles the end of its stream.
     pub fn read_stream(&mut self, _at: usize, id: u64, bytes: Option<Vec<u8>>) -> Option<Input> {
         let conn = self.conns.get_mut(&id)?;
         let Some(bytes) = bytes else {
@@ -181,7 +182,7 @@ impl World {
         None
     }
 
-    /// The connection is gone at the server's end.
+    /// Closes the server's end of a connection.
     fn close_at_server(&mut self, id: u64) -> Option<Input> {
         let conn = self.conns.get_mut(&id)?;
         if !std::mem::take(&mut conn.server_open) {
@@ -196,7 +197,7 @@ impl World {
         Some(Input::ClientGone(ConnId(id)))
     }
 
-    /// Hands in what clients have said, as far as the node takes it. Whether some had to wait.
+    /// Passes buffered client requests to the node while it accepts them. Returns true if any had to wait.
     pub fn take_requests(&mut self, at: usize) -> bool {
         let of = |conn: &&Conn| conn.server == at && conn.server_open && !conn.input.is_empty();
         let waiting: Vec<u64> = self.conns.values().filter(of).map(|conn| conn.id).collect();
@@ -212,7 +213,7 @@ impl World {
                 let (input, consumed) = match conn.conversation.next(&conn.input, 0, &mut conn.output) {
                     Next::Incomplete | Next::Busy => break,
                     Next::Invalid(text) => {
-                        self.fail(format!("what a client sends: {text}"));
+                        self.fail(format!("a client sent invalid data: {text}"));
                         return false;
                     }
                     Next::Complete(Some(Said::Act(..)), _) if !accepts || full => {
@@ -226,7 +227,7 @@ impl World {
                     }
                     Next::Complete(Some(Said::Ask(ask)), consumed) => (Ok(Input::Client(ConnId(id), ask)), consumed),
                     Next::Complete(other @ (None | Some(Said::Post(_) | Said::Figures)), _) => {
-                        let text = format!("nobody here says {other:?}");
+                        let text = format!("unexpected client request: {other:?}");
                         self.fail(text);
                         return false;
                     }
@@ -241,7 +242,7 @@ impl World {
         held_back
     }
 
-    /// Sends items to the connections that may have some.
+    /// Sends room events to the connections that are ready.
     pub fn pump(&mut self, at: usize) {
         let Some(process) = &mut self.servers[at].process else {
             return;
@@ -263,7 +264,7 @@ impl World {
                 let Some(conn) = self.conns.get_mut(&id) else { break };
                 let room = self.plan.people.window.saturating_sub(conn.in_flight);
                 if room == 0 || !conn.output.is_empty() {
-                    // Goes on when the client has read something.
+                    // Continue once the client has read some data.
                     process.ready.insert(id);
                     break;
                 }
@@ -284,7 +285,7 @@ impl World {
         }
     }
 
-    /// Sends what the window takes of a connection's output.
+    /// Sends as much of a connection's output as its window allows.
     pub fn flush(&mut self, id: u64) {
         let Some(conn) = self.conns.get_mut(&id).filter(|conn| conn.server_open) else {
             return;
@@ -307,7 +308,7 @@ impl World {
         }
     }
 
-    /// A server's process has ended: its clients hear of it if the machine goes on.
+    /// Closes the connections of a process that ended. Clients are notified only if the machine stays up.
     pub fn streams_ended(&mut self, at: usize, machine_goes_on: bool) {
         let of = |conn: &&mut Conn| conn.server == at && conn.server_open;
         let mut told = Vec::new();
@@ -326,7 +327,7 @@ impl World {
     }
 }
 
-/// The bodies of the whole frames at the beginning of a stream.
+/// Removes the complete frames from the start of a stream and returns their bodies.
 fn take_frames(stream: &mut Vec<u8>, max: usize) -> Result<Vec<Vec<u8>>, String> {
     let mut bodies = Vec::new();
     let mut used = 0;
@@ -337,7 +338,7 @@ fn take_frames(stream: &mut Vec<u8>, max: usize) -> Result<Vec<Vec<u8>>, String>
                 used += consumed;
             }
             Split::Incomplete => break,
-            Split::TooLong(length) => return Err(format!("a frame of {length} bytes")),
+            Split::TooLong(length) => return Err(format!("oversized frame of {length} bytes")),
         }
     }
     stream.drain(..used);

@@ -1,5 +1,5 @@
-//! The threads of a server's log, as moments at which they get on: the writer takes what waits, writes it, syncs it; the reader does one
-//! job after the other. What they do is what the real threads do; how long it takes is drawn.
+//! A server's storage threads, simulated as scheduled events. The writer batches, writes and syncs pending appends; the
+//! reader runs one job at a time. They do the same work as the real threads, with random durations.
 
 use syncnet::cluster::message::Record;
 use syncnet::keep::keeper::KeeperStep;
@@ -16,20 +16,20 @@ use super::sabotage::{altered, misled};
 use super::server::Arrival;
 use super::world::{Happening, World};
 
-/// What the log writer does next.
+/// The log writer's next step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskStep {
-    /// Write what was taken.
+    /// Write the pending appends.
     Write,
-    /// Sync it.
+    /// Sync the written data.
     Sync,
-    /// Nothing was written for a while: seal.
+    /// Seal the log if it has been idle since the given write.
     Seal(u64),
-    /// Make the next segment.
+    /// Preallocate the next segment.
     Prewrite,
 }
 
-/// What an append weighs.
+/// Returns the approximate size of an append on disk.
 fn append_bytes(append: &Append) -> usize {
     let record_bytes = |record: &Record| match record {
         Record::Entry { entry, .. } | Record::Fill { entry, .. } => entry.payload.len() + limits::RECORD_HEADER_BYTES,
@@ -39,7 +39,7 @@ fn append_bytes(append: &Append) -> usize {
 }
 
 impl World {
-    /// The node wants something written.
+    /// Queues an append from the node.
     pub fn write(&mut self, at: usize, append: Append) {
         let server = &mut self.servers[at];
         if server.process.is_none() {
@@ -62,7 +62,7 @@ impl World {
         let bytes: usize = process.appends.iter().map(append_bytes).sum();
         self.counts.highest("most appends waiting", waiting as u64);
         if bytes > limits::INFLIGHT_BYTES_MAX + limits::UNCOMMITTED_BYTES_MAX + limits::APPEND_BYTES_MAX {
-            self.fail(format!("{} has appends of {bytes} bytes waiting", server_id(at)));
+            self.fail(format!("{} has too many pending appends: {bytes} bytes", server_id(at)));
         }
         self.begin_write(at);
     }
@@ -97,7 +97,7 @@ impl World {
         let mut waits = false;
         let outcome = match step {
             DiskStep::Write => {
-                // All that waits, as one write and one sync.
+                // Batch all pending appends into one write and one sync.
                 let mut outcome = Ok(());
                 while outcome.is_ok()
                     && process.log.buffered() < limits::LOG_BATCH_BYTES_MAX
@@ -115,7 +115,7 @@ impl World {
                         self.counts.one("writes that waited for space");
                         waits = true;
                         next = Some((limits::DISK_FULL_REST, DiskStep::Write));
-                        // What came before can be acknowledged.
+                        // Earlier appends can still be acknowledged.
                         process.log.flush().and_then(|()| process.log.sync()).map_or_else(
                             |error| if is_full(&error) { Ok(()) } else { Err(error) },
                             |persisted| {
@@ -158,11 +158,12 @@ impl World {
                 let failed = prewritten.is_err();
                 let rest = if failed { limits::PREWRITE_RETRY } else { self.plan.prewrite };
                 next = Some((rest, DiskStep::Prewrite));
-                // It tries again; the writer itself waits or fails if it comes to that.
+                // The prewriter retries. If the segment is needed first, the writer waits or fails.
                 if failed {
                     self.counts.one("segments that couldn't be made ahead");
                 }
-                // The housekeeper's look at the free space is as frequent; the node learns of it with whatever wakes it next.
+                // The maintenance worker checks free space at the same interval. The node gets the result on its next
+                // wakeup.
                 let looked = process.keeper.look_at_space();
                 while let Some(kept) = process.keeper.answer() {
                     server.inbox.push_back(Arrival::Input(Input::Kept(kept)));
@@ -197,7 +198,7 @@ impl World {
         }
     }
 
-    /// The node has something for the housekeeper, who begins at once if it rests.
+    /// Queues a job for the maintenance worker and wakes it.
     pub fn keep_job(&mut self, at: usize, job: KeepJob) {
         let Some(process) = &mut self.servers[at].process else {
             return;
@@ -206,7 +207,7 @@ impl World {
         self.keep_soon(at);
     }
 
-    /// A checkpoint of all that a server has applied is to be made.
+    /// Requests a checkpoint of everything that the server has applied.
     pub fn make_checkpoint(&mut self, at: usize) {
         let Some(process) = &self.servers[at].process else {
             return;
@@ -224,7 +225,7 @@ impl World {
         self.keep_at(at, when);
     }
 
-    /// Has the housekeeper get on at that moment, or before if that is planned.
+    /// Schedules the maintenance worker's next step, unless an earlier one is scheduled.
     pub fn keep_at(&mut self, at: usize, when: Tick) {
         let server = &mut self.servers[at];
         let life = server.life;
@@ -252,7 +253,7 @@ impl World {
                 Kept::Made { id } => {
                     self.counts.one("checkpoints made");
                     made.push(*id);
-                    // The node's own, of a later entry, may have taken its place.
+                    // A later checkpoint requested by the node also satisfies the request.
                     server.unmade.take_if(|(asked, _)| *asked <= id.at.index);
                 }
                 Kept::Unmade { index, why } => {
@@ -298,7 +299,7 @@ impl World {
         };
         process.jobs.push(job);
         if process.jobs.len() > limits::READ_JOBS_MAX {
-            return self.fail(format!("{} has more reader jobs than places", server_id(at)));
+            return self.fail(format!("the reader queue of {} overflowed", server_id(at)));
         }
         self.begin_read(at);
     }
@@ -338,9 +339,9 @@ impl World {
                     server.inbox.push_back(Arrival::Input(Input::Read(answer)));
                     self.counts.one("reads from the log");
                     self.wake_server(at);
-                    self.check(shown.map_err(|text| format!("{} reads: {text}", server_id(at))));
+                    self.check(shown.map_err(|text| format!("read on {}: {text}", server_id(at))));
                 }
-                Err(error) => self.fail(format!("{} can't read its log: {error}", server_id(at))),
+                Err(error) => self.fail(format!("{} cannot read its log: {error}", server_id(at))),
             },
             None => {}
         }

@@ -1,5 +1,5 @@
-//! The simulated world: virtual time, and everything that is going to happen, in order. One seed, one history: whatever is drawn
-//! comes from generators that the seed gave, and whatever happens at the same moment happens in the order in which it was planned.
+//! The simulated world: virtual time and the event queue. Runs are deterministic because all RNGs derive from the seed,
+//! and simultaneous events run in the order in which they were scheduled.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
@@ -25,61 +25,60 @@ use super::sabotage::Sabotage;
 use super::server::{Arrival, Server};
 use super::threads::DiskStep;
 
-/// Something that is going to happen.
+/// A scheduled event.
 #[derive(Clone, Debug)]
 pub enum Happening {
-    /// A server's turn of its poll loop.
+    /// An iteration of a server's poll loop.
     Turn { server: usize, life: u64 },
-    /// The log writer of a server gets on.
+    /// A step of a server's log writer.
     Disk { server: usize, life: u64, step: DiskStep },
-    /// The log reader of a server is done with its next job.
+    /// A server's log reader completes its next job.
     Read { server: usize, life: u64 },
-    /// The housekeeper of a server's log gets on.
+    /// A step of a server's maintenance worker.
     Keep { server: usize, life: u64 },
     /// A delayed password hash is ready.
     Hashed { server: usize, life: u64, job: u64, result: Hashed },
-    /// The server is started.
+    /// A server starts.
     Start { server: usize },
-    /// Something comes out of a link.
+    /// Data arrives on a peer link.
     Bits { from: usize, to: usize, epoch: u64, bits: Bits, number: u64 },
-    /// The server that dials tries to make a link.
+    /// A server dials a peer.
     Dial { from: usize, to: usize },
-    /// Has the link been silent for too long?
+    /// A check of a link's idle timeout.
     Silence { at: usize, of: usize, epoch: u64 },
     /// A datagram arrives.
     Datagram { from: usize, to: usize, bytes: Vec<u8> },
-    /// Bytes of a client arrive at its server, or of the server at its client. None: the end of the connection.
+    /// Bytes arrive on a client connection, in either direction. `None` is the end of the stream.
     Stream { conn: u64, to_server: bool, bytes: Option<Vec<u8>>, number: u64 },
-    /// A client's attempt to connect comes to something.
+    /// A client's connection attempt completes.
     Connected { conn: u64 },
-    /// The core of a client wants to be woken.
+    /// A client core's timer fires.
     Wake { person: usize, incarnation: u64 },
-    /// A caller asks a server, or gives up one that is silent.
+    /// An HTTP client sends or retries a request.
     Call { caller: usize, turn: u64 },
-    /// An answer arrives at the caller that has asked through this connection.
+    /// A response reaches the HTTP client waiting on this connection.
     Told { asker: ConnId, answer: Answer },
-    /// The operator does the next thing.
+    /// The operator's next action.
     Operate,
-    /// Somebody has the lead handed over.
+    /// A leadership transfer is requested.
     Steer { rng: Rng },
-    /// Somebody who wasn't let in shows a password.
+    /// A rejected client tries to log in.
     LogIn { person: usize, incarnation: u64 },
-    /// A person does the next thing.
+    /// A client's next action.
     Act { person: usize },
-    /// The next fault comes.
+    /// The next fault is injected.
     Fault,
-    /// The moment of an ambush comes.
+    /// A triggered fault is armed.
     Ambush(usize),
-    /// The power of a server goes, if faults still come.
+    /// A server loses power, unless fault injection has ended.
     PowerCut { server: usize },
     /// A fault ends.
     Heal(Healing),
-    /// A recipe goes on.
+    /// The next step of a fault sequence.
     Recipe(Step),
 }
 
-/// What is going to happen, the earliest first, and what comes at the same moment in the order in which it was planned. Only the
-/// times are sorted; what happens lies still in its place.
+/// The event queue, ordered by time and then by insertion. The heap holds only keys; the events stay in their slots.
 #[derive(Default)]
 struct Queue {
     order: BinaryHeap<Reverse<(Tick, u64, usize)>>,
@@ -99,7 +98,7 @@ impl Queue {
         self.order.push(Reverse((at, self.planned, place)));
     }
 
-    /// The next, if it isn't later than that.
+    /// Removes the next event if it is due by `end`.
     fn take_until(&mut self, end: Tick) -> Option<(Tick, Happening)> {
         let &Reverse((at, _, place)) = self.order.peek().filter(|next| next.0.0 <= end)?;
         self.order.pop();
@@ -108,12 +107,12 @@ impl Queue {
     }
 }
 
-/// Everything there is.
+/// The complete state of a simulation.
 pub struct World {
     pub plan: Plan,
     pub now: Tick,
     queue: Queue,
-    /// For the network and whatever has no generator of its own.
+    /// The RNG for the network and anything else without its own.
     pub rng: Rng,
     pub servers: Vec<Server>,
     pub net: Net,
@@ -128,36 +127,36 @@ pub struct World {
     pub quorums: Quorums,
     pub counts: Counts,
     pub sabotage: Option<Sabotage>,
-    /// For the sabotage of restored disks: each server's disk, and where its log ended.
+    /// For `Sabotage::RestoredDisks`: a copy of each server's disk, and the end of its log.
     pub backups: Vec<(SimDisk, Lsn)>,
-    /// The term of each server's last pre-vote, for the forger.
+    /// For `Sabotage::ForgedVotes`: the term of each server's last pre-vote.
     pub asked_for: Vec<Term>,
     pub trace: bool,
-    /// What the nodes told their operators, for scenarios.
+    /// The servers' log lines, for scenarios.
     pub events: Vec<(Tick, usize, String)>,
     pub keep_events: bool,
-    /// When somebody last had the lead handed over.
+    /// The time of the last requested leadership transfer.
     pub steered_at: Option<Tick>,
-    /// Whether faults still come.
+    /// Whether fault injection is active.
     pub storm: bool,
-    /// People whose clients hang, and what waits for them.
+    /// The suspended clients. `frozen_people` holds their deferred events.
     pub hung: BTreeSet<usize>,
     pub frozen_people: Vec<(usize, Happening)>,
-    /// Whether a server has had a configuration of its own.
+    /// Whether any server has run with a different configuration.
     pub other_configs: bool,
-    /// For the next fault, if the plan has each draw from a generator of its own.
+    /// The current fault's RNG, if the plan gives each fault its own.
     pub fault_rng: Rng,
     pub recipes: Recipes,
-    /// The faults so far, also those that were left out.
+    /// All faults so far, including omitted ones.
     pub struck: Vec<Struck>,
-    /// The numbers of the faults that strike, if not all do.
+    /// If set, only the faults with these numbers are injected.
     pub only: Option<BTreeSet<usize>>,
-    /// The first promise that was broken.
+    /// The first invariant violation.
     pub failure: Option<String>,
 }
 
 impl World {
-    /// A world in which no server has been started yet.
+    /// Creates a world in which no server is running yet.
     pub fn new(plan: Plan) -> World {
         let mut rng = Rng::new(plan.seed ^ 0x5EED);
         let count = plan.servers();
@@ -197,17 +196,17 @@ impl World {
         }
     }
 
-    /// Plans something for later.
+    /// Schedules an event after a delay.
     pub fn later(&mut self, after: Span, happening: Happening) {
         self.at(self.now.after(after), happening);
     }
 
-    /// Plans something for a moment.
+    /// Schedules an event at a given time.
     pub fn at(&mut self, at: Tick, happening: Happening) {
         self.queue.put(at.max(self.now), happening);
     }
 
-    /// Lets time pass up to a moment. False if a promise was broken.
+    /// Runs until `end`. Returns false if an invariant was violated.
     pub fn run_until(&mut self, end: Tick) -> bool {
         while self.failure.is_none() {
             let Some((at, happening)) = self.queue.take_until(end) else {
@@ -220,13 +219,13 @@ impl World {
         self.failure.is_none()
     }
 
-    /// Lets time pass.
+    /// Runs for `span`. Returns false if an invariant was violated.
     pub fn run_for(&mut self, span: Span) -> bool {
         self.run_until(self.now.after(span))
     }
 
     pub fn happen(&mut self, happening: Happening) {
-        // What concerns a process that is stopped waits until it goes on.
+        // Defer the events of a paused process until it resumes.
         if let Some(server) = self.stopped_process(&happening) {
             self.servers[server].frozen.push(happening);
             return;
@@ -279,7 +278,7 @@ impl World {
         self.servers[server].paused.then_some(server)
     }
 
-    /// A promise was broken.
+    /// Records an invariant violation. Only the first is kept.
     pub fn fail(&mut self, text: String) {
         if self.failure.is_none() {
             self.say(|| format!("FAILED: {text}"));
@@ -287,14 +286,14 @@ impl World {
         }
     }
 
-    /// Notes the outcome of a check.
+    /// Records the error of a check, if any.
     pub fn check(&mut self, result: Result<(), String>) {
         if let Err(text) = result {
             self.fail(text);
         }
     }
 
-    /// A line of the trace.
+    /// Prints a trace line if tracing is enabled.
     pub fn say(&self, line: impl FnOnce() -> String) {
         if self.trace {
             println!("{} {}", shown(self.now), line());

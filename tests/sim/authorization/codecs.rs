@@ -23,7 +23,7 @@ pub struct Session {
 #[derive(Debug)]
 pub enum Response {
     Opened(Session),
-    /// The session was refused or has lost operations.
+    /// The session was rejected or has lost operations.
     SessionFailed,
     /// A response to the request with this id, or to none if it is 0.
     Data(u64, Vec<Disclosure>),

@@ -23,7 +23,7 @@ const PASSWORDS: &[&str] = &["password-1", "password-2", "password-3"];
 const INVITATIONS: &[&str] = &["invitation-1", "invitation-2"];
 const REPLACEMENT_KEYS: &[&str] = &["k1", "k2"];
 const WORDS: &[&str] = &["red", "green", "blue", "black"];
-/// Larger than any operation number, which a refusal also reports as its id.
+/// Larger than any operation number, which a rejection also reports as its id.
 const REQUEST_IDS: &[u64] = &[100_001, 100_002, 100_003];
 
 /// Generates the next requests of one client.
