@@ -54,6 +54,6 @@ SYNCNET_HOSTILE_MINUTES=$minutes cargo test --release --locked --test processes 
     --ignored --exact hostile::hostile_for_long --nocapture
 if ((tries > 0)); then
     SYNCNET_TRIES=$tries cargo test --release --locked --test processes -- \
-        --ignored --exact guessers::a_hundred_thousand_tries_of_each_kind_slow_nobody --nocapture
+        --ignored --exact brute_force::a_hundred_thousand_tries_of_each_kind_slow_nobody --nocapture
     SYNCNET_TRIES=$tries cargo test --release --locked --test processes -- that_are_forged_replayed
 fi

@@ -2,7 +2,7 @@
 
 mod support;
 
-#[path = "processes/damage/data.rs"]
+#[path = "processes/corruption/data.rs"]
 mod data;
 
 use std::collections::BTreeMap;

@@ -28,6 +28,8 @@ mod support;
 
 #[path = "power_cuts/disk.rs"]
 mod disk;
+#[path = "power_cuts/disk_faults.rs"]
+mod disk_faults;
 #[path = "power_cuts/machine.rs"]
 mod machine;
 #[path = "power_cuts/mount.rs"]
@@ -36,8 +38,6 @@ mod mount;
 mod rig;
 #[path = "power_cuts/trial.rs"]
 mod trial;
-#[path = "power_cuts/trouble.rs"]
-mod trouble;
 #[path = "power_cuts/writers.rs"]
 mod writers;
 

@@ -7,29 +7,29 @@ mod support;
 mod accounts;
 #[path = "processes/bench.rs"]
 mod bench;
+#[path = "processes/brute_force.rs"]
+mod brute_force;
 #[path = "processes/contract.rs"]
 mod contract;
-#[path = "processes/damage.rs"]
-mod damage;
+#[path = "processes/corruption.rs"]
+mod corruption;
+#[path = "processes/disk_full.rs"]
+mod disk_full;
 #[path = "processes/faults.rs"]
 mod faults;
-#[path = "processes/guessers.rs"]
-mod guessers;
 #[path = "processes/hostile.rs"]
 mod hostile;
-#[path = "processes/intruders.rs"]
-mod intruders;
 #[path = "processes/keys.rs"]
 mod keys;
-#[path = "processes/outsiders.rs"]
-mod outsiders;
-#[path = "processes/space.rs"]
-mod space;
-#[path = "processes/strangers.rs"]
-mod strangers;
+#[path = "processes/malformed_input.rs"]
+mod malformed_input;
+#[path = "processes/private_rooms.rs"]
+mod private_rooms;
 #[path = "processes/tls.rs"]
 mod tls;
 #[path = "processes/trust.rs"]
 mod trust;
+#[path = "processes/untrusted_peers.rs"]
+mod untrusted_peers;
 #[path = "processes/web.rs"]
 mod web;

@@ -10,7 +10,7 @@ mod support;
 
 #[path = "torture/checker.rs"]
 mod checker;
-#[path = "processes/damage/data.rs"]
+#[path = "processes/corruption/data.rs"]
 mod data;
 #[path = "torture/disk.rs"]
 mod disk;

@@ -8,7 +8,7 @@ use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
 use crate::support::wait_until;
 
-#[path = "damage/data.rs"]
+#[path = "corruption/data.rs"]
 mod data;
 
 use data::{ENTRY, SEAL, STATE};
