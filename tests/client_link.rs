@@ -1,4 +1,4 @@
-//! The client's link over real sockets, against a server of a few lines that speaks the protocol's frames.
+//! Tests the client's connection handling over real sockets, against a minimal mock server.
 
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -12,11 +12,11 @@ use syncnet::talk::{Ack, Act, Answer, Ask, Begin, Item, Numbered, Outcome, Until
 use syncnet::tls::trust::Trust;
 use syncnet::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
-/// Long enough for any machine; a test that hangs fails by it.
+/// Generous timeout that only a hung test reaches.
 const PATIENCE: Duration = Duration::from_secs(30);
 const ROOM: RoomId = RoomId(1);
 
-/// One accepted connection.
+/// The server side of an accepted connection.
 struct Peer {
     stream: TcpStream,
 }
@@ -112,7 +112,7 @@ fn next_done(events: &Receiver<Event>) -> u64 {
 }
 
 #[test]
-fn what_a_dead_server_did_not_acknowledge_reaches_the_next_once_more_and_in_order() {
+fn unacknowledged_posts_are_resent_in_order_to_the_next_server() {
     let (first, second) = (listener(), listener());
     let (client, events) = Client::start(options(&[&first, &second]), Trust::off()).unwrap();
     let server = std::thread::spawn(move || {
@@ -146,7 +146,7 @@ fn what_a_dead_server_did_not_acknowledge_reaches_the_next_once_more_and_in_orde
 }
 
 #[test]
-fn a_program_that_takes_no_events_is_waited_for_and_misses_none() {
+fn a_slow_event_consumer_gets_backpressure_and_misses_nothing() {
     const ITEMS: u64 = 20_000;
     let only = listener();
     let (client, events) = Client::start(options(&[&only]), Trust::off()).unwrap();
@@ -170,10 +170,10 @@ fn a_program_that_takes_no_events_is_waited_for_and_misses_none() {
             }));
         }
         peer.say(&Answer::End { room: ROOM });
-        // Until the client goes.
+        // Wait until the client disconnects.
         let _ = peer.stream.read(&mut [0]);
     });
-    // The channel is full long before all are there, and nothing is read from it until then.
+    // Let the channel fill up before reading from it.
     while events.len() < events.capacity().unwrap() {
         std::thread::yield_now();
     }
@@ -194,7 +194,7 @@ fn a_program_that_takes_no_events_is_waited_for_and_misses_none() {
 }
 
 #[test]
-fn bytes_that_are_no_protocol_end_the_connection_and_nothing_else() {
+fn a_protocol_error_only_closes_the_connection() {
     let (first, second) = (listener(), listener());
     let (client, events) = Client::start(options(&[&first, &second]), Trust::off()).unwrap();
     client.open().unwrap();
@@ -222,7 +222,7 @@ fn bytes_that_are_no_protocol_end_the_connection_and_nothing_else() {
 }
 
 #[test]
-fn a_name_is_resolved_and_one_that_is_none_is_told() {
+fn host_names_are_resolved_and_failures_are_reported() {
     let only = listener();
     let port = only.local_addr().unwrap().port();
     let mut options = options(&[]);

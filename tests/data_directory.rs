@@ -1,4 +1,4 @@
-//! `syncnetctl log verify` and `dump` on the data directory of a real server: whole, damaged in a chosen place, missing, in use.
+//! Tests `syncnetctl log verify` and `dump` on real data directories: intact, corrupt, missing and in use.
 
 mod support;
 
@@ -16,7 +16,7 @@ use support::run::{Ran, run};
 use support::wait_until;
 use tempfile::TempDir;
 
-/// Small segments and frequent checkpoints, so that a few messages make some of each.
+/// Small segments and frequent checkpoints, so that a few messages produce several of each.
 const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 100";
 
 fn ctl(args: &[&str], directory: &Path) -> Ran {
@@ -25,11 +25,11 @@ fn ctl(args: &[&str], directory: &Path) -> Ran {
     run(command, "")
 }
 
-/// The bytes of every file below a directory.
+/// Reads all files in a directory, recursively.
 fn contents(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
-    for entry in fs::read_dir(directory).expect("a folder") {
-        let path = entry.expect("a readable folder").path();
+    for entry in fs::read_dir(directory).expect("a directory") {
+        let path = entry.expect("a readable directory").path();
         if path.is_dir() {
             found.extend(contents(&path));
         } else {
@@ -39,15 +39,15 @@ fn contents(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     found
 }
 
-/// A copy of a data directory, to be damaged.
+/// A disposable copy of a data directory.
 struct Copied(TempDir);
 
 impl Copied {
     fn of(from: &Path) -> Copied {
         let dir = TempDir::with_prefix("syncnet-test-").expect("a temporary directory");
         for (path, bytes) in contents(from) {
-            let to = dir.path().join(path.strip_prefix(from).expect("below it"));
-            fs::create_dir_all(to.parent().expect("a folder")).expect("a writable directory");
+            let to = dir.path().join(path.strip_prefix(from).expect("a path inside the directory"));
+            fs::create_dir_all(to.parent().expect("a directory")).expect("a writable directory");
             fs::write(to, bytes).expect("a writable directory");
         }
         Copied(dir)
@@ -57,7 +57,7 @@ impl Copied {
         self.0.path()
     }
 
-    /// Verifies it, and that this changes nothing, by text and by JSON.
+    /// Runs `verify` with text and JSON output, and checks that it modifies nothing.
     #[track_caller]
     fn verify(&self, code: i32, finding: &str) -> Ran {
         let before = contents(self.path());
@@ -71,17 +71,17 @@ impl Copied {
         ran
     }
 
-    /// The file as the program names it.
+    /// Returns the file's path as `syncnetctl` prints it.
     fn name(&self, file: &Path) -> String {
-        let below = file.strip_prefix(self.path()).expect("below it");
+        let below = file.strip_prefix(self.path()).expect("a path inside the directory");
         below.display().to_string()
     }
 }
 
-/// A server alone, with several segments, index files and checkpoints; stopped.
+/// Returns a stopped single server that has written several segments, index files and checkpoints.
 fn written() -> Cluster {
     let mut cluster = Cluster::start(Options { cluster: LOG, alone: true, ..Options::default() });
-    // While it runs it can be looked at, with a warning.
+    // A directory that is in use can be inspected, with a warning.
     cluster.syncnet(&["send", "ops"], "hello from ann").code(0);
     let directory = cluster.path("server1");
     let ran = ctl(&["dump"], &directory).code(0);
@@ -90,13 +90,13 @@ fn written() -> Cluster {
     let lines: Vec<String> = (0..250).map(|n| format!("{n} {}", "x".repeat(10_000))).collect();
     cluster.syncnet(&["send", "ops"], &lines.join("\n")).code(0);
     let some = |folder: &str, ending| !files(&directory.join(folder), ending).is_empty();
-    wait_until("there is an index file and a checkpoint", || some("log", "idx") && some("checkpoint", "ckpt"));
+    wait_until("an index file and a checkpoint exist", || some("log", "idx") && some("checkpoint", "ckpt"));
     cluster.stop("server1");
     cluster
 }
 
 #[test]
-fn a_directory_is_whole_until_something_in_it_is_flipped_and_the_place_is_named() {
+fn verify_reports_the_location_of_corruption() {
     let cluster = written();
     let directory = cluster.path("server1");
     let whole = Copied::of(&directory);
@@ -135,7 +135,7 @@ fn a_directory_is_whole_until_something_in_it_is_flipped_and_the_place_is_named(
 
     let copy = Copied::of(&directory);
     let second = segments(copy.path()).remove(1);
-    fs::remove_file(&second).expect("a file of ours");
+    fs::remove_file(&second).expect("a writable file");
     copy.verify(1, &format!("damage: {} at offset 0: the segment is missing", copy.name(&second)));
 
     let copy = Copied::of(&directory);
@@ -145,7 +145,7 @@ fn a_directory_is_whole_until_something_in_it_is_flipped_and_the_place_is_named(
 }
 
 #[test]
-fn a_torn_end_is_told_and_is_no_damage() {
+fn a_torn_write_is_reported_but_is_not_corruption() {
     let cluster = written();
     let copy = Copied::of(&cluster.path("server1"));
     data::tear(copy.path());
@@ -153,7 +153,7 @@ fn a_torn_end_is_told_and_is_no_damage() {
 }
 
 #[test]
-fn a_dump_shows_what_was_sent_and_ends_quietly_when_nobody_reads() {
+fn dump_shows_messages_and_exits_quietly_on_a_closed_pipe() {
     let cluster = written();
     let directory = cluster.path("server1");
     let before = contents(&directory);
@@ -183,7 +183,7 @@ fn a_dump_shows_what_was_sent_and_ends_quietly_when_nobody_reads() {
 }
 
 #[test]
-fn what_is_no_data_directory_can_t_be_read() {
+fn a_path_that_is_not_a_data_directory_is_an_error() {
     let dir = TempDir::with_prefix("syncnet-test-").expect("a temporary directory");
     let file = dir.path().join("file");
     fs::write(&file, "x").expect("a writable directory");
@@ -197,5 +197,5 @@ fn what_is_no_data_directory_can_t_be_read() {
             assert!(ran.stderr.contains(why) && ran.stderr.contains(&path.display().to_string()), "{ran:?}");
         }
     }
-    assert_eq!(contents(dir.path()).len(), 1, "nothing was made");
+    assert_eq!(contents(dir.path()).len(), 1, "no files may be created");
 }

@@ -1,6 +1,6 @@
-//! Whoever sends bytes, and whatever a disk has made of a file: no decoder panics, and none allocates more than in proportion to what it was
-//! given. Good bytes of every kind are changed in ways that hit lengths, numbers and ends, by seed; `SYNCNET_DECODER_RUNS` says how often
-//! for each decoder. What a fuzzer has once found is in `tests/fuzz/corpus`, and is tried too.
+//! Checks that no decoder panics on any input, or allocates more than in proportion to its input size. Valid samples
+//! are mutated by seed, targeting lengths, numbers and boundaries. `SYNCNET_DECODER_RUNS` sets the number of runs per
+//! decoder. Past fuzzer findings in `tests/fuzz/corpus` are replayed too.
 
 #[path = "decoders/mod.rs"]
 mod decoders;
@@ -19,26 +19,27 @@ use decoders::{ALL, Decoder};
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
 use syncnet::rng::Rng;
 
-/// Counts what is allocated in this program.
+/// Counts the allocations of this process.
 #[global_allocator]
 static COUNTED: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
 
-/// Only one test at a time, so that what is counted is the decoder's.
+/// Serializes the tests, so that only the decoder's allocations are counted.
 static ALONE: Mutex<()> = Mutex::new(());
 
-/// How often each decoder is given something, if nobody says otherwise.
+/// Default number of inputs per decoder.
 const RUNS: u64 = 10_000;
 
 fn corpus(decoder: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/fuzz/corpus").join(decoder)
 }
 
-/// The files of a decoder's corpus, by name.
+/// Returns the files of a decoder's corpus, sorted by name.
 fn corpus_files(decoder: &str) -> Vec<(String, Vec<u8>)> {
-    let entries = fs::read_dir(corpus(decoder)).unwrap_or_else(|error| panic!("the corpus of {decoder}: {error}"));
+    let entries =
+        fs::read_dir(corpus(decoder)).unwrap_or_else(|error| panic!("cannot read the corpus of {decoder}: {error}"));
     let mut files: Vec<(String, Vec<u8>)> = entries
         .map(|entry| {
-            let path = entry.expect("a readable folder").path();
+            let path = entry.expect("a readable directory").path();
             let name = path.file_name().expect("a name").to_string_lossy().into_owned();
             (name, fs::read(&path).expect("a readable file"))
         })
@@ -47,11 +48,11 @@ fn corpus_files(decoder: &str) -> Vec<(String, Vec<u8>)> {
     files
 }
 
-/// How often something is measured that seems to be too much: another thread of this program may have allocated meanwhile, to print what
-/// came of a test before this one.
+/// Number of attempts before a measurement counts as a failure. Another thread may allocate at the same time, for
+/// example to print the previous test's result.
 const TRIES: usize = 5;
 
-/// Gives the bytes to the decoder. `Err` says what was wrong with it.
+/// Runs the decoder on the bytes. `Err` describes the failure.
 fn try_often(decoder: &Decoder, bytes: &[u8]) -> Result<(), String> {
     let mut tries = (1..TRIES).map(|_| try_one(decoder, bytes));
     tries.find(Result::is_ok).unwrap_or_else(|| try_one(decoder, bytes))
@@ -63,15 +64,15 @@ fn try_one(decoder: &Decoder, bytes: &[u8]) -> Result<(), String> {
     let allocated = region.change().bytes_allocated;
     let allowed = decoder.fixed + decoder.per_byte * bytes.len();
     if ended.is_err() {
-        return Err("it panicked".to_owned());
+        return Err("panicked".to_owned());
     }
     if allocated > allowed {
-        return Err(format!("it allocated {allocated} bytes, {allowed} are allowed"));
+        return Err(format!("allocated {allocated} bytes, but the limit is {allowed}"));
     }
     Ok(())
 }
 
-/// Fails with the input, so that it can be put into the corpus.
+/// Runs the decoder and, on failure, panics with the input so that it can be added to the corpus.
 #[track_caller]
 fn demand(decoder: &Decoder, what: &str, bytes: &[u8]) {
     if let Err(why) = try_often(decoder, bytes) {
@@ -80,7 +81,7 @@ fn demand(decoder: &Decoder, what: &str, bytes: &[u8]) {
     }
 }
 
-/// Numbers that are at the edge of something, as fields of any width and as bincode writes them.
+/// Boundary values for fixed-width fields and bincode varints.
 const EDGES: [u64; 12] = [
     0,
     1,
@@ -96,7 +97,7 @@ const EDGES: [u64; 12] = [
     u64::MAX,
 ];
 
-/// Changes bytes a little, so that they are nearly good.
+/// Applies a few small mutations, so that the input stays almost valid.
 fn mutate(rng: &mut Rng, others: &[Vec<u8>], bytes: &mut Vec<u8>) {
     for _ in 0..rng.between(1, 4) {
         let at = rng.below(bytes.len() as u64) as usize;
@@ -117,7 +118,7 @@ fn mutate(rng: &mut Rng, others: &[Vec<u8>], bytes: &mut Vec<u8>) {
                 }
             }
             4 => {
-                // A number in the form of bincode: a mark of the width, then the number.
+                // A bincode varint: a width marker followed by the number.
                 let width = [1usize, 2, 4, 8][rng.below(4) as usize];
                 let mut number = vec![250 + width.trailing_zeros() as u8];
                 number.extend_from_slice(&edge.to_le_bytes()[..width]);
@@ -141,7 +142,7 @@ fn mutate(rng: &mut Rng, others: &[Vec<u8>], bytes: &mut Vec<u8>) {
 }
 
 #[test]
-fn no_decoder_panics_or_allocates_beyond_its_limit_whatever_it_is_given() {
+fn decoders_never_panic_or_exceed_their_allocation_limit() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     let runs = std::env::var("SYNCNET_DECODER_RUNS").map_or(RUNS, |runs| runs.parse().expect("a number"));
     let start = std::env::var("SYNCNET_DECODER_SEED").map_or(0, |seed| seed.parse().expect("a number"));
@@ -149,7 +150,7 @@ fn no_decoder_panics_or_allocates_beyond_its_limit_whatever_it_is_given() {
         let good = samples::of(decoder.name);
         for (n, bytes) in good.iter().enumerate() {
             for end in 0..=bytes.len() {
-                demand(decoder, &format!("sample {n} cut to {end} bytes"), &bytes[..end]);
+                demand(decoder, &format!("sample {n} truncated to {end} bytes"), &bytes[..end]);
             }
         }
         for seed in start..start + runs {
@@ -170,7 +171,7 @@ fn no_decoder_panics_or_allocates_beyond_its_limit_whatever_it_is_given() {
 }
 
 #[test]
-fn a_sequence_that_claims_to_be_endless_costs_no_more_than_the_limit() {
+fn a_huge_length_prefix_stays_within_the_allocation_limit() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     for decoder in ALL {
         for (n, bytes) in samples::of(decoder.name).iter().enumerate() {
@@ -179,7 +180,7 @@ fn a_sequence_that_claims_to_be_endless_costs_no_more_than_the_limit() {
                     let mut bytes = bytes[..at].to_vec();
                     bytes.push(253);
                     bytes.extend_from_slice(&claim.to_le_bytes());
-                    demand(decoder, &format!("a claim of {claim} at {at} of sample {n}"), &bytes);
+                    demand(decoder, &format!("length {claim} at offset {at} of sample {n}"), &bytes);
                 }
             }
         }
@@ -187,7 +188,7 @@ fn a_sequence_that_claims_to_be_endless_costs_no_more_than_the_limit() {
 }
 
 #[test]
-fn what_fuzzers_have_found_stays_harmless() {
+fn past_fuzzer_findings_do_not_regress() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     for decoder in ALL {
         for (name, bytes) in corpus_files(decoder.name) {
@@ -197,19 +198,19 @@ fn what_fuzzers_have_found_stays_harmless() {
 }
 
 #[test]
-fn the_samples_are_good_and_the_corpus_begins_with_them() {
+fn the_samples_are_valid_and_part_of_the_corpus() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     let write = std::env::var_os("SYNCNET_WRITE_CORPUS").is_some();
     for decoder in ALL {
         for (n, bytes) in samples::of(decoder.name).into_iter().enumerate() {
             let file = corpus(decoder.name).join(format!("sample-{n}"));
             if write {
-                fs::create_dir_all(corpus(decoder.name)).expect("a writable package");
-                fs::write(&file, &bytes).expect("a writable package");
+                fs::create_dir_all(corpus(decoder.name)).expect("a writable corpus directory");
+                fs::write(&file, &bytes).expect("a writable corpus directory");
             }
             let there = fs::read(&file).unwrap_or_default();
-            assert!(there == bytes, "{}: SYNCNET_WRITE_CORPUS=1 writes it", file.display());
-            assert!((decoder.run)(&bytes), "{}: sample {n} is not good", decoder.name);
+            assert!(there == bytes, "{} is out of date: run with SYNCNET_WRITE_CORPUS=1", file.display());
+            assert!((decoder.run)(&bytes), "{}: sample {n} is invalid", decoder.name);
         }
     }
 }

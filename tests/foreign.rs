@@ -1,5 +1,5 @@
-//! Programs that others wrote take part over HTTP, just as they are published: curl, Python's websockets, Apprise, Alertmanager, promtool.
-//! `scripts/check` installs them. Elsewhere a test whose program is missing is skipped, and says so.
+//! Interoperability tests with unmodified third-party HTTP clients: curl, Python's websockets, Apprise, Alertmanager
+//! and promtool. `scripts/check` installs them. Outside CI, a test whose program is missing is skipped with a message.
 
 mod support;
 
@@ -12,27 +12,27 @@ use support::cluster::{Cluster, Options, tcp_port};
 use support::run::{run, spawn};
 use support::{package, wait_until};
 
-/// Whether a program answers. One that is missing fails the test only where everything must be there.
+/// Checks whether a program runs. A missing program fails the test only in CI.
 fn has(program: &str, question: &[&str]) -> bool {
     let answer = Command::new(program).args(question).output();
     let has = answer.is_ok_and(|answer| answer.status.success());
     if !has {
-        let missing = format!("{program} {} doesn't run: scripts/check installs it", question.join(" "));
+        let missing = format!("cannot run {program} {}: scripts/check installs it", question.join(" "));
         assert!(std::env::var("CI").as_deref() != Ok("true"), "{missing}");
         eprintln!("skipped: {missing}");
     }
     has
 }
 
-/// Debian's Python, for which its packages are.
+/// The system Python, which can import Debian's Python packages.
 const PYTHON: &str = "/usr/bin/python3";
 
-/// The texts of a room as a server has them, the last state of each.
+/// Returns the latest version of each message in a room on one server.
 fn texts(cluster: &Cluster, id: &str, room: &str) -> Vec<String> {
     cluster.messages(id, room).texts("text")
 }
 
-/// What a script does that must not lose or repeat anything: it asks a server after the other until one says that it is posted.
+/// Models a script that needs exactly-once delivery: it tries each server in turn until one acknowledges the post.
 #[test]
 fn a_curl_loop_posts_each_number_once_and_in_order_while_servers_are_killed_in_turn() {
     if !has("curl", &["--version"]) {
@@ -59,7 +59,7 @@ fn a_curl_loop_posts_each_number_once_and_in_order_while_servers_are_killed_in_t
         wait_until("some numbers are posted", || count() >= before + 20);
         cluster.kill(id);
         let before = count();
-        wait_until("some are posted without it", || count() >= before + 20);
+        wait_until("more are posted without the killed server", || count() >= before + 20);
         cluster.launch(id);
         cluster.await_leader("server3");
     }
@@ -67,13 +67,13 @@ fn a_curl_loop_posts_each_number_once_and_in_order_while_servers_are_killed_in_t
     let posted: Vec<String> = numbers.finish().code(0).lines().into_iter().map(str::to_string).collect();
     assert!(posted.len() >= 160, "{}", posted.len());
     for id in servers {
-        wait_until("it has all", || texts(&cluster, id, "ops").len() >= posted.len());
+        wait_until("the server has all messages", || texts(&cluster, id, "ops").len() >= posted.len());
         assert_eq!(texts(&cluster, id, "ops"), posted, "{id}");
     }
 }
 
 #[test]
-fn curl_trusts_the_authority_that_was_made_for_the_cluster() {
+fn curl_trusts_the_generated_certificate_authority() {
     if !has("curl", &["--version"]) {
         return;
     }
@@ -88,16 +88,16 @@ fn curl_trusts_the_authority_that_was_made_for_the_cluster() {
         curl.args(args).arg(format!("https://{}/ops", cluster.http("server1")));
         run(curl, "")
     };
-    // Longer than a record of TLS.
+    // Longer than one TLS record.
     let text = "x".repeat(40_000);
     curl(&["-f", "--tlsv1.3", "--cacert", "tls/ca.crt", "-d", &text]).code(0);
     assert_eq!(texts(&cluster, "server1", "ops"), [text]);
-    // 60 is what curl says of a certificate that it can't verify.
+    // curl exits with 60 when it cannot verify a certificate.
     curl(&["-d", "never"]).code(60);
 }
 
 #[test]
-fn a_websocket_of_pythons_reads_the_past_and_what_comes() {
+fn a_python_websocket_reads_history_and_live_messages() {
     if !has(PYTHON, &["-c", "import websockets"]) {
         return;
     }
@@ -118,15 +118,15 @@ asyncio.run(read())"#;
     let mut python = Command::new(PYTHON);
     python.args(["-c", script, &format!("ws://{}/ops/ws?since=all", cluster.http("server1"))]);
     let mut reader = spawn(python);
-    wait_until("it has read the past", || reader.output().contains("before"));
-    // Some of its pings must be answered meanwhile.
+    wait_until("the client has read the history", || reader.output().contains("before"));
+    // Give the client time to send pings, which the server must answer.
     std::thread::sleep(Duration::from_millis(500));
     cluster.syncnet(&["send", "ops", "after"], "").code(0);
     assert_eq!(reader.finish().code(0).lines(), ["open ", "message before", "message after"]);
 }
 
 #[test]
-fn apprise_notifies_a_room_as_it_does_a_topic_of_ntfy() {
+fn apprise_posts_to_a_room_as_to_an_ntfy_topic() {
     if !has("apprise", &["--version"]) {
         return;
     }
@@ -143,8 +143,8 @@ fn apprise_notifies_a_room_as_it_does_a_topic_of_ntfy() {
     );
 }
 
-/// The words with which Alertmanager is started: as the system has it, or as `scripts/check` has unpacked it. That one looks for its
-/// templates in `/usr/share`, which is another folder for it alone.
+/// Returns the command line for Alertmanager: the system's copy, or the one that `scripts/check` unpacked. The latter
+/// looks for its templates in `/usr/share`, so it runs with a private bind mount there.
 fn alertmanager() -> Vec<String> {
     let unpacked = package().join("target/foreign/usr");
     if !unpacked.exists() {
@@ -160,7 +160,7 @@ fn alertmanager() -> Vec<String> {
 }
 
 #[test]
-fn promtool_finds_figures_and_alerts_in_order() {
+fn promtool_accepts_the_metrics_and_alert_rules() {
     let unpacked = package().join("target/foreign/usr/bin/promtool");
     let promtool = if unpacked.exists() { unpacked.to_string_lossy().into_owned() } else { "promtool".to_string() };
     if !has(&promtool, &["--version"]) {
@@ -174,7 +174,7 @@ fn promtool_finds_figures_and_alerts_in_order() {
     };
     promtool(&["check", "metrics"], &cluster.get("server1", "/metrics"));
     let rules = package().join("conf/alerts.yml");
-    // One of two servers doesn't serve for a minute, then neither does.
+    // One of two servers is unready for a minute, then both are.
     let test = format!(
         "rule_files: ['{}']\nevaluation_interval: 10s\ntests:\n- interval: 10s\n  input_series:\n\
          \x20 - {{series: 'syncnet_ready{{job=\"syncnet\", instance=\"a\"}}', values: '0x30'}}\n\
@@ -189,7 +189,7 @@ fn promtool_finds_figures_and_alerts_in_order() {
     promtool(&["test", "rules", "test.yml"], "");
 }
 
-/// An alert about a full disk, until then if it is over.
+/// Sends a disk-full alert to Alertmanager. With `ends`, the alert is resolved.
 fn alert(api: &str, ends: Option<SystemTime>) {
     let ends = ends.map(|time| format!(r#", "endsAt": "{}""#, Timestamp::try_from(time).unwrap())).unwrap_or_default();
     let alert = format!(
@@ -203,7 +203,7 @@ fn alert(api: &str, ends: Option<SystemTime>) {
 }
 
 #[test]
-fn an_alert_of_a_real_alertmanager_outlives_the_server_it_was_sent_to_and_resolves_in_place() {
+fn an_alertmanager_alert_survives_a_server_crash_and_resolves_in_place() {
     let words = alertmanager();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     if !has(words[0], &[&words[1..], &["--version"]].concat()) {
@@ -226,7 +226,7 @@ fn an_alert_of_a_real_alertmanager_outlives_the_server_it_was_sent_to_and_resolv
     let _alertmanager = spawn(command);
     let api = format!("http://{address}/api/v2/alerts");
 
-    // Its server is dead: Alertmanager tries again until it is back.
+    // The target server is down, so Alertmanager retries until it is back.
     cluster.kill("server3");
     alert(&api, None);
     cluster.await_other_leader("server3");
@@ -240,12 +240,12 @@ fn an_alert_of_a_real_alertmanager_outlives_the_server_it_was_sent_to_and_resolv
     let firing = shown(&cluster);
     assert!(firing.len() == 1 && firing[0].contains("FIRING: DiskFull"), "{firing:?}");
 
-    // Its server dies after it has taken the alert.
+    // The target server crashes after accepting the alert.
     cluster.kill("server3");
     cluster.await_other_leader("server3");
     assert_eq!(shown(&cluster), firing);
     cluster.launch("server3");
     alert(&api, Some(SystemTime::now()));
-    wait_until("the alert is over", || shown(&cluster).iter().all(|line| line.contains("RESOLVED: DiskFull")));
-    assert_eq!(shown(&cluster).len(), 1, "it is one line, which has changed");
+    wait_until("the alert is resolved", || shown(&cluster).iter().all(|line| line.contains("RESOLVED: DiskFull")));
+    assert_eq!(shown(&cluster).len(), 1, "the alert must be updated in place");
 }

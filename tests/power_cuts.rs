@@ -1,28 +1,29 @@
-//! What was acknowledged outlives power cuts.
+//! Checks that acknowledged messages survive power cuts.
 //!
-//! SIGKILL keeps the page cache, so it can't show a missing sync. Here the data directories of three real servers lie on disks that
-//! forget: a small file system (FUSE) in this test program, which knows what was synced. In a power cut it stops all disks that are
-//! struck at the same instant, at any change that reaches one of them, also in the middle of a write; then it ends their processes, and
-//! keeps, loses or tears by seed each page, size and name that wasn't synced; then the servers start with what is left. The programs are
-//! those that ship, unchanged. Meanwhile two writers go on, one of whom is killed and run again with the same `--id`; and what they were
-//! told is acknowledged must be readable at every server, once and in order. No server may end, or take anything for damaged.
+//! SIGKILL preserves the page cache, so it cannot reveal a missing sync. These tests put the data directories of three
+//! unmodified servers on a small FUSE file system that tracks what was synced. A power cut stops all affected disks at
+//! the same instant, at any operation, even in the middle of a write. It then kills their servers and, by seed, keeps,
+//! loses or tears each unsynced page, file size and directory entry. The servers restart on what is left. Two writers
+//! run throughout, and one of them is killed and rerun with the same `--id`. Every acknowledged message must be
+//! readable on every server, exactly once and in order. No server may exit or report corruption.
 //!
-//! `cargo test` makes a few cuts; `scripts/power_cuts.sh` as many as one likes. A seed decides what is struck and what is lost, but
-//! real processes run as they like: a seed that fails will not always fail again.
+//! `cargo test` runs a few cuts, and `scripts/power_cuts.sh` runs any number. The seed decides where a cut hits and
+//! what is lost, but process scheduling is not deterministic, so a failing seed does not always fail again.
 //!
-//! What it notices, tried by hand with parts of the source taken out, and after how many cuts:
+//! The tests detect these deliberately introduced bugs after the given numbers of cuts:
 //!
-//! | taken out | cuts | what is seen |
+//! | removed code | cuts | symptom |
 //! |---|---|---|
-//! | the sync of the writer (`Log::sync_file`) | 2, 4, 5 | records that were said to be synced are missing: a log is damaged |
-//! | the same, but put off to the next batch | 2, 2, 4, 6 | acknowledged lines are lost at every server; a leader finds a log shorter than acknowledged |
-//! | the sync of folders (`RealDisk::sync_dir`) | 2 | the cluster never becomes healthy again: whole directories are gone |
-//! | that of the folders above a new data directory | 2 | the same |
+//! | the log writer's sync (`Log::sync_file`) | 2, 4, 5 | records reported as synced are missing: the log is corrupt |
+//! | the same, but deferred to the next batch | 2, 2, 4, 6 | acknowledged lines are lost at every server; a leader finds a log shorter than acknowledged |
+//! | the directory sync (`RealDisk::sync_dir`) | 2 | the cluster never becomes healthy again: whole directories are gone |
+//! | the sync of the parents of a new data directory | 2 | the same |
 //! | the sync of a file that replaces another (`replace_file`) | 2 | the identity can't be read |
-//! | the rewriting of what isn't proved to be synced (`make_durable`) | 23, 44, 93 | entries were counted as held after a failed sync, and were damaged by the next cut |
-//! | that and its sync | 15, 145 | the same |
+//! | the rewrite of possibly unsynced data (`make_durable`) | 23, 44, 93 | entries count as durable after a failed sync, and the next cut corrupts them |
+//! | that rewrite and its sync | 15, 145 | the same |
 //!
-//! It doesn't notice if the zeros of a segment in the making aren't synced: one that is too short is made anew.
+//! They do not detect a missing sync of a preallocated segment's zeros, because a segment that is too short is
+//! recreated.
 
 mod support;
 
@@ -43,7 +44,7 @@ mod writers;
 
 use trial::{Seen, trial};
 
-/// Cuts of each cluster of a long run: then another begins anew.
+/// Number of cuts after which a long run starts a new cluster.
 const LIFE: u64 = 100;
 
 fn number(name: &str) -> Option<u64> {
@@ -51,9 +52,9 @@ fn number(name: &str) -> Option<u64> {
 }
 
 #[test]
-fn a_power_cut_of_one_or_of_all_loses_nothing_acknowledged() {
+fn power_cuts_lose_no_acknowledged_message() {
     let mut seen = Seen::default();
-    // The first cluster loses power while it forms; the second has servers that are killed, and syncs that fail.
+    // The first cluster loses power while it forms. The second also sees killed servers and failed syncs.
     if trial(2, 12, &mut seen) && trial(4, 12, &mut seen) {
         println!("{seen}");
         let counts = [seen.one, seen.all, seen.mid_batch, seen.killed, seen.failed_syncs];
@@ -61,7 +62,7 @@ fn a_power_cut_of_one_or_of_all_loses_nothing_acknowledged() {
     }
 }
 
-/// As many as the environment says, for `scripts/power_cuts.sh`.
+/// Runs `SYNCNET_CUTS` power cuts. Used by `scripts/power_cuts.sh`.
 #[test]
 fn many() {
     let Some(cuts) = number("SYNCNET_CUTS") else { return };
@@ -71,11 +72,11 @@ fn many() {
     while seen.cuts() < cuts {
         let count = LIFE.min(cuts - seen.cuts());
         let possible = trial(seed + life, count, &mut seen);
-        assert!(possible, "this machine can't mount file systems of tests");
+        assert!(possible, "cannot mount FUSE file systems on this machine");
         life += 1;
         println!("{} of {cuts} cuts, nothing lost", seen.cuts());
     }
     println!("{seen}");
     let missing = seen.missing();
-    assert!(cuts < LIFE || missing.is_empty(), "never seen in {cuts} cuts: {}", missing.join(", "));
+    assert!(cuts < LIFE || missing.is_empty(), "not covered in {cuts} cuts: {}", missing.join(", "));
 }

@@ -1,5 +1,5 @@
-//! The promises, kept by real processes: what a user relies on when servers are killed, hung, stopped and started, when programs
-//! are misused, and when strangers talk to the ports.
+//! End-to-end tests of the guarantees that users rely on when servers are killed, hung, stopped and restarted, when
+//! programs are misused, and when untrusted clients connect.
 
 mod support;
 

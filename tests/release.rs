@@ -1,6 +1,5 @@
-//! What was written against the release works with this build: its data directories, what its clients say, and a cluster that is half
-//! upgraded. `tests/release` holds what the programs of the release, commit 655b252, wrote and answered.
-//! [`level5`] does the same for release 30973f4.
+//! Checks that this build is compatible with released versions: their data directories, their clients and mixed-version
+//! clusters. `tests/release` holds data and responses recorded from release 655b252. [`level5`] covers release 30973f4.
 
 mod support;
 
@@ -16,14 +15,14 @@ mod conversation;
 mod history;
 #[path = "release/level5.rs"]
 mod level5;
-#[allow(dead_code, reason = "nobody passes by during an upgrade")]
+#[allow(dead_code, reason = "the upgrade test uses no one-off writers")]
 #[path = "torture/load.rs"]
 mod load;
 #[path = "release/transcript.rs"]
 mod transcript;
 #[path = "release/upgrade.rs"]
 mod upgrade;
-#[allow(dead_code, reason = "no disk is damaged during an upgrade")]
+#[allow(dead_code, reason = "the upgrade test corrupts no disks")]
 #[path = "torture/watch.rs"]
 mod watch;
 #[path = "release/web.rs"]
@@ -46,7 +45,7 @@ fn recorded(name: &str) -> PathBuf {
     package().join("tests/release").join(name)
 }
 
-/// Returns the cluster's feature level at a server, and the highest that its program supports.
+/// Returns the cluster's feature level as one server sees it, and the highest level that the server supports.
 fn levels(cluster: &Cluster, id: &str) -> (FeatureLevel, FeatureLevel) {
     match client::Client::connect(&cluster.address(id)).request(Ask::Status { id: 1 }) {
         Answer::Status { row, .. } => (row.level, row.supports),
@@ -60,7 +59,7 @@ fn await_highest_level(cluster: &Cluster) {
     });
 }
 
-/// A client program of a person who has a key of their own.
+/// Returns a `syncnet` command for a user with their own key file.
 fn person(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
     let mut command = cluster.command("syncnet", args);
     command
@@ -70,13 +69,14 @@ fn person(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
     command
 }
 
-/// What is sent under an idempotency key, and sent again by whoever looks at the directory.
+/// Lines sent with an idempotency key while recording, and sent again when the directory is checked.
 const KEYED: &str = "build 7 begins\nbuild 7 is out\n";
 
-/// All that people find at one server: rooms with topics and people, every message and event, and the messages that stand under a key.
+/// Describes everything that users can see on one server: rooms with topics and members, all messages and events, and
+/// the sequence numbers for the idempotency key.
 fn found(cluster: &Cluster, id: &str) -> String {
     let mut text = String::new();
-    // First, for the names of those who don't come back are free after a minute.
+    // List the rooms first, because disconnected users' names expire after a minute.
     let rooms = conversation::rooms(&cluster.address(id));
     for room in &rooms {
         let (name, people) = (&room.name, room.people.join(" "));
@@ -104,7 +104,7 @@ fn found(cluster: &Cluster, id: &str) -> String {
     text
 }
 
-/// Starts servers on directories that the release wrote, and finds there what it had found.
+/// Starts servers on directories that the release wrote, and compares their contents with the recording.
 fn keeps_everything(name: &str, alone: bool) {
     let mut cluster = Cluster::configured(Options { alone, ..Options::default() });
     let archive = recorded(&format!("{name}.tar.gz"));
@@ -135,23 +135,23 @@ fn keeps_everything(name: &str, alone: bool) {
 }
 
 #[test]
-fn a_data_directory_of_the_release_keeps_everything() {
+fn a_released_data_directory_loads_without_loss() {
     keeps_everything("alone", true);
 }
 
 #[test]
-fn a_cluster_of_the_release_keeps_everything() {
+fn a_released_cluster_loads_without_loss() {
     keeps_everything("three", false);
 }
 
 #[test]
-fn clients_of_the_release_get_the_answers_that_they_know() {
+fn released_clients_get_the_recorded_responses() {
     let cluster = Cluster::start(Options { alone: true, ..Options::default() });
     let script = fs::read_to_string(recorded("conversation.txt")).expect("a readable file");
     conversation::play(&script, &cluster.address("server1"));
 }
 
-/// Writes the directories anew, with the programs in the directory `SYNCNET_RELEASE`: for the next release.
+/// Regenerates the recorded directories with the binaries in `SYNCNET_RELEASE`. Use this for a new release.
 #[test]
 #[ignore = "writes tests/release"]
 fn record() {
@@ -175,7 +175,8 @@ fn record() {
     }
 }
 
-/// An ordinary day with so many long messages, and then so many of which most are short. Gives those who are still there in the evening.
+/// Generates typical activity: `long` long messages, then `short` mostly short ones. Returns the users who stay
+/// connected.
 fn talk(cluster: &Cluster, long: u64, short: u64) -> [Terminal; 2] {
     let mut ann = Terminal::start(&person(cluster, "ann", &[]));
     for line in ["/create ops", "/topic Störungen und Wartung ⚠", "guten Morgen ☀", "/create Café", "/create builds"]
@@ -193,18 +194,18 @@ fn talk(cluster: &Cluster, long: u64, short: u64) -> [Terminal; 2] {
     assert_eq!(cleo.ends(), Some(0));
     run(person(cluster, "ci", &["send", "--id", "7", "builds"]), KEYED).code(0);
 
-    // The long ones fill segments, and retention removes the first.
+    // The long messages fill several segments, and retention removes the oldest.
     let mut probe = person(cluster, "probe", &["send", "--json", "ops"]);
     let mut probe = probe.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("syncnet");
-    let mut stdin = probe.stdin.take().expect("it is piped");
-    let mut answers = BufReader::new(probe.stdout.take().expect("it is piped")).lines();
+    let mut stdin = probe.stdin.take().expect("a piped stream");
+    let mut answers = BufReader::new(probe.stdout.take().expect("a piped stream")).lines();
     let trace = "db1 doesn't answer; ".repeat(3000);
     for n in 0..long + short {
         let text = if n < long || n % 30 == 0 { trace.clone() } else { format!("db1 answers in {} ms", n * n % 997) };
-        writeln!(stdin, "{text}").expect("syncnet reads");
-        answers.next().expect("an answer").expect("a readable pipe");
+        writeln!(stdin, "{text}").expect("write to syncnet");
+        answers.next().expect("a response").expect("a readable pipe");
     }
     drop(stdin);
-    assert!(probe.wait().expect("a child of ours").success());
+    assert!(probe.wait().expect("a valid child process").success());
     [ann, bob]
 }

@@ -1,4 +1,4 @@
-//! The start and stop scripts, as a user runs them, in a copy of the tree with ports of its own.
+//! Tests the start and stop scripts in a copy of the source tree with its own ports.
 
 mod support;
 
@@ -12,7 +12,7 @@ use support::cluster::{Cluster, Options, today};
 use support::run::{Ran, run, spawn};
 use support::{package, wait_until};
 
-/// A copy of what the scripts need, beside the configuration of a cluster that wasn't started.
+/// A copy of the scripts, with the configuration of a cluster that is not running.
 struct Tree {
     cluster: Cluster,
     root: PathBuf,
@@ -35,7 +35,7 @@ impl Tree {
 
     fn command(&self, script: &str, args: &[&str]) -> Command {
         let mut command = Command::new(self.root.join("scripts").join(script));
-        // From another directory than the tree's.
+        // The scripts must work from any directory.
         command.args(args).current_dir("/").env("SYNCNET_BIN", today());
         command
     }
@@ -57,7 +57,7 @@ impl Drop for Tree {
 }
 
 #[test]
-fn the_cluster_starts_once_and_stops_once() {
+fn starting_and_stopping_are_idempotent() {
     let tree = Tree::new();
     let started = tree.run("start_all_servers.sh", &["--wait", "60"]).code(0);
     assert!(started.stdout.contains("HEALTHY"), "{started:?}");
@@ -69,7 +69,7 @@ fn the_cluster_starts_once_and_stops_once() {
     tree.run("start_server1.sh", &[]).code(3);
     assert_eq!(["server1", "server2", "server3"].map(|id| tree.pid(id)), pids);
 
-    // One alone, in the foreground this time, and stopped by the same script.
+    // Restart one server in the foreground, and stop it with the same script.
     tree.run("stop_all_servers.sh", &["server1"]).code(0);
     tree.cluster.status(&[]).code(1);
     let foreground = spawn(tree.command("start_server1.sh", &[]));
@@ -90,17 +90,17 @@ fn the_cluster_starts_once_and_stops_once() {
 }
 
 #[test]
-fn a_configuration_in_single_quotes_names_its_servers_too() {
+fn server_ids_in_single_quotes_are_recognized() {
     let tree = Tree::new();
     let file = tree.root.join("conf/cluster.toml");
-    let text = fs::read_to_string(&file).expect("it was written").replace('"', "'");
+    let text = fs::read_to_string(&file).expect("a readable file").replace('"', "'");
     fs::write(&file, text).expect("a writable directory");
     let told = tree.run("start_server.sh", &[]).code(2);
     assert!(told.stderr.contains("server1 server2 server3"), "{told:?}");
 }
 
 #[test]
-fn the_scripts_find_their_tree_through_a_link() {
+fn the_scripts_work_through_a_symlink() {
     let tree = Tree::new();
     let link = tree.cluster.path("stop");
     symlink(tree.root.join("scripts/stop_all_servers.sh"), &link).expect("a writable directory");
@@ -112,7 +112,7 @@ fn the_scripts_find_their_tree_through_a_link() {
 }
 
 #[test]
-fn what_does_not_come_up_is_stopped_again_and_says_why() {
+fn a_failed_start_is_rolled_back_and_reported() {
     let tree = Tree::new();
     let _taken = TcpListener::bind(("127.0.0.1", tree.cluster.servers[1].client_port)).expect("a free port");
     let failed = tree.run("start_all_servers.sh", &[]).code(1);
@@ -123,13 +123,13 @@ fn what_does_not_come_up_is_stopped_again_and_says_why() {
 }
 
 #[test]
-fn a_pid_file_that_names_another_process_stops_nobody() {
+fn a_stale_pid_file_does_not_kill_an_unrelated_process() {
     let tree = Tree::new();
     let mut bystander = Command::new("sleep").arg("60").spawn().expect("sleep");
     fs::create_dir_all(tree.root.join("run")).expect("a writable directory");
     fs::write(tree.root.join("run/server1.pid"), bystander.id().to_string()).expect("a writable directory");
     tree.run("stop_all_servers.sh", &[]).code(0);
-    let lives = bystander.try_wait().expect("a child of ours").is_none();
+    let lives = bystander.try_wait().expect("a valid child process").is_none();
     let _ = bystander.kill();
     let _ = bystander.wait();
     assert!(lives);

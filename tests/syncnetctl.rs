@@ -1,4 +1,4 @@
-//! The real `syncnetctl`, where no cluster is.
+//! Tests the `syncnetctl` binary without a cluster.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
@@ -7,7 +7,7 @@ use std::process::{Command, Output, Stdio};
 use syncnet::doors::native::encode_answer;
 use syncnet::talk::Answer;
 
-/// The program in a directory of its own, without the settings of whoever runs the tests.
+/// Returns a command that runs in `dir`, isolated from the user's settings.
 fn syncnetctl(dir: &tempfile::TempDir, args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_syncnetctl"));
     command.args(args).current_dir(dir).env_clear().env("HOME", dir.path());
@@ -19,7 +19,7 @@ fn run(args: &[&str]) -> Output {
     syncnetctl(&dir, args).output().unwrap()
 }
 
-/// An address at which nothing listens: its port has just been given back.
+/// Returns an address that nothing listens on, by binding a port and releasing it.
 fn nobody() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.local_addr().unwrap().to_string()
@@ -34,7 +34,7 @@ fn expect(output: &Output, code: i32, stdout: &str, stderr: &str) {
 }
 
 #[test]
-fn without_an_answer_nothing_can_be_told() {
+fn status_is_unknown_when_no_server_responds() {
     let nobody = nobody();
     let expected = format!("{{\"cluster\":null,\"health\":\"unknown\",\"servers\":[{{\"id\":\"{nobody}\"");
     expect(&run(&["status", "--json", "-s", &nobody]), 3, &expected, &nobody);
@@ -42,7 +42,7 @@ fn without_an_answer_nothing_can_be_told() {
     expect(&output, 3, &format!("{nobody} offline\n"), "-s HOST:PORT");
     let output = run(&["check", "-s", &nobody]);
     expect(&output, 3, &format!("SYNCNET UNKNOWN - No server answers\n{nobody}: no connection"), "");
-    // Some monitoring programs read both as one text.
+    // Some monitoring programs merge stdout and stderr.
     assert!(output.stderr.is_empty());
     for bench in ["publish", "fanout", "idle"] {
         expect(&run(&["bench", bench, "-s", &nobody]), 3, "", "no server answers");
@@ -52,7 +52,7 @@ fn without_an_answer_nothing_can_be_told() {
 }
 
 #[test]
-fn a_server_cannot_draw_on_the_terminal() {
+fn a_server_cannot_inject_escape_sequences() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let server = std::thread::spawn(move || {
@@ -61,7 +61,8 @@ fn a_server_cannot_draw_on_the_terminal() {
         encode_answer(1, &Answer::Fatal { text }, &mut bytes);
         let (mut stream, _) = listener.accept().unwrap();
         stream.write_all(&bytes).unwrap();
-        // Until the client has gone: what it sent and nobody read would take the answer with it.
+        // Read until the client disconnects: closing with unread input would reset the connection and discard the
+        // response.
         let _ = stream.read_to_end(&mut bytes);
     });
     let output = run(&["status", "-s", &address]);
@@ -70,7 +71,7 @@ fn a_server_cannot_draw_on_the_terminal() {
 }
 
 #[test]
-fn misuse_is_no_alarm_and_names_the_help() {
+fn usage_errors_raise_no_alarm_and_point_to_the_help() {
     expect(&run(&["status", "--jsn"]), 3, "", "did you mean --json?; see syncnetctl status --help");
     expect(&run(&["status", "--json", "-s", "here"]), 3, "", "\"here\"");
     expect(&run(&["watch", "-i", "0"]), 2, "", "--interval 0");
@@ -83,7 +84,7 @@ fn misuse_is_no_alarm_and_names_the_help() {
 }
 
 #[test]
-fn what_is_to_be_posted_once_needs_a_key_that_is_kept() {
+fn send_with_an_id_needs_a_persistent_key() {
     let mut send = Command::new(env!("CARGO_BIN_EXE_syncnet"));
     send.args(["send", "--id", "x", "--timeout", "0.1", "-u", "ann", "-s", &nobody(), "ops", "hi"]);
     expect(&send.env_clear().output().unwrap(), 2, "", "SYNCNET_KEY_FILE");
@@ -97,7 +98,7 @@ fn help_and_version_go_to_stdout() {
 }
 
 #[test]
-fn a_reader_that_has_gone_is_no_error() {
+fn a_closed_pipe_is_not_an_error() {
     let dir = tempfile::tempdir().unwrap();
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
@@ -112,7 +113,7 @@ fn a_reader_that_has_gone_is_no_error() {
 }
 
 #[test]
-fn a_program_without_news_ends_with_its_reader() {
+fn an_idle_program_exits_when_its_pipe_closes() {
     let dir = tempfile::tempdir().unwrap();
     let args = ["watch", "-i", "0.1", "-s", &nobody()];
     let mut watch = syncnetctl(&dir, &args).stdout(Stdio::piped()).spawn().unwrap();
@@ -129,7 +130,7 @@ fn a_program_without_news_ends_with_its_reader() {
 }
 
 #[test]
-fn a_watch_tells_changes_until_it_is_interrupted() {
+fn watch_prints_changes_until_interrupted() {
     let dir = tempfile::tempdir().unwrap();
     let args = ["watch", "-i", "0.1", "-s", &nobody()];
     let mut watch = syncnetctl(&dir, &args).stdout(Stdio::piped()).spawn().unwrap();
@@ -141,5 +142,5 @@ fn a_watch_tells_changes_until_it_is_interrupted() {
     let pid = rustix::process::Pid::from_child(&watch);
     rustix::process::kill_process(pid, rustix::process::Signal::INT).unwrap();
     assert_eq!(watch.wait().unwrap().code(), Some(0));
-    assert!(lines.next().is_none(), "nothing has changed, so nothing more is told");
+    assert!(lines.next().is_none(), "nothing changed, so nothing more may be printed");
 }

@@ -1,12 +1,12 @@
-//! The programs at a terminal, as people use them: what is typed stays whole whatever arrives or breaks meanwhile, and nothing that
-//! others write can draw on the screen.
+//! Tests the programs on a terminal. Typed input must survive incoming messages and server failures, and other users
+//! must not be able to inject escape sequences.
 
 mod support;
 
 use support::cluster::{Cluster, Options};
 use support::terminal::Terminal;
 
-/// Somebody in a room of which all know.
+/// Starts the chat as the given user.
 fn person(cluster: &Cluster, name: &str, args: &[&str]) -> Terminal {
     coloured(cluster, name, args, true)
 }
@@ -24,7 +24,7 @@ fn coloured(cluster: &Cluster, name: &str, args: &[&str], colour: bool) -> Termi
     Terminal::start(&command)
 }
 
-/// A cluster with the room `ops`, in which nothing was said.
+/// Starts a cluster with an empty room `ops`.
 fn with_room() -> Cluster {
     let cluster = Cluster::start(Options::default());
     let mut maker = person(&cluster, "maker", &["ops"]);
@@ -37,7 +37,7 @@ fn with_room() -> Cluster {
 }
 
 #[test]
-fn what_is_half_typed_survives_the_messages_of_others() {
+fn partial_input_survives_incoming_messages() {
     let cluster = with_room();
     let mut ann = person(&cluster, "ann", &["ops"]);
     ann.sees("you are in ops");
@@ -56,7 +56,7 @@ fn what_is_half_typed_survives_the_messages_of_others() {
     bob.sees("ann: ann's last");
     bob.enters("bob's last");
     ann.sees("bob: bob's last");
-    // Each stands where it was typed; a second one would have come before what has come since.
+    // A user's own line appears once, where it was typed. A duplicate would have arrived before the later messages.
     assert_eq!(ann.count("half a line"), 1, "{ann:?}");
     assert_eq!(ann.count("ann: "), 0, "{ann:?}");
     assert_eq!(bob.count("hello from bob"), 1, "{bob:?}");
@@ -65,7 +65,7 @@ fn what_is_half_typed_survives_the_messages_of_others() {
     assert_eq!(said, ["hello from bob", "half a line", "ann's last", "bob's last"]);
 }
 
-/// Makes accounts, for which the keys of these people speak.
+/// Creates accounts and logs in each user's key.
 fn register(cluster: &Cluster, names: &[&str]) {
     for name in names {
         let mut login = cluster.command("syncnet", &["login", "--new", name]);
@@ -75,7 +75,7 @@ fn register(cluster: &Cluster, names: &[&str]) {
 }
 
 #[test]
-fn a_message_changes_where_it_stands_and_the_timeline_has_every_step() {
+fn messages_update_in_place_and_the_timeline_shows_every_step() {
     let cluster = with_room();
     register(&cluster, &["bob"]);
     let [mut ann, mut bob] = ["ann", "bob"].map(|name| person(&cluster, name, &["ops"]));
@@ -107,7 +107,7 @@ fn a_message_changes_where_it_stands_and_the_timeline_has_every_step() {
         steps,
         ["ci: 3 of 5 hosts", "bob: hello", "ci: chatter", "bob sees to \"3 of 5 hosts\"", "ci: 5 of 5 hosts"]
     );
-    assert!(tail("--events").contains("bob: hullo"), "the record has the first text");
+    assert!(tail("--events").contains("bob: hullo"), "the event log must keep the original text");
 
     bob.enters("/undo h");
     bob.sees("3 messages have these words");
@@ -116,7 +116,7 @@ fn a_message_changes_where_it_stands_and_the_timeline_has_every_step() {
 }
 
 #[test]
-fn a_direct_message_waits_for_its_reader() {
+fn a_direct_message_reaches_a_user_who_connects_later() {
     let cluster = with_room();
     register(&cluster, &["ann", "bob"]);
     let mut ann = person(&cluster, "ann", &["ops"]);
@@ -131,7 +131,7 @@ fn a_direct_message_waits_for_its_reader() {
     assert!(bob.sees("ann: lunch?").starts_with("[ann & bob]"));
     bob.sees("you are in plans");
     ann.enters("/msg bob lunch?");
-    bob.until("she asks again", |bob| bob.count("lunch?") == 2);
+    bob.until("the second message arrives", |bob| bob.count("lunch?") == 2);
     bob.enters("/reply not for plans");
     bob.sees("the last message is in ann & bob");
     bob.enters("/msg ann");
@@ -217,10 +217,10 @@ fn survives_the_end_of(server: &str) {
     ann.enters("/ping");
     ann.sees("pong from server");
     let at = if server == "server2" { "server1" } else { "server2" };
-    support::wait_until("all was posted", || cluster.messages(at, "ops").stdout.contains("\"after\""));
+    support::wait_until("all lines are posted", || cluster.messages(at, "ops").stdout.contains("\"after\""));
     let tail = cluster.messages(at, "ops");
     assert_eq!(tail.texts("text"), ["before", "while it dies", "once more", "after"], "{tail:?}");
-    // Whatever waited was said to have gone out in the end.
+    // Every pending line must eventually be reported as sent.
     ann.until("nothing is pending", |ann| {
         let rows = ann.rows();
         let last = |what| rows.iter().rposition(|row| row.contains(what));
@@ -231,31 +231,29 @@ fn survives_the_end_of(server: &str) {
 }
 
 #[test]
-fn what_is_entered_while_a_follower_dies_arrives_once() {
+fn input_during_a_follower_crash_is_posted_once() {
     survives_the_end_of("server1");
 }
 
 #[test]
-fn what_is_entered_while_the_leader_dies_arrives_once() {
+fn input_during_a_leader_crash_is_posted_once() {
     survives_the_end_of("server3");
 }
 
 #[test]
-fn lines_that_come_at_once_are_all_sent_in_their_order() {
+fn a_burst_of_lines_is_sent_in_order() {
     let cluster = with_room();
     let mut ann = person(&cluster, "ann", &["ops"]);
     ann.sees("you are in ops");
     ann.prompts("");
     ann.keys("one\rtwo\rthree\r");
-    support::wait_until("the last of them was posted", || {
-        cluster.messages("server1", "ops").stdout.contains("\"three\"")
-    });
+    support::wait_until("the last line is posted", || cluster.messages("server1", "ops").stdout.contains("\"three\""));
     let said = cluster.messages("server1", "ops").texts("text");
     assert_eq!(said, ["one", "two", "three"], "{ann:?}");
 }
 
 #[test]
-fn slash_commands_answer() {
+fn slash_commands_work() {
     let cluster = with_room();
     let mut bob = person(&cluster, "bob", &["ops"]);
     bob.sees("you are in ops");
@@ -305,14 +303,14 @@ fn slash_commands_answer() {
     ann.enters_last("/quit");
     assert_eq!(ann.ends(), Some(0), "{ann:?}");
     bob.sees("anna left");
-    // None of the commands was said.
+    // None of the commands was posted as a message.
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["/etc is full"]);
     bob.prompts("");
     bob.keys("\x04");
     assert_eq!(bob.ends(), Some(0), "Ctrl-D: {bob:?}");
 }
 
-/// A chat that no server answers, at a terminal of that type.
+/// Starts a chat with no reachable server, on the given terminal type.
 fn unanswered(terminal: &str) -> Terminal {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_syncnet"));
     command.args(["-s", "127.0.0.1:1", "-u", "ann"]).env("TERM", terminal);
@@ -334,11 +332,11 @@ fn the_chat_can_be_recorded_with_tee() {
     ann.sees("ann: hello bob");
     ann.keys("\x04");
     assert_eq!(ann.ends(), Some(0), "{ann:?}");
-    let record = std::fs::read_to_string(cluster.path("chat.log")).expect("tee has made it");
+    let record = std::fs::read_to_string(cluster.path("chat.log")).expect("the file written by tee");
     assert!(record.contains("bob: hello\n") && record.contains("ann: hello bob\n"), "{record}");
 }
 
-/// Seconds since midnight of a line that begins with its time.
+/// Parses a line's leading timestamp as seconds since midnight.
 fn second_of_day(line: &str) -> u64 {
     let time = line.split(' ').next().unwrap_or_default();
     time.split(':')
@@ -346,12 +344,12 @@ fn second_of_day(line: &str) -> u64 {
 }
 
 #[test]
-fn times_are_the_readers_at_a_terminal_and_utc_in_a_pipe() {
+fn times_are_local_on_a_terminal_and_utc_in_a_pipe() {
     let cluster = with_room();
     cluster.syncnet(&["send", "ops", "hello"], "").code(0);
     let args = ["tail", "--no-follow", "ops"];
     let mut tail = cluster.command("syncnet", &args);
-    // Five and a half hours east of Greenwich.
+    // UTC+05:30.
     tail.env("TERM", "xterm").env("TZ", "IST-5:30");
     let shown = second_of_day(&Terminal::start(&tail).sees(": hello"));
     tail.env("TZ", "UTC0");
@@ -363,7 +361,7 @@ fn times_are_the_readers_at_a_terminal_and_utc_in_a_pipe() {
 }
 
 #[test]
-fn the_chat_stops_and_goes_on_with_its_prompt() {
+fn suspending_and_resuming_preserves_the_prompt() {
     let mut command = std::process::Command::new("sh");
     command.arg("-i").env("TERM", "xterm").env("PS1", "$ ");
     let mut shell = Terminal::start(&command);
@@ -376,7 +374,7 @@ fn the_chat_stops_and_goes_on_with_its_prompt() {
         }
         shell.keys("\x1a");
         shell.until("the shell is back", |shell| shell.count("Stopped") == stops);
-        // A shell that reads whole lines sees them only if the terminal is as it was.
+        // A line-buffered shell only receives this if the chat restored the terminal mode.
         shell.keys("fg\r");
     }
     shell.prompts("half a line");
@@ -388,14 +386,14 @@ fn the_chat_stops_and_goes_on_with_its_prompt() {
 }
 
 #[test]
-fn a_terminal_without_a_cursor_is_told_what_to_do() {
+fn a_dumb_terminal_gets_a_helpful_error() {
     let mut chat = unanswered("dumb");
     chat.sees("this terminal can't show a prompt");
     assert_eq!(chat.ends(), Some(1), "{chat:?}");
 }
 
 #[test]
-fn what_is_not_utf_8_does_not_end_the_chat() {
+fn invalid_utf_8_does_not_end_the_chat() {
     let mut chat = unanswered("xterm");
     chat.prompts("");
     chat.keys(b"gr\xfce");
@@ -411,7 +409,7 @@ fn what_is_not_utf_8_does_not_end_the_chat() {
 }
 
 #[test]
-fn half_of_a_pasted_colour_code_is_not_sent() {
+fn a_partial_pasted_color_code_is_not_sent() {
     let mut chat = unanswered("xterm");
     chat.prompts("");
     chat.keys("\x1b[200~\x1b[31mFAILED \x1b[0mdb1\x1b[201~\r");
@@ -419,14 +417,14 @@ fn half_of_a_pasted_colour_code_is_not_sent() {
     chat.prompts("FAILED mdb1");
     assert_eq!(chat.count("pending"), 0, "{chat:?}");
     chat.keys("\x15");
-    // A whole one leaves nothing behind.
+    // A complete code leaves no residue.
     chat.keys("\x1b[200~\x1b[31mFAILED\x1b[m db1\x1b[201~\r");
     chat.sees("pending (1)");
     assert_eq!(chat.count("> FAILED db1"), 1, "{chat:?}");
 }
 
 #[test]
-fn ctrl_c_ends_the_chat_at_the_second_time() {
+fn the_second_ctrl_c_ends_the_chat() {
     let cluster = with_room();
     let mut ann = person(&cluster, "ann", &["ops"]);
     ann.sees("you are in ops");
@@ -437,11 +435,11 @@ fn ctrl_c_ends_the_chat_at_the_second_time() {
     ann.keys("\x03");
     assert_eq!(ann.ends(), Some(0), "{ann:?}");
     let tail = cluster.messages("server1", "ops");
-    assert_eq!(tail.stdout, "", "what wasn't entered was said: {tail:?}");
+    assert_eq!(tail.stdout, "", "discarded input was posted: {tail:?}");
 }
 
 #[test]
-fn nobody_can_draw_on_the_screens_of_others() {
+fn messages_cannot_inject_escape_sequences() {
     let cluster = with_room();
     let ann = person(&cluster, "ann", &["ops"]);
     ann.sees("you are in ops");
@@ -461,7 +459,7 @@ fn nobody_can_draw_on_the_screens_of_others() {
     }
 }
 
-/// Whether a text changes colours: a sequence that ends with `m`.
+/// Checks whether the output contains a color (SGR) sequence.
 fn has_colour(raw: &str) -> bool {
     raw.split("\x1b[").skip(1).any(|rest| {
         let end = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';');
@@ -470,7 +468,7 @@ fn has_colour(raw: &str) -> bool {
 }
 
 #[test]
-fn colours_are_left_out_where_nobody_wants_them() {
+fn no_color_disables_colors() {
     let cluster = with_room();
     let ann = coloured(&cluster, "ann", &["ops"], false);
     ann.sees("you are in ops");
@@ -480,31 +478,31 @@ fn colours_are_left_out_where_nobody_wants_them() {
     ann.sees("bob: hello");
     ann.sees("* bob joined");
     assert!(!has_colour(&ann.raw()), "{:?}", ann.raw());
-    // The other way round the check would find them.
+    // Control: the check does find colors when they are enabled.
     assert!(has_colour(&bob.raw()), "{:?}", bob.raw());
 }
 
 #[test]
-fn watch_draws_the_state_anew_until_ctrl_c() {
+fn watch_redraws_until_ctrl_c() {
     let mut cluster = Cluster::start(Options::default());
     let mut command = cluster.command("syncnetctl", &["watch", "-i", "1"]);
     command.env("TERM", "xterm");
     let mut watch = Terminal::start(&command);
     watch.sees("HEALTHY");
-    watch.until("it draws anew", |watch| watch.raw().contains("\x1b[H\x1b[J"));
+    watch.until("the screen is redrawn", |watch| watch.raw().contains("\x1b[H\x1b[J"));
     let plain = Terminal::start(command.env("TERM", "dumb"));
     plain.sees("health HEALTHY");
     assert!(!plain.raw().contains('\x1b'), "{:?}", plain.raw());
     cluster.kill("server1");
     watch.sees("DEGRADED");
-    watch.until("what was drawn before is gone", |watch| watch.count("DEGRADED") == 1 && watch.count("HEALTHY") == 0);
+    watch.until("the previous output is cleared", |watch| watch.count("DEGRADED") == 1 && watch.count("HEALTHY") == 0);
     assert_eq!(watch.count("server2  online"), 1, "{watch:?}");
     watch.sees("server1  Went silent.");
     watch.keys("\x03");
     assert_eq!(watch.ends(), Some(0), "{watch:?}");
 }
 
-/// Somebody with an account, who has logged in.
+/// Registers an account and starts its chat on the given server.
 fn member(cluster: &Cluster, name: &str, server: &str) -> Terminal {
     let mut login = cluster.command("syncnet", &["login", "--new", name]);
     login.env("SYNCNET_KEY_FILE", cluster.path(&format!("{name}.key"))).env("SYNCNET_PASSWORD", "correct horse");
@@ -515,7 +513,7 @@ fn member(cluster: &Cluster, name: &str, server: &str) -> Terminal {
 }
 
 #[test]
-fn people_on_different_servers_have_a_room_of_their_own() {
+fn users_on_different_servers_share_a_private_room() {
     let cluster = Cluster::start(Options::default());
     let mut ann = member(&cluster, "ann", "server1");
     let mut bob = member(&cluster, "bob", "server2");
@@ -535,7 +533,7 @@ fn people_on_different_servers_have_a_room_of_their_own() {
     bob.sees("changed \"the disk of db1 is fullish\" to: the disk of db1 is full");
     bob.enters("/react +1");
     ann.sees("bob +1 \"the disk of db1");
-    // Somebody who isn't there reads it later; and nobody else does.
+    // A non-member can neither join nor see the room.
     cy.enters("/join plans");
     cy.sees("there is no room plans");
     cy.enters("/rooms");
@@ -557,7 +555,7 @@ fn people_on_different_servers_have_a_room_of_their_own() {
     read("ann", &["send", "--to", "bob", "the", "backup", "is", "done"]).code(0);
     bob.sees("[ann & bob] ");
     bob.sees("ann: the backup is done");
-    // Who comes back, on another machine, is told what is new.
+    // A user who reconnects through another server sees what is unread.
     bob.enters_last("/quit");
     assert_eq!(bob.ends(), Some(0));
     ann.enters("/who");

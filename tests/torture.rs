@@ -1,10 +1,11 @@
-//! Real processes under real faults: clusters of three and five servers on hosts of their own, in network namespaces that each test makes
-//! and removes. People write and read through `syncnet` all the time; at the end, every server must have what was acknowledged, in
-//! order, once, and `syncnetctl status` must never have named two leaders of a term.
+//! Runs real processes under real faults: clusters of three or five servers, each in a network namespace that the test
+//! creates and removes. Clients write and read through `syncnet` throughout. At the end, every server must have each
+//! acknowledged message exactly once and in order, and `syncnetctl status` must never have shown two leaders in one
+//! term.
 //!
-//! Each test here lets some kinds of faults happen; `scripts/torture.sh` runs all of them for as long as wanted, and says what each has cost.
-//! Needs root, `ip`, `nft`, `nsenter` and loop devices; where the rights are missing, tests say that they skip.
-//! Clocks of machines that differ can't be had with real processes on one kernel: the simulator has them.
+//! Each test injects a few kinds of faults. `scripts/torture.sh` runs all kinds for a chosen time and reports the
+//! downtime that each caused. The tests need root, `ip`, `nft`, `nsenter` and loop devices, and are skipped with a
+//! message without the privileges. Clock skew is left to the simulator, because all processes here share one kernel.
 
 mod support;
 
@@ -39,7 +40,7 @@ use syncnet::rng::Rng;
 use table::Table;
 use trial::{Mode, Trial};
 
-/// A cluster suffers these faults, one after the other, and keeps every promise.
+/// Injects these faults in order, and checks all guarantees.
 fn survives(servers: usize, mode: Mode, kinds: &[Kind]) {
     let Some(mut trial) = Trial::begin(servers, mode) else {
         return;
@@ -74,13 +75,13 @@ fn partitions_lose_nothing() {
 }
 
 #[test]
-fn partitions_of_a_part_lose_nothing() {
+fn partial_partitions_lose_nothing() {
     let kinds = [Kind::LeaderUnheard, Kind::LeaderDeaf, Kind::PairCut, Kind::LeaderPortCut];
     survives(3, Mode::Usual, &kinds);
 }
 
 #[test]
-fn one_protocol_without_the_other_loses_nothing() {
+fn blocking_only_udp_or_only_tcp_loses_nothing() {
     survives(3, Mode::Usual, &[Kind::DatagramsCut, Kind::TcpCut]);
 }
 
@@ -90,7 +91,7 @@ fn bad_networks_lose_nothing() {
 }
 
 #[test]
-fn damaged_logs_lose_nothing() {
+fn corrupt_logs_lose_nothing() {
     survives(3, Mode::Usual, &[Kind::TornEnd, Kind::FlippedBit]);
 }
 
@@ -124,13 +125,13 @@ fn five_servers_lose_nothing() {
     survives(5, Mode::Usual, &[Kind::KillLeader, Kind::Split, Kind::PairCut, Kind::KillFollowers]);
 }
 
-/// Tests that all skip prove nothing: where namespaces can be made, so can a rig.
+/// Guards against silently skipping every test: if namespaces can be created, the rig must work.
 #[test]
-fn nothing_skips_where_namespaces_can_be_made() {
+fn nothing_is_skipped_where_namespaces_are_available() {
     let Some(why) = rig::missing() else { return };
     assert!(
         rig::can("unshare", &["--net", "true"]).is_err(),
-        "network namespaces can be made here, and yet no test can run: {why}"
+        "network namespaces are available, but the tests cannot run: {why}"
     );
 }
 
@@ -138,11 +139,11 @@ fn number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.trim().parse().ok()
 }
 
-/// So many faults happen to a cluster before the next one is made.
+/// Number of faults after which a long run starts a new cluster.
 const FAULTS_A_CLUSTER: usize = 8;
 
-/// All kinds of faults, or those whose names contain `SYNCNET_ONLY`, for `SYNCNET_MINUTES`, drawn by `SYNCNET_SEED`, on `SYNCNET_SERVERS`
-/// servers: what `scripts/torture.sh` calls.
+/// Injects faults for `SYNCNET_MINUTES` into clusters of `SYNCNET_SERVERS` servers, using `SYNCNET_SEED`.
+/// `SYNCNET_ONLY` filters the faults by name. Run by `scripts/torture.sh`.
 #[test]
 fn long() {
     let Some(minutes) = number("SYNCNET_MINUTES") else {
@@ -151,29 +152,29 @@ fn long() {
     let (seed, servers) = (number("SYNCNET_SEED").unwrap_or(1), number("SYNCNET_SERVERS").unwrap_or(3));
     let only = std::env::var("SYNCNET_ONLY").unwrap_or_default();
     let wanted: Vec<Kind> = ALL.iter().filter(|(_, name)| name.contains(&only)).map(|(kind, _)| *kind).collect();
-    assert!(!wanted.is_empty(), "no kind of fault is called {only:?}");
+    assert!(!wanted.is_empty(), "no fault name contains {only:?}");
     let (began, time) = (Instant::now(), Duration::from_secs(minutes * 60));
     let mut rng = Rng::new(seed);
     let mut table = Table::default();
     let mut can_freeze = false;
-    // Shuffled and dealt out, so that each comes before any comes twice.
+    // Draw from shuffled lists, so that everything occurs once before anything repeats.
     let (mut kinds, mut modes): (Vec<Kind>, Vec<Mode>) = (Vec::new(), Vec::new());
     while began.elapsed() < time {
         if modes.is_empty() {
             modes = Mode::ALL.to_vec();
             rng.shuffle(&mut modes);
         }
-        let mode = modes.pop().expect("it was filled");
-        let mut trial = Trial::begin(servers as usize, mode).expect("the rights for a cluster on hosts of its own");
+        let mode = modes.pop().expect("a non-empty list");
+        let mut trial = Trial::begin(servers as usize, mode).expect("the privileges to create network namespaces");
         can_freeze |= trial.disks.can_freeze;
-        say(&format!("a cluster: {}", mode.name()));
+        say(&format!("new cluster: {}", mode.name()));
         table.clusters.push(mode);
         for _ in 0..FAULTS_A_CLUSTER {
             if kinds.is_empty() {
                 kinds.clone_from(&wanted);
                 rng.shuffle(&mut kinds);
             }
-            let kind = kinds.pop().expect("it was filled");
+            let kind = kinds.pop().expect("a non-empty list");
             let at = began.elapsed().as_secs();
             if let Some(episode) = trial.suffer(kind, &mut rng) {
                 let (gap, healed) = (episode.gap.as_millis(), episode.healed.as_millis());
@@ -189,5 +190,5 @@ fn long() {
     }
     say(&format!("\n{}", table.text()));
     let missing = if only.is_empty() { table.missing(can_freeze) } else { Vec::new() };
-    assert!(missing.is_empty(), "never seen in {minutes} minutes: {missing:#?}");
+    assert!(missing.is_empty(), "not covered in {minutes} minutes: {missing:#?}");
 }

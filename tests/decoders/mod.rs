@@ -1,6 +1,6 @@
-//! Everything that makes values out of bytes which others may have written, one function each: it decodes, and what could be decoded must
-//! come back from its own encoding. None may panic, whatever the bytes are. The ordinary tests and the fuzz target in `tests/fuzz` call
-//! the same functions.
+//! One harness function for each decoder of untrusted input. Each decodes its input and checks that the result survives
+//! a round trip. None may panic on any input. The regular tests and the fuzz target in `tests/fuzz` share these
+//! functions.
 
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
@@ -30,22 +30,22 @@ use syncnet::wire::frame::{Split, split};
 use syncnet::wire::{checkpoint as portable, command, datagram, entry as wire_entry, peer};
 use syncnet::{cli, config};
 
-/// The directory whose files the decoders expect.
+/// The id of the data directory that the decoders expect.
 pub const DIRECTORY: DirectoryId = DirectoryId(0x0123_4567_89AB_CDEF);
-/// Where the records and the index file belong.
+/// The segment that the records and the index file belong to.
 pub const SEGMENT: Segment = Segment { base: Lsn(4096), size: 65_536 };
-/// The last entry of the checkpoint file.
+/// The last entry that the checkpoint file covers.
 pub const CHECKPOINT: LogIndex = LogIndex(9);
 
-/// A decoder.
+/// A decoder and its allocation limits.
 pub struct Decoder {
-    /// Also that of the folder of its corpus.
+    /// Also the name of its corpus directory.
     pub name: &'static str,
-    /// Decodes the bytes, and checks what comes of it. Whether anything did.
+    /// Decodes the bytes and checks the result. Returns whether anything was decoded.
     pub run: fn(&[u8]) -> bool,
-    /// Bytes that it may allocate whatever it is given, all allocations of decoding and encoding again added up.
+    /// Allocation budget in bytes for any input, summed over decoding and re-encoding.
     pub fixed: usize,
-    /// Bytes that it may allocate for each byte it is given.
+    /// Additional allocation budget per input byte.
     pub per_byte: usize,
 }
 
@@ -59,7 +59,7 @@ pub const ALL: &[Decoder] = &[
     decoder("frames", frames, 4 * KIB, 0),
     decoder("request", request, 4 * KIB, 16),
     decoder("response", response, 4 * KIB, 512),
-    // A hook reads JSON.
+    // Webhooks parse JSON.
     decoder("http", http, 8 * KIB, 64),
     decoder("command", command, 4 * KIB, 64),
     decoder("entry", entry, 4 * KIB, 64),
@@ -80,14 +80,14 @@ pub const ALL: &[Decoder] = &[
     decoder("typed_line", typed_line, 64 * KIB, 64),
 ];
 
-/// The decoder of that name.
-#[allow(dead_code, reason = "only the fuzz target asks for one")]
+/// Looks up a decoder by name.
+#[allow(dead_code, reason = "only the fuzz target looks up decoders")]
 pub fn named(name: &str) -> &'static Decoder {
     let found = ALL.iter().find(|decoder| decoder.name == name);
     found.unwrap_or_else(|| panic!("no decoder {name}"))
 }
 
-/// Frames of a stream: each shorter than allowed, and the rest is gone on from.
+/// Splits a stream into frames, and checks that each is within the limit and makes progress.
 pub fn frames(bytes: &[u8]) -> bool {
     let mut found = false;
     for max in [16, limits::HANDSHAKE_BYTES_MAX, limits::CLIENT_FRAME_BYTES_MAX] {
@@ -101,15 +101,15 @@ pub fn frames(bytes: &[u8]) -> bool {
     found
 }
 
-/// The body of the one frame in `bytes`.
+/// Returns the body of the only frame in `bytes`.
 fn body(bytes: &[u8]) -> &[u8] {
     match split(bytes, usize::MAX) {
         Split::Complete { body, consumed } if consumed == bytes.len() => body,
-        other => panic!("not one frame: {other:?}"),
+        other => panic!("expected exactly one frame: {other:?}"),
     }
 }
 
-/// A frame of a client.
+/// Decodes a request frame.
 pub fn request(bytes: &[u8]) -> bool {
     let mut again = Vec::new();
     for version in 1..=2 {
@@ -129,7 +129,7 @@ pub fn request(bytes: &[u8]) -> bool {
     !again.is_empty()
 }
 
-/// A frame for a client.
+/// Decodes a response frame.
 pub fn response(bytes: &[u8]) -> bool {
     let mut found = false;
     for version in 1..=2 {
@@ -139,7 +139,7 @@ pub fn response(bytes: &[u8]) -> bool {
             let decoded = native::decode_answer(version, body(&again)).map(Decoded::answer);
             let Ok(Some(decoded)) = decoded else { panic!("{answer:?} became {decoded:?}") };
             if version == 1 {
-                // Codes of later programs become those that version 1 knows, once.
+                // Newer codes are mapped to those of version 1, so only the second round trip is exact.
                 let mut third = Vec::new();
                 native::encode_answer(version, &decoded, &mut third);
                 assert_eq!(third, again);
@@ -152,12 +152,12 @@ pub fn response(bytes: &[u8]) -> bool {
     found
 }
 
-/// What a browser or a monitor sends.
+/// Parses HTTP requests.
 pub fn http(bytes: &[u8]) -> bool {
     let mut conversation =
         web::Conversation::new(Arc::default(), (std::net::Ipv4Addr::LOCALHOST.into(), Origin(0)), Auth::Open);
     let (mut rest, mut found, mut out) = (bytes, false, Vec::new());
-    // Whatever was asked, the next request has its turn at once.
+    // Every request gets an immediate response, so that the next one is parsed.
     while let Next::Complete(_, consumed) = conversation.next(rest, 0, &mut out) {
         rest = &rest[consumed..];
         found = true;
@@ -169,7 +169,7 @@ pub fn http(bytes: &[u8]) -> bool {
     found
 }
 
-/// A command, as clients send it.
+/// Decodes a command as clients send it.
 pub fn command(bytes: &[u8]) -> bool {
     let Ok(decoded) = command::decode(bytes) else {
         return false;
@@ -178,7 +178,7 @@ pub fn command(bytes: &[u8]) -> bool {
     true
 }
 
-/// The payload of an entry: commands behind the leader's stamp.
+/// Decodes an entry payload: the leader's stamp followed by commands.
 pub fn entry(bytes: &[u8]) -> bool {
     let all = || wire_entry::open(bytes).and_then(|commands| commands.collect::<Result<Vec<_>, _>>());
     let Ok(decoded) = all() else {
@@ -188,12 +188,12 @@ pub fn entry(bytes: &[u8]) -> bool {
     for (_, one) in &decoded {
         command::encode_into(one, &mut again);
     }
-    let opened = wire_entry::open(&again).expect("it has commands");
+    let opened = wire_entry::open(&again).expect("a valid entry");
     assert_eq!(opened.collect::<Result<Vec<_>, _>>(), Ok(decoded));
     true
 }
 
-/// A frame of a handshake between servers.
+/// Decodes a peer handshake frame.
 pub fn handshake(bytes: &[u8]) -> bool {
     let Ok(handshake) = peer::decode_handshake(bytes) else {
         return false;
@@ -204,7 +204,7 @@ pub fn handshake(bytes: &[u8]) -> bool {
     true
 }
 
-/// A frame between servers.
+/// Decodes a peer message.
 pub fn message(bytes: &[u8]) -> bool {
     let Ok(message) = peer::decode_message(bytes) else {
         return false;
@@ -215,10 +215,10 @@ pub fn message(bytes: &[u8]) -> bool {
     true
 }
 
-/// A datagram, without a secret and with one.
+/// Decodes a datagram, with and without a secret.
 pub fn open_datagram(bytes: &[u8]) -> bool {
     let secret = Secret(vec![7; 32]);
-    assert!(datagram::open(bytes, std::slice::from_ref(&secret)).is_err(), "nobody guesses a proof");
+    assert!(datagram::open(bytes, std::slice::from_ref(&secret)).is_err(), "a forged MAC was accepted");
     let Ok(sealed) = datagram::open(bytes, &[]) else {
         return false;
     };
@@ -231,7 +231,7 @@ pub fn open_datagram(bytes: &[u8]) -> bool {
     true
 }
 
-/// The records of a segment, and whatever else stands there.
+/// Parses the records of a segment, skipping invalid bytes.
 pub fn records(bytes: &[u8]) -> bool {
     let (mut at, mut again, mut found) = (0, Vec::new(), false);
     while at < bytes.len() {
@@ -255,7 +255,7 @@ pub fn records(bytes: &[u8]) -> bool {
     found
 }
 
-/// The payloads of the log's own records.
+/// Decodes the payloads of the log's internal records.
 pub fn payloads(bytes: &[u8]) -> bool {
     let state = payload::decode_state(bytes);
     if let Some(state) = &state {
@@ -272,16 +272,16 @@ pub fn payloads(bytes: &[u8]) -> bool {
     state.is_some() || seal.is_some() || head.is_some()
 }
 
-/// The members entry.
+/// Decodes the membership entry.
 pub fn members(bytes: &[u8]) -> bool {
     let Some(members) = decode_members(bytes) else {
         return false;
     };
-    assert_eq!(encode_members(&members), bytes, "members are written in one way only");
+    assert_eq!(encode_members(&members), bytes, "the membership encoding must be canonical");
     true
 }
 
-/// A checkpoint as it travels: its parts, and the state that is built of them.
+/// Decodes a checkpoint in its transfer format and builds the state from it.
 pub fn portable_checkpoint(bytes: &[u8]) -> bool {
     let (mut decoder, mut builder, mut rest, mut head) = (portable::Decoder::new(), Builder::new(), bytes, None);
     while let portable::Parsed::Complete { part, consumed } = decoder.next(rest) {
@@ -289,7 +289,7 @@ pub fn portable_checkpoint(bytes: &[u8]) -> bool {
         rest = &rest[consumed..];
         match part {
             portable::Part::Head(found) => head = Some(found),
-            // What is wrong with one is told again by `finish`.
+            // `finish` reports row errors again.
             portable::Part::Row(row) => drop(builder.take(row)),
             portable::Part::End => break,
         }
@@ -307,26 +307,26 @@ pub fn portable_checkpoint(bytes: &[u8]) -> bool {
     while let portable::Parsed::Complete { part, consumed } = decoder.next(rest) {
         rest = &rest[consumed..];
         if let portable::Part::Row(row) = part {
-            builder.take(row).expect("a row of a state");
+            builder.take(row).expect("a valid row");
         }
     }
-    assert!(decoder.is_done() && builder.finish() == Ok(state), "a state comes back");
+    assert!(decoder.is_done() && builder.finish() == Ok(state), "the state must survive a round trip");
     true
 }
 
-/// A disk with one file.
+/// Returns a simulated disk that holds one file.
 fn disk_with(folder: &str, name: &str, bytes: &[u8]) -> SimDisk {
     let disk = SimDisk::new();
-    disk.create_folder(folder).expect("a disk in memory");
-    let file = disk.create(name).expect("a disk in memory");
-    file.write_at(bytes, 0).expect("a disk in memory");
+    disk.create_folder(folder).expect("an infallible simulated disk");
+    let file = disk.create(name).expect("an infallible simulated disk");
+    file.write_at(bytes, 0).expect("an infallible simulated disk");
     disk
 }
 
-/// The file of a checkpoint.
+/// Reads a checkpoint file.
 pub fn checkpoint_file(bytes: &[u8]) -> bool {
     let disk = disk_with(checkpoint::FOLDER, &checkpoint::file_name(CHECKPOINT), bytes);
-    let checkpoints = Checkpoints::look(disk, DIRECTORY).expect("what is damaged is listed");
+    let checkpoints = Checkpoints::look(disk, DIRECTORY).expect("corrupt checkpoints are listed too");
     let mut good = false;
     for info in checkpoints.list() {
         let whole = checkpoints.verify(&info.id).is_ok();
@@ -342,7 +342,7 @@ pub fn checkpoint_file(bytes: &[u8]) -> bool {
     good
 }
 
-/// An index file.
+/// Reads an index file.
 pub fn index_file(bytes: &[u8]) -> bool {
     let disk = disk_with(FOLDER, &file::file_name(SEGMENT.base), bytes);
     let Ok(mut file) = IndexFile::open(&disk, DIRECTORY, SEGMENT) else {
@@ -362,17 +362,17 @@ pub fn index_file(bytes: &[u8]) -> bool {
     whole
 }
 
-/// The identity of a data directory.
+/// Reads the identity file of a data directory.
 pub fn identity(bytes: &[u8]) -> bool {
     look_at_identity(&disk_with("", "identity", bytes), Path::new("data")).is_ok_and(|found| found.is_some())
 }
 
-/// A configuration.
+/// Parses a cluster configuration.
 pub fn configuration(bytes: &[u8]) -> bool {
     config::parse(&String::from_utf8_lossy(bytes), Path::new("cluster.toml")).is_ok()
 }
 
-/// The cluster's secret, and the next.
+/// Parses the secret file: the current secret and, optionally, the next.
 pub fn secret(bytes: &[u8]) -> bool {
     let decoded = config::decode_secrets(&String::from_utf8_lossy(bytes));
     if let Ok(secrets) = &decoded {
@@ -382,7 +382,7 @@ pub fn secret(bytes: &[u8]) -> bool {
     decoded.is_ok()
 }
 
-/// The configuration of a client, and the list of servers in its environment.
+/// Parses a client configuration file, and a server list from the environment.
 pub fn client_file(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
     let (given, mut environment) = (cli::syncnet::Common::default(), Environment::default());
@@ -391,7 +391,7 @@ pub fn client_file(bytes: &[u8]) -> bool {
     Settings::combine(&given, &environment, None).is_ok() || read
 }
 
-/// The command lines of the programs, an argument a line.
+/// Parses the command lines of all programs, with one argument per input line.
 pub fn arguments(bytes: &[u8]) -> bool {
     let words = || bytes.split(|&b| b == b'\n').map(|word| OsString::from_vec(word.to_vec()));
     let understood = [
@@ -402,7 +402,7 @@ pub fn arguments(bytes: &[u8]) -> bool {
     understood.contains(&true)
 }
 
-/// What is typed: the chat's commands, and lines of standard input in pieces.
+/// Parses chat commands, and splits standard input into lines.
 pub fn typed_line(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
     let _ = syncnet::programs::chat::commands::parse(&text);
@@ -419,11 +419,12 @@ pub fn typed_line(bytes: &[u8]) -> bool {
         lines
     };
     let whole = lines(&mut std::iter::once(bytes));
-    assert_eq!(whole, lines(&mut bytes.chunks(7)), "lines don't depend on how they are read");
+    assert_eq!(whole, lines(&mut bytes.chunks(7)), "lines must not depend on read boundaries");
     !whole.is_empty()
 }
 
-/// Puts right the checks of files of the log, so that what stands behind them is looked at too. Bytes that have none stay.
+/// Repairs the checksums of storage files, so that mutated input reaches the code after the checksum test. Other
+/// formats are left unchanged.
 pub fn with_checks(name: &str, bytes: &mut [u8]) {
     let seed = |parts: &[u64]| {
         let append = |check, part: &u64| crc32c::crc32c_append(check, &part.to_le_bytes());

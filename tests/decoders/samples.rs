@@ -1,4 +1,4 @@
-//! Good bytes of every kind, from which bad ones are made. The corpus of the fuzz targets holds them too.
+//! Valid inputs for every decoder, used as seeds for mutation. The fuzz corpus contains them too.
 
 use std::borrow::Cow;
 
@@ -34,7 +34,7 @@ use syncnet::wire::{checkpoint as portable, command, entry as wire_entry};
 
 use crate::decoders::{CHECKPOINT, DIRECTORY, SEGMENT};
 
-/// Good bytes for a decoder.
+/// Returns the valid samples for a decoder.
 pub fn of(decoder: &str) -> Vec<Vec<u8>> {
     match decoder {
         "frames" => vec![requests().into_iter().flat_map(|body| framed(&body)).collect()],
@@ -97,7 +97,7 @@ fn framed(body: &[u8]) -> Vec<u8> {
     [&(body.len() as u32).to_le_bytes(), body].concat()
 }
 
-/// What `write` appends, without the length in front.
+/// Returns what `write` appends, without the length prefix.
 fn body(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
     let mut out = Vec::new();
     write(&mut out);
@@ -123,7 +123,7 @@ fn requests() -> Vec<Vec<u8>> {
         Ask::Attach { session: SessionId(7), secret: [2; 16] },
         match commands().remove(0) {
             Command::Act(act) => Ask::Act(act),
-            other => panic!("not an act: {other:?}"),
+            other => panic!("not an operation: {other:?}"),
         },
         Ask::Lookup { id: 1, name: "ops".to_owned(), fresh: true },
         Ask::Rooms { id: 2, after: RoomId(0) },
@@ -283,7 +283,7 @@ fn entry(command: &Command) -> Vec<u8> {
     wire_entry::payload(&stamp, &command::encode(command)).to_vec()
 }
 
-/// Several commands in one entry.
+/// Returns an entry with several commands.
 fn several() -> Vec<u8> {
     let commands = commands();
     let mut payload = entry(&commands[0]);
@@ -436,7 +436,7 @@ fn register() -> Change {
     Change::Register { name: name("Ann"), password, rank: Rank::Administrator, key: Some(key), invitation: None }
 }
 
-/// A state in which something has happened.
+/// Returns a checkpoint of a non-empty state.
 fn portable_checkpoint(level: FeatureLevel) -> Vec<u8> {
     let mut state = State::new();
     if level > state.level() {
@@ -498,9 +498,9 @@ fn item(room: u64, position: u64, seq: u64, index: u64) -> ItemRef {
 
 fn checkpoint_file() -> Vec<u8> {
     let disk = SimDisk::new();
-    let mut checkpoints = Checkpoints::open(disk.clone(), DIRECTORY).expect("a disk in memory");
-    let mut writer = checkpoints.create(CHECKPOINT).expect("a disk in memory");
-    writer.write(&portable_checkpoint(FeatureLevel::RELEASED)).expect("a disk in memory");
+    let mut checkpoints = Checkpoints::open(disk.clone(), DIRECTORY).expect("an infallible simulated disk");
+    let mut writer = checkpoints.create(CHECKPOINT).expect("an infallible simulated disk");
+    writer.write(&portable_checkpoint(FeatureLevel::RELEASED)).expect("an infallible simulated disk");
     let ending = CheckpointSummary {
         at: position(3, CHECKPOINT.0),
         chain: 8,
@@ -510,13 +510,13 @@ fn checkpoint_file() -> Vec<u8> {
         begins: true,
     };
     let pending = [item(1, 6, 4, 9), item(300, 1, 0, 8)];
-    checkpoints.finish(writer, &ending, &pending).expect("a disk in memory");
+    checkpoints.finish(writer, &ending, &pending).expect("an infallible simulated disk");
     disk.contents(&checkpoint::file_name(CHECKPOINT)).expect("the file")
 }
 
 fn index_file() -> Vec<u8> {
     let disk = SimDisk::new();
-    disk.create_folder(FOLDER).expect("a disk in memory");
+    disk.create_folder(FOLDER).expect("an infallible simulated disk");
     let rooms = [(RoomId(1), Position(5), Seq(3)), (RoomId(7), Position(9), Seq(9)), (RoomId(6), Position(0), Seq(0))];
     let mut writer = IndexFileWriter::new(SEGMENT, GroupId::ROOT, LogIndex(10), rooms);
     writer.entry(LogIndex(10), Lsn(SEGMENT.base.0 + 64));
@@ -525,7 +525,7 @@ fn index_file() -> Vec<u8> {
     writer.item(&item(1, 6, 4, 10));
     writer.item(&item(8, 1, 1, 11));
     writer.item(&item(1, 7, 0, 12));
-    writer.finish(&disk, DIRECTORY, 9, 77).expect("a disk in memory");
+    writer.finish(&disk, DIRECTORY, 9, 77).expect("an infallible simulated disk");
     disk.contents(&file::file_name(SEGMENT.base)).expect("the file")
 }
 

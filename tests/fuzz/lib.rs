@@ -1,4 +1,4 @@
-//! What the fuzz target calls: the decoders as the ordinary tests have them.
+//! Exposes the decoder harnesses of the regular tests to the fuzz target.
 
 #[path = "../decoders/mod.rs"]
 pub mod decoders;

@@ -1,19 +1,19 @@
-//! What a disk holds: bytes and names as the running system shows them, and which of them are durable. A power cut keeps, loses or
-//! tears, by seed, whatever wasn't synced: each page of a file, each change of a size, each change of a name.
+//! A disk model that tracks both the visible and the durable state of files and directories. By seed, a power cut
+//! keeps, loses or tears each unsynced page, size change and directory entry change.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use fuser::Errno;
 use syncnet::rng::Rng;
 
-/// Bytes of a page: what the system's cache holds and writes as one.
+/// Page size in bytes: the unit of the page cache.
 pub const PAGE: usize = 4096;
-/// Bytes of a sector: what a disk writes whole or not at all.
+/// Sector size in bytes: the unit that a disk writes atomically.
 const SECTOR: usize = 512;
-/// The folder at the top.
+/// Inode number of the root directory.
 pub const ROOT: u64 = 1;
 
-/// What power cuts did to what wasn't synced.
+/// Counts what power cuts did to unsynced data.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Tally {
     pub pages_kept: u64,
@@ -29,7 +29,7 @@ pub struct Tally {
 pub struct Disk {
     nodes: BTreeMap<u64, Node>,
     nodes_made: u64,
-    /// What happened to names since their folder was synced, in order.
+    /// Unsynced changes to directory entries, in order.
     changes: Vec<Change>,
 }
 
@@ -41,19 +41,19 @@ pub enum Node {
 
 #[derive(Debug, Default)]
 pub struct File {
-    /// The name that it was given last.
+    /// The file's most recent name.
     pub name: String,
-    /// As the running system shows it.
+    /// The contents as processes see them.
     pub bytes: Vec<u8>,
     durable_size: usize,
-    /// What the disk holds instead, of each page that differs or may.
+    /// The durable contents of each page that may differ from `bytes`.
     old: BTreeMap<usize, Old>,
 }
 
 #[derive(Debug)]
 struct Old {
     bytes: Vec<u8>,
-    /// Whether the next sync writes the page. Not so after a failed sync: the system then takes it for written.
+    /// Whether the next sync writes the page. False after a failed sync, because the kernel then marks the page clean.
     dirty: bool,
 }
 
@@ -76,16 +76,17 @@ enum Change {
     Moved(Place, Place, u64),
 }
 
-/// How the unsynced parts of a disk fare in a power cut.
+/// What a power cut does to unsynced data.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Luck {
-    /// All is lost.
+    /// Everything is lost.
     None,
-    /// All is kept.
+    /// Everything is kept.
     Full,
-    /// Each part has its own, names in any order.
+    /// Each item is decided independently, including directory changes.
     Mixed,
-    /// Each part has its own, and names are kept up to some change, as a journal does.
+    /// Each item is decided independently, but a prefix of the directory changes is kept, as in a journaling file
+    /// system.
     Journal,
 }
 
@@ -124,7 +125,7 @@ impl Disk {
         self.folder(folder)?.names.get(name).copied().ok_or(Errno::ENOENT)
     }
 
-    /// Whether there is something of that path.
+    /// Checks whether a path exists.
     pub fn has(&self, path: &str) -> bool {
         let found = path.split('/').try_fold(ROOT, |folder, name| self.find(folder, name));
         found.is_ok()
@@ -175,7 +176,7 @@ impl Disk {
             Change::Removed(place, ino) => (Some(place), None, *ino),
             Change::Moved(from, to, ino) => (Some(from), Some(to), *ino),
         };
-        // A name that has come to mean something else meanwhile stays.
+        // Keep the entry if it now refers to a different inode.
         if let Some(place) = gone
             && let Some(folder) = self.folder_mut(place.folder)
             && names(folder).get(&place.name) == Some(&ino)
@@ -189,7 +190,7 @@ impl Disk {
         }
     }
 
-    /// Makes durable which names a folder has. The names that it lost to another folder go with that one.
+    /// Makes a directory's entries durable. A move to another directory becomes durable with that directory.
     pub fn sync_folder(&mut self, ino: u64) -> Result<(), Errno> {
         self.folder(ino)?;
         let (done, left) = std::mem::take(&mut self.changes).into_iter().partition(|change| change.home() == ino);
@@ -201,14 +202,14 @@ impl Disk {
         Ok(())
     }
 
-    /// Whether a power cut could lose anything now but the lock file, on which nothing depends.
+    /// Checks whether a power cut could lose anything now, ignoring the lock file, whose contents do not matter.
     pub fn is_unsynced(&self) -> bool {
         let unsynced = |node: &Node| matches!(node, Node::File(file) if file.is_unsynced() && file.name != "lock");
         let of_lock = |change: &Change| matches!(change, Change::Added(place, _) if place.name == "lock");
         !self.changes.iter().all(of_lock) || self.nodes.values().any(unsynced)
     }
 
-    /// The power goes and comes back: from here on this is what the disk holds.
+    /// Simulates a power cut. Whatever survives becomes both the visible and the durable state.
     pub fn power_cut(&mut self, rng: &mut Rng, tally: &mut Tally) {
         let luck = match rng.below(10) {
             0..=2 => Luck::None,
@@ -258,7 +259,7 @@ impl Place {
 }
 
 impl Change {
-    /// The folder whose sync makes it durable.
+    /// Returns the directory whose sync makes this change durable.
     fn home(&self) -> u64 {
         match self {
             Change::Added(place, _) | Change::Removed(place, _) | Change::Moved(_, place, _) => place.folder,
@@ -275,7 +276,7 @@ impl File {
         !self.old.is_empty() || self.bytes.len() != self.durable_size
     }
 
-    /// A part of the bytes; fewer at the end.
+    /// Reads a range, which is cut short at the end of the file.
     pub fn read(&self, offset: u64, size: usize) -> &[u8] {
         let from = (offset as usize).min(self.bytes.len());
         &self.bytes[from..(from + size).min(self.bytes.len())]
@@ -295,7 +296,7 @@ impl File {
         self.bytes.resize(size, 0);
     }
 
-    /// Remembers what the disk holds of the pages with bytes `from..to`, which are about to change.
+    /// Saves the durable contents of the pages that overlap `from..to`, before they change.
     fn touch(&mut self, from: usize, to: usize) {
         for page in from / PAGE..to.div_ceil(PAGE) {
             let old = self.old.entry(page).or_insert_with(|| Old { bytes: whole_page(&self.bytes, page), dirty: true });
@@ -308,7 +309,7 @@ impl File {
         self.durable_size = self.bytes.len();
     }
 
-    /// The system says that it couldn't, once, and then takes the pages for written.
+    /// Simulates a failed sync: the kernel reports the error once and marks the pages clean.
     pub fn fail_to_sync(&mut self) {
         self.old.values_mut().for_each(|old| old.dirty = false);
     }
@@ -342,7 +343,7 @@ impl File {
                 }
                 1 => tally.pages_kept += 1,
                 _ => {
-                    // Sectors are written from the front, but a disk may also take them in an order of its own.
+                    // Sectors are usually written in order, but a disk may reorder them.
                     let in_order = rng.chance(50);
                     let up_to = rng.between(1, (PAGE / SECTOR) as u64 - 1) as usize;
                     for sector in 0..PAGE / SECTOR {
@@ -360,7 +361,7 @@ impl File {
     }
 }
 
-/// A page of a file, filled up with zeros.
+/// Returns a page of a file, padded with zeros.
 fn whole_page(bytes: &[u8], page: usize) -> Vec<u8> {
     let from = (page * PAGE).min(bytes.len());
     let mut copy = bytes[from..bytes.len().min(from + PAGE)].to_vec();

@@ -1,4 +1,4 @@
-//! Disks that fail and disks that hang, under real servers.
+//! Tests real servers on failing and hanging disks.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
@@ -16,7 +16,7 @@ use super::writers::Writer;
 use crate::support::cluster::Options;
 use crate::support::wait_until;
 
-/// So patient that a busy machine changes no leader.
+/// Timeouts long enough that a busy machine causes no election.
 const PATIENT: Options = Options {
     cluster: "[timing]\nheartbeat_interval = \"100ms\"\nfailure_timeout = \"5s\"\nelection_timeout = \"5s\"",
     unicast: false,
@@ -27,7 +27,7 @@ const PATIENT: Options = Options {
 };
 
 #[test]
-fn the_disks_of_these_tests_forget_what_was_not_synced_and_nothing_else() {
+fn the_simulated_disk_loses_only_unsynced_data() {
     let folder = TempDir::with_prefix("syncnet-disk-").expect("a temporary directory");
     let machine = Arc::new(Machine::new(1));
     let Some(session) = mount(&machine, 0, folder.path()) else {
@@ -38,17 +38,17 @@ fn the_disks_of_these_tests_forget_what_was_not_synced_and_nothing_else() {
         let mut rng = Rng::new(seed);
         let path = folder.path().join(format!("{seed}"));
         let sync = |folder: &std::path::Path| fs::File::open(folder).and_then(|f| f.sync_all()).expect("a sync");
-        fs::create_dir(&path).expect("a folder");
+        fs::create_dir(&path).expect("a directory");
         sync(folder.path());
         fs::write(path.join("lost"), b"its name isn't synced").expect("a file");
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path.join("file.tmp"));
         let file = file.expect("a file");
         file.write_all_at(&[1; 2 * PAGE], 0).expect("a write");
         file.sync_data().expect("a sync");
-        fs::rename(path.join("file.tmp"), path.join("file")).expect("a new name");
+        fs::rename(path.join("file.tmp"), path.join("file")).expect("a rename");
         sync(&path);
         file.write_all_at(&[2; PAGE], PAGE as u64).expect("a write");
-        fs::rename(path.join("file"), path.join("other")).expect("a new name");
+        fs::rename(path.join("file"), path.join("other")).expect("a rename");
         let mut bytes = vec![0; 2 * PAGE];
         file.read_exact_at(&mut bytes, 0).expect("a read");
         assert!(bytes[..PAGE].iter().all(|&b| b == 1) && bytes[PAGE..].iter().all(|&b| b == 2));
@@ -56,10 +56,10 @@ fn the_disks_of_these_tests_forget_what_was_not_synced_and_nothing_else() {
         machine.restore(&[0], &mut rng, &mut Tally::default());
 
         let (old, new) = (path.join("file").exists(), path.join("other").exists());
-        assert!(old != new, "a file has one name of two");
+        assert!(old != new, "the file must have exactly one of its two names");
         let bytes = fs::read(path.join(if new { "other" } else { "file" })).expect("a file");
         assert_eq!(bytes.len(), 2 * PAGE);
-        assert!(bytes[..PAGE].iter().all(|&b| b == 1), "what was synced is there");
+        assert!(bytes[..PAGE].iter().all(|&b| b == 1), "synced data must survive");
         let written = bytes[PAGE..].iter().filter(|&&b| b == 2).count();
         fates[0] += usize::from(new);
         fates[1] += usize::from(written == 0);
@@ -68,10 +68,11 @@ fn the_disks_of_these_tests_forget_what_was_not_synced_and_nothing_else() {
         assert!(!path.join("file.tmp").exists());
     }
     assert!(fates.iter().all(|&count| (5..55).contains(&count)), "{fates:?}");
-    session.umount_and_join().expect("nobody uses it");
+    session.umount_and_join().expect("the mount is unused");
 }
 
-/// A server whose disk fails ends with 6 and says why; the others go on, and it comes back with all that was acknowledged.
+/// Checks that a server whose disk fails exits with 6 and logs the cause, that the others continue, and that it
+/// recovers all acknowledged messages.
 fn fails(fault: Fault, says: &str) {
     let Some(mut rig) = Rig::new(QUICK) else { return };
     rig.cluster.launch_all();
@@ -90,20 +91,20 @@ fn fails(fault: Fault, says: &str) {
     rig.check(&writers, true);
 }
 
-/// Waits until more is acknowledged.
+/// Waits until more lines are acknowledged.
 #[track_caller]
 fn goes_on(writer: &Writer) {
     let before = writer.acknowledged();
-    wait_until("more is acknowledged", || writer.acknowledged() > before + 50);
+    wait_until("more lines are acknowledged", || writer.acknowledged() > before + 50);
 }
 
 #[test]
-fn a_sync_that_fails_ends_the_server_and_is_never_tried_again() {
+fn a_failed_sync_is_fatal_and_never_retried() {
     fails(Fault::Syncs, "error");
 }
 
 #[test]
-fn a_write_that_fails_ends_the_server() {
+fn a_failed_write_is_fatal() {
     fails(Fault::Writes, "error");
 }
 
@@ -124,7 +125,7 @@ fn a_leader_whose_disk_hangs_is_replaced_and_comes_back() {
 }
 
 #[test]
-fn a_follower_whose_disk_hangs_disturbs_nobody() {
+fn a_follower_whose_disk_hangs_does_not_affect_the_cluster() {
     let Some(mut rig) = Rig::new(PATIENT) else { return };
     rig.cluster.launch_all();
     rig.cluster.await_leader("server3");
@@ -140,7 +141,7 @@ fn a_follower_whose_disk_hangs_disturbs_nobody() {
     goes_on(&writers[0]);
     rig.machine.hold(&[0]);
     goes_on(&writers[0]);
-    // Longer than a time-out, if it had any influence.
+    // Wait longer than the failure timeout.
     std::thread::sleep(Duration::from_secs(6));
     goes_on(&writers[0]);
     assert_eq!(term(&rig), before);

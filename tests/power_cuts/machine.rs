@@ -1,5 +1,5 @@
-//! The disks of a cluster and the power that they share: a power cut stops all that it takes at the same instant, at a moment that the
-//! test chose before by the changes that reach a disk, also in the middle of one of them.
+//! A cluster's disks and their shared power supply. A power cut stops all affected disks at the same instant. The test
+//! schedules it by counting disk operations, so it can also hit in the middle of one.
 
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -9,7 +9,7 @@ use syncnet::rng::Rng;
 
 use super::disk::{Disk, Tally};
 
-/// The disks, by number.
+/// The simulated disks, addressed by index.
 pub struct Machine {
     state: Mutex<State>,
     changed: Condvar,
@@ -25,85 +25,85 @@ struct Drive {
     disk: Disk,
     power: Power,
     fault: Fault,
-    /// How often the power was cut: what has waited since before a cut doesn't happen any more.
+    /// Number of power cuts so far. An operation that was blocked before a cut fails after it.
     cuts: u64,
-    /// The file at which something failed last.
+    /// Inode of the most recent failed operation.
     failed: Option<u64>,
-    /// Writes and syncs of that file that were tried again.
+    /// Number of writes and syncs on that inode since the failure.
     tried_again: u64,
 }
 
-/// Whether a disk answers.
+/// Whether a disk responds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Power {
     On,
-    /// Whatever is asked waits.
+    /// All operations block.
     Held,
-    /// Whatever is asked fails.
+    /// All operations fail.
     Off,
 }
 
-/// What is wrong with a disk.
+/// An injected disk fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     Nothing,
-    /// Syncs of files fail, and what they should have written is taken for written.
+    /// File syncs fail, and the dirty pages are marked clean.
     Syncs,
     /// Writes fail.
     Writes,
 }
 
-/// What a disk is asked to change.
+/// The kind of a disk operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
-    /// A write to a segment of the log.
+    /// A write to a log segment.
     LogWrite,
-    /// A sync of a segment of the log that has something to sync.
+    /// A sync of a log segment that has unsynced data.
     LogSync,
-    /// Another write, or a change of a size.
+    /// Any other write, or a size change.
     Write,
-    /// Another sync.
+    /// Any other file sync.
     Sync,
-    /// A name.
+    /// A change to a directory entry.
     Name,
-    /// A sync of names.
+    /// A directory sync.
     NameSync,
 }
 
 impl Kind {
     pub const ALL: [Kind; 6] = [Kind::LogWrite, Kind::LogSync, Kind::Write, Kind::Sync, Kind::Name, Kind::NameSync];
 
-    /// Whether acknowledgements depend on it: a batch of the log is written, and not synced.
+    /// Checks whether a log batch, which acknowledgments depend on, is being written or synced.
     pub fn is_mid_batch(self) -> bool {
         matches!(self, Kind::LogWrite | Kind::LogSync)
     }
 }
 
-/// When the power goes.
+/// A scheduled power cut.
 #[derive(Clone, Debug)]
 pub struct Trap {
-    /// Whose changes are counted.
+    /// The disk whose operations are counted.
     pub drive: usize,
-    /// Which; all if none.
+    /// The kind of operation to count, or `None` for all.
     pub kind: Option<Kind>,
-    /// So many still happen.
+    /// Number of operations that complete before the cut.
     pub after: u64,
-    /// Bytes of the write that it strikes which still reach the cache, in thousandths.
+    /// Fraction of the interrupted write that reaches the page cache, in thousandths.
     pub part: u64,
-    /// Who loses power.
+    /// The disks that lose power.
     pub victims: Vec<usize>,
 }
 
-/// What a power cut has struck.
+/// What a power cut interrupted.
 #[derive(Clone, Copy, Debug)]
 pub struct Sprung {
-    /// None: the machines did nothing at that moment.
+    /// The interrupted operation, or `None` if there was none.
     pub kind: Option<Kind>,
-    /// Whether any of those without power had something that wasn't synced.
+    /// Whether any affected disk had unsynced data.
     pub unsynced: bool,
 }
 
-/// A change that a disk is asked for, and what it changes.
+/// A disk operation and its target.
 pub enum Change<'c> {
     Write(u64, u64, &'c [u8]),
     Size(u64),
@@ -113,7 +113,7 @@ pub enum Change<'c> {
 }
 
 impl Machine {
-    /// So many empty disks.
+    /// Creates empty disks.
     pub fn new(disks: usize) -> Machine {
         let drive = |_| Drive {
             disk: Disk::new(),
@@ -133,7 +133,7 @@ impl Machine {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The disk, once it answers.
+    /// Blocks until the disk responds, then returns the locked state.
     fn powered(&self, drive: usize) -> Result<MutexGuard<'_, State>, Errno> {
         let mut state = self.lock();
         let cuts = state.drives[drive].cuts;
@@ -148,12 +148,12 @@ impl Machine {
         }
     }
 
-    /// Looks at a disk.
+    /// Runs a read-only operation on a disk.
     pub fn look<T>(&self, drive: usize, look: impl FnOnce(&mut Disk) -> Result<T, Errno>) -> Result<T, Errno> {
         look(&mut self.powered(drive)?.drives[drive].disk)
     }
 
-    /// Changes a disk, unless the power goes first, or something is wrong with it.
+    /// Runs a modifying operation on a disk, unless a power cut or an injected fault prevents it.
     pub fn change<T>(
         &self,
         drive: usize,
@@ -169,7 +169,7 @@ impl Machine {
             }
             self.changed.notify_all();
             drop(state);
-            // Until it is known to be off.
+            // Block until the disk is marked as off.
             return self.powered(drive).and(Err(Errno::EIO));
         }
         let now = &mut state.drives[drive];
@@ -191,14 +191,14 @@ impl Machine {
         act(&mut now.disk)
     }
 
-    /// Has the power go at that moment.
+    /// Schedules a power cut.
     pub fn set(&self, trap: Trap) {
         let mut state = self.lock();
         state.sprung = None;
         state.trap = Some(trap);
     }
 
-    /// Waits until the power has gone; if that doesn't come about by then, it goes now.
+    /// Waits for the scheduled cut, and forces it after `limit`.
     pub fn await_cut(&self, limit: Duration) -> Sprung {
         let deadline = Instant::now() + limit;
         let mut state = self.lock();
@@ -218,17 +218,17 @@ impl Machine {
         }
     }
 
-    /// Whatever those disks are asked waits from now on.
+    /// Blocks all further operations on these disks.
     pub fn hold(&self, drives: &[usize]) {
         self.lock().hold(drives, None);
     }
 
-    /// They answer again, as if nothing had been.
+    /// Resumes these disks without losing data.
     pub fn release(&self, drives: &[usize]) {
         self.power(drives, Power::On);
     }
 
-    /// What waits fails: their machines are gone.
+    /// Fails all blocked and further operations on these disks.
     pub fn fail(&self, drives: &[usize]) {
         self.power(drives, Power::Off);
     }
@@ -241,7 +241,7 @@ impl Machine {
         self.changed.notify_all();
     }
 
-    /// The power comes back: what wasn't synced was lost, kept or torn.
+    /// Restores power, after losing, keeping or tearing the unsynced data.
     pub fn restore(&self, drives: &[usize], rng: &mut Rng, tally: &mut Tally) {
         let mut state = self.lock();
         for &drive in drives {
@@ -253,19 +253,20 @@ impl Machine {
         self.changed.notify_all();
     }
 
-    /// From now on that is wrong with a disk.
+    /// Injects a fault and resets the failure counters.
     pub fn set_fault(&self, drive: usize, fault: Fault) {
         let now = &mut self.lock().drives[drive];
         (now.fault, now.failed, now.tried_again) = (fault, None, 0);
     }
 
-    /// Whether something has failed since the fault was set, and how often the same file was written or synced after that.
+    /// Returns whether an operation has failed since the fault was set, and how often that file was written or synced
+    /// afterward.
     pub fn failures(&self, drive: usize) -> (bool, u64) {
         let now = &self.lock().drives[drive];
         (now.failed.is_some(), now.tried_again)
     }
 
-    /// Whether a disk has something of that path, whatever its power.
+    /// Checks whether a path exists on a disk, even if it has no power.
     pub fn has(&self, drive: usize, path: &str) -> bool {
         self.lock().drives[drive].disk.has(path)
     }
@@ -280,7 +281,7 @@ impl State {
         self.sprung = Some(Sprung { kind, unsynced });
     }
 
-    /// Whether the power goes now: then how much of this change still happens.
+    /// Counts an operation. If it triggers the cut on this disk, returns the fraction of it that still takes effect.
     fn spring(&mut self, drive: usize, kind: Kind) -> Option<u64> {
         let trap = self.trap.as_mut()?;
         if trap.drive != drive || trap.kind.is_some_and(|wanted| wanted != kind) {
@@ -292,7 +293,7 @@ impl State {
         }
         let trap = self.trap.take()?;
         self.hold(&trap.victims, Some(kind));
-        // The change strikes a disk that doesn't lose power: it happens as usual.
+        // If the triggering disk keeps its power, the operation proceeds normally.
         trap.victims.contains(&drive).then_some(trap.part)
     }
 }

@@ -1,5 +1,4 @@
-//! The disks as file systems of the running system (FUSE): what a program does to its files reaches a [`Machine`], and nothing of
-//! it is cached in between.
+//! Exposes the disks through FUSE. Every file operation reaches the [`Machine`] without kernel caching.
 
 use std::ffi::OsStr;
 use std::io::{self, Write};
@@ -16,20 +15,20 @@ use fuser::{
 use super::disk::{Disk, File, Folder, Node, PAGE};
 use super::machine::{Change, Machine};
 
-/// Nothing is remembered by the system: after a power cut it must ask again.
+/// Disables kernel caching, which would return stale data after a power cut.
 const TTL: Duration = Duration::ZERO;
 const GENERATION: Generation = Generation(0);
 
-/// One of a machine's disks, as a file system.
+/// One of the machine's disks as a FUSE file system.
 struct Mounted {
     machine: Arc<Machine>,
     drive: usize,
 }
 
-/// Mounts a disk. `None`, and a line that says so, where that isn't possible.
+/// Mounts a disk. Prints a message and returns `None` if this machine cannot mount FUSE file systems.
 ///
 /// # Panics
-/// If it should be possible and isn't.
+/// If mounting fails although it should be possible.
 pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<BackgroundSession> {
     let mounted = Mounted { machine: Arc::clone(machine), drive };
     let mut config = Config::default();
@@ -38,31 +37,31 @@ pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<Backgr
         Ok(session) => Some(session),
         Err(error) => {
             let why = obstacle();
-            assert!(why.is_some(), "a file system can be mounted here, but wasn't: {error}");
-            // Past the test harness, which shows what is printed only of tests that fail.
-            let line = format!("SKIPPED: no power cuts: {}: {error}\n", why.unwrap_or_default());
+            assert!(why.is_some(), "mount failed although FUSE is available: {error}");
+            // Bypass the test harness, which only shows the output of failed tests.
+            let line = format!("SKIPPED: power cut tests: {}: {error}\n", why.unwrap_or_default());
             let _ = io::stderr().write_all(line.as_bytes());
-            assert!(std::env::var("CI").is_err(), "continuous integration skips nothing");
+            assert!(std::env::var("CI").is_err(), "tests must not be skipped in CI");
             None
         }
     }
 }
 
-/// Why file systems of tests can't be mounted on this machine.
+/// Returns the reason why FUSE file systems cannot be mounted here, if there is one.
 fn obstacle() -> Option<String> {
     let opened = std::fs::OpenOptions::new().read(true).write(true).open("/dev/fuse");
     if let Err(error) = opened {
-        return Some(format!("/dev/fuse can't be opened ({error})"));
+        return Some(format!("cannot open /dev/fuse ({error})"));
     }
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    // CAP_SYS_ADMIN: may mount.
+    // Mounting requires CAP_SYS_ADMIN.
     let capable = |set: &str| {
         let hex = status.lines().find_map(|line| line.strip_prefix(set));
         let bits = hex.and_then(|hex| u64::from_str_radix(hex.trim(), 16).ok());
         bits.is_none_or(|bits| bits & (1 << 21) != 0)
     };
     if !capable("CapBnd:") {
-        return Some("nobody may mount here, as in many containers".to_owned());
+        return Some("mounting is not permitted, as in many containers".to_owned());
     }
     if capable("CapEff:") {
         return None;
@@ -72,7 +71,7 @@ fn obstacle() -> Option<String> {
     if helper("fusermount3") || helper("fusermount") {
         return None;
     }
-    Some("neither is this root nor is fusermount3 installed".to_owned())
+    Some("not running as root, and fusermount3 is not installed".to_owned())
 }
 
 fn name_of(name: &OsStr) -> Result<&str, Errno> {
@@ -331,7 +330,7 @@ impl Filesystem for Mounted {
     }
 
     fn flush(&self, _: &Request, _: INodeNo, _: FileHandle, _: LockOwner, reply: ReplyEmpty) {
-        // Closing a file makes nothing durable. The system doesn't ask again.
+        // Closing a file does not sync it. After ENOSYS, the kernel stops sending flushes.
         reply.error(Errno::ENOSYS);
     }
 }

@@ -1,4 +1,4 @@
-//! A cluster of real servers, each with its data directory on a disk that forgets what wasn't synced.
+//! A cluster of real servers whose disks lose unsynced data in a power cut.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,10 +19,10 @@ use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{again, run};
 use crate::support::wait_until;
 
-/// The servers, in the order of their disks.
+/// Server ids, indexed by disk.
 pub const IDS: [&str; 3] = ["server1", "server2", "server3"];
 
-/// Small segments, a checkpoint every moment, and impatience: so much more happens between two cuts.
+/// Small segments, frequent checkpoints and short timeouts, so that more happens between two cuts.
 pub const QUICK: Options = Options {
     cluster: "[timing]\nheartbeat_interval = \"50ms\"\nfailure_timeout = \"250ms\"\nelection_timeout = \"250ms\"\n\
               [log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 150",
@@ -33,7 +33,7 @@ pub const QUICK: Options = Options {
     calm: false,
 };
 
-/// A power cut that doesn't come about where it was meant to comes after so long.
+/// A scheduled cut that has not triggered is forced after this time.
 const CUT_AFTER: Duration = Duration::from_millis(250);
 
 /// The cluster and its disks.
@@ -41,16 +41,16 @@ pub struct Rig {
     pub cluster: Cluster,
     pub machine: Arc<Machine>,
     mounts: Vec<BackgroundSession>,
-    /// Bytes of each server's log that were looked through.
+    /// Number of bytes of each server's log that were already scanned.
     looked: [usize; 3],
-    /// Up to which line each room was read at every server.
+    /// For each room, the last line that was verified on every server.
     verified: BTreeMap<&'static str, u64>,
-    // Last: the disks are mounted in it.
+    // Must be dropped last, because it contains the mount points.
     _folder: TempDir,
 }
 
 impl Rig {
-    /// Configured, with empty disks; nothing is started. `None` where file systems can't be mounted.
+    /// Configures a cluster with empty disks, without starting it. Returns `None` if FUSE is unavailable.
     pub fn new(options: Options) -> Option<Rig> {
         let folder = TempDir::with_prefix("syncnet-disks-").expect("a temporary directory");
         let machine = Arc::new(Machine::new(IDS.len()));
@@ -65,18 +65,18 @@ impl Rig {
         Some(Rig { cluster, machine, mounts, looked: [0; 3], verified: BTreeMap::new(), _folder: folder })
     }
 
-    /// What makes the commands of a writer.
+    /// Returns a factory for a writer's commands.
     pub fn sender(&self) -> impl Fn() -> Command + Send + 'static {
         let command = self.cluster.command("syncnet", &[]);
         move || again(&command)
     }
 
-    /// Cuts the power of the trap's victims at the trap's moment, gives it back, and starts them.
+    /// Performs the scheduled power cut, restores power and restarts the affected servers.
     pub fn cut(&mut self, trap: &Trap, rng: &mut Rng, tally: &mut Tally) -> Sprung {
         self.machine.set(trap.clone());
         let sprung = self.machine.await_cut(CUT_AFTER);
-        // Not a byte moves on these disks any more. Only then do their processes go: what they wait for fails when they can't
-        // learn of it.
+        // The disks are now blocked. Kill the processes before failing their pending operations, so that they never see
+        // the errors.
         self.nobody_has_ended(&trap.victims);
         for &victim in &trap.victims {
             self.cluster.signal(IDS[victim], Signal::KILL);
@@ -92,7 +92,8 @@ impl Rig {
         sprung
     }
 
-    /// Kills a server at that moment; the machine goes on, and so nothing that was written is lost, and nothing more is durable.
+    /// Kills a server at the given disk operation. The disk keeps its power, so unsynced data is neither lost nor made
+    /// durable.
     pub fn kill(&mut self, drive: usize, kind: Option<Kind>, after: u64) {
         let victims = vec![drive];
         self.machine.set(Trap { drive, kind, after, part: 1000, victims });
@@ -105,40 +106,40 @@ impl Rig {
         self.cluster.launch(IDS[drive]);
     }
 
-    /// Something is wrong with the disk of a server: that ends it with 6, at once and without another try. It is started again, on a
-    /// disk that works.
+    /// Injects a disk fault and checks that the server exits with 6 without retrying. Then restarts it on a working
+    /// disk.
     #[track_caller]
     pub fn fail(&mut self, drive: usize, fault: Fault) {
         self.machine.set_fault(drive, fault);
         let code = self.await_end(drive);
         let (failed, again) = self.machine.failures(drive);
-        assert!(failed, "{} has ended with {code:?}, and nothing had failed", IDS[drive]);
+        assert!(failed, "{} exited with {code:?} although no disk operation failed", IDS[drive]);
         assert_eq!(code, Some(6), "{} after {fault:?} failed", IDS[drive]);
-        assert_eq!(again, 0, "{} tried again after {fault:?} failed", IDS[drive]);
+        assert_eq!(again, 0, "{} retried after {fault:?} failed", IDS[drive]);
         self.machine.set_fault(drive, Fault::Nothing);
         self.cluster.launch(IDS[drive]);
     }
 
-    /// Waits until a server has ended by itself; its exit code.
+    /// Waits for a server to exit, and returns its exit code.
     pub fn await_end(&mut self, drive: usize) -> Option<i32> {
         let mut status = None;
-        wait_until(&format!("{} ends", IDS[drive]), || {
+        wait_until(&format!("{} exits", IDS[drive]), || {
             status = self.cluster.ended(IDS[drive]);
             status.is_some()
         });
         status.and_then(|status| status.code())
     }
 
-    /// Fails unless these servers are still there: none ends because of its disk.
+    /// Asserts that these servers are still running.
     #[track_caller]
     fn nobody_has_ended(&mut self, drives: &[usize]) {
         for &drive in drives {
             let status = self.cluster.ended(IDS[drive]);
-            assert!(status.is_none(), "{} has ended by itself: {status:?}", IDS[drive]);
+            assert!(status.is_none(), "{} exited unexpectedly: {status:?}", IDS[drive]);
         }
     }
 
-    /// Fails if a server isn't there any more, or found anything damaged or missing: a power cut does neither.
+    /// Asserts that all servers are running and none has reported corrupt or missing data.
     #[track_caller]
     pub fn nothing_is_damaged(&mut self) {
         self.nobody_has_ended(&[0, 1, 2]);
@@ -147,14 +148,14 @@ impl Rig {
             let new = &log[self.looked[drive]..];
             let bad = ["damaged", "begins anew", "missing", "has lost"];
             let found = new.lines().find(|line| bad.iter().any(|word| line.contains(word)));
-            assert!(found.is_none(), "{id} says: {}", found.unwrap_or_default());
+            assert!(found.is_none(), "{id} logged: {}", found.unwrap_or_default());
             self.looked[drive] = log.len();
             let aside = self.machine.has(drive, "data/quarantine");
-            assert!(!aside, "{id} has set its directory aside");
+            assert!(!aside, "{id} quarantined its data directory");
         }
     }
 
-    /// Waits until all servers are well.
+    /// Waits until the cluster is healthy.
     #[track_caller]
     pub fn settle(&mut self) {
         wait_until("the cluster is healthy", || {
@@ -163,12 +164,12 @@ impl Rig {
         });
     }
 
-    /// Everything that is acknowledged can be read at every server: each line once, in order. Reads what wasn't read before, or
-    /// all.
+    /// Checks that every server has each acknowledged line exactly once and in order. Unless `all` is set, skips lines
+    /// that were already verified.
     #[track_caller]
     pub fn check(&mut self, writers: &[Writer], all: bool) {
         for writer in writers {
-            assert!(!writer.has_ended(), "the writer to {} has ended", writer.room);
+            assert!(!writer.has_ended(), "the writer to {} has exited", writer.room);
             let acknowledged = writer.acknowledged();
             if acknowledged == 0 {
                 continue;
@@ -181,14 +182,14 @@ impl Rig {
         }
     }
 
-    /// A server shows the lines of a room, from the one after `before` to `last` at least.
+    /// Checks that a server has the lines of a room from `before + 1` to at least `last`.
     #[track_caller]
     fn has(&mut self, id: &str, room: &str, before: u64, last: u64) {
         let mut ran = None;
         wait_until(&format!("{id} shows {room}"), || {
             self.nothing_is_damaged();
             let tail = self.cluster.tail(id, room, before, &[]);
-            // Without a quorum it shows only what it has; after a cut that may be for a moment.
+            // This fails without a quorum, which can be missing briefly after a cut.
             let shown = tail.status.success();
             ran = Some(tail);
             shown
@@ -200,10 +201,10 @@ impl Rig {
             assert_eq!(message["seq"].as_u64(), Some(line), "at {id}, {room}");
             assert_eq!(message["text"], text(room, line), "at {id}, {room}, line {line}");
         }
-        assert!(line >= last, "LOST at {id}: {room} ends with line {line}, and {last} are acknowledged");
+        assert!(line >= last, "LOST on {id}: {room} ends with line {line}, but {last} were acknowledged");
     }
 
-    /// Stops all servers, and has every directory looked through.
+    /// Stops all servers and verifies their data directories.
     #[track_caller]
     pub fn finish(mut self) {
         self.nothing_is_damaged();
@@ -218,7 +219,7 @@ impl Rig {
 
 impl Drop for Rig {
     fn drop(&mut self) {
-        // A process whose disk is held can't end.
+        // A process that is blocked on its disk cannot exit.
         self.machine.fail(&[0, 1, 2]);
         self.cluster.kill_all();
         for mount in self.mounts.drain(..) {

@@ -1,4 +1,4 @@
-//! A cluster, two writers, and one power cut after the other.
+//! Runs a series of power cuts against a cluster with two writers.
 
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -11,24 +11,24 @@ use super::machine::{Fault, Kind, Trap};
 use super::rig::{IDS, QUICK, Rig};
 use super::writers::Writer;
 
-/// What the cuts have met.
+/// Counts the situations that the power cuts covered.
 #[derive(Default)]
 pub struct Seen {
     pub one: u64,
     pub two: u64,
     pub all: u64,
-    /// Of these, with something that wasn't synced.
+    /// Cuts with unsynced data.
     pub unsynced: u64,
-    /// Of these, between a write of a batch and the end of its sync.
+    /// Cuts between the write of a batch and the end of its sync.
     pub mid_batch: u64,
-    /// Of these, while a server still recovered from the one before.
+    /// Cuts while a server was still recovering from the previous one.
     pub early: u64,
-    /// Of these, by what they struck.
+    /// Cuts by the kind of operation that they interrupted.
     struck: [u64; Kind::ALL.len()],
     struck_nothing: u64,
     /// Servers that were killed without a power cut.
     pub killed: u64,
-    /// Servers that ended because a sync failed.
+    /// Servers that exited because a sync failed.
     pub failed_syncs: u64,
     pub acknowledged: u64,
     tally: Tally,
@@ -39,17 +39,17 @@ impl Seen {
         self.one + self.two + self.all
     }
 
-    /// What hasn't been seen.
+    /// Returns the situations that were never covered.
     pub fn missing(&self) -> Vec<String> {
         let tally = &self.tally;
         let mut counts = vec![
             ("cuts of one", self.one),
             ("cuts of two", self.two),
             ("cuts of all", self.all),
-            ("cuts with something unsynced", self.unsynced),
+            ("cuts with unsynced data", self.unsynced),
             ("cuts in the middle of a batch", self.mid_batch),
             ("cuts during a recovery", self.early),
-            ("cuts at no change", self.struck_nothing),
+            ("cuts while idle", self.struck_nothing),
             ("kills", self.killed),
             ("failed syncs", self.failed_syncs),
             ("pages kept", tally.pages_kept),
@@ -82,12 +82,12 @@ impl fmt::Display for Seen {
         )?;
         writeln!(
             f,
-            "  {} with something unsynced, {} in the middle of a batch, {} during a recovery",
+            "  {} with unsynced data, {} in the middle of a batch, {} during a recovery",
             self.unsynced, self.mid_batch, self.early
         )?;
         let struck = Kind::ALL.iter().zip(self.struck);
         let struck: Vec<String> = struck.map(|(kind, count)| format!("{kind:?} {count}")).collect();
-        writeln!(f, "  struck: {}, nothing {}", struck.join(", "), self.struck_nothing)?;
+        writeln!(f, "  interrupted: {}, nothing {}", struck.join(", "), self.struck_nothing)?;
         writeln!(
             f,
             "  pages: {} kept, {} lost, {} torn; sizes: {} kept, {} lost; names: {} kept, {} lost",
@@ -99,18 +99,18 @@ impl fmt::Display for Seen {
             tally.names_kept,
             tally.names_lost
         )?;
-        write!(f, "  between them {} kills and {} failed syncs", self.killed, self.failed_syncs)
+        write!(f, "  between cuts: {} kills and {} failed syncs", self.killed, self.failed_syncs)
     }
 }
 
-/// So many power cuts of a new cluster. False if that isn't possible here.
+/// Runs `cuts` power cuts against a new cluster. Returns false if FUSE is unavailable.
 pub fn trial(seed: u64, cuts: u64, seen: &mut Seen) -> bool {
     let Some(rig) = Rig::new(QUICK) else { return false };
     let before = seen.cuts();
     let outcome = catch_unwind(AssertUnwindSafe(|| run(rig, seed, cuts, seen)));
     if let Err(panic) = outcome {
         println!(
-            "FAILED after {} cuts, of which {} with seed {seed}; until then\n{seen}",
+            "FAILED after {} cuts, {} of them with seed {seed}; coverage so far:\n{seen}",
             seen.cuts(),
             seen.cuts() - before
         );
@@ -121,7 +121,7 @@ pub fn trial(seed: u64, cuts: u64, seen: &mut Seen) -> bool {
 
 fn run(mut rig: Rig, seed: u64, cuts: u64, seen: &mut Seen) {
     let mut rng = Rng::new(seed);
-    // How much there is to lose isn't the same each time; what happens next shall be.
+    // The amount of unsynced data varies between runs. A separate generator keeps that from changing the schedule.
     let mut losses = rng.child();
     rig.cluster.launch_all();
     // Half of the clusters lose power while they form.
@@ -164,10 +164,10 @@ fn run(mut rig: Rig, seed: u64, cuts: u64, seen: &mut Seen) {
     rig.finish();
 }
 
-/// Sometimes something else happens before a cut: what was written before a kill, or before a sync that failed, counts for nothing
-/// until it was synced again. Gives the server to which it happened, which is the one to cut then.
+/// Sometimes kills a server or fails its sync before a cut, because data written before then is not durable until it is
+/// synced again. Returns that server, which should be cut next.
 fn prepare(rig: &mut Rig, rng: &mut Rng, seen: &mut Seen) -> Option<usize> {
-    // Something to lose.
+    // Let some writes accumulate.
     std::thread::sleep(Duration::from_millis(rng.below(60)));
     let drive = rng.below(3) as usize;
     match rng.below(10) {
@@ -186,7 +186,7 @@ fn prepare(rig: &mut Rig, rng: &mut Rng, seen: &mut Seen) -> Option<usize> {
     }
 }
 
-/// The next power cut: of that server, if one is named.
+/// Draws the next power cut. It includes `drive`, if given.
 fn draw(rng: &mut Rng, settled: bool, drive: Option<usize>) -> Trap {
     let drive = drive.unwrap_or(rng.below(3) as usize);
     let mut victims = vec![drive];

@@ -1,4 +1,4 @@
-//! Who writes while the power goes: each to a room of its own, line after line, and what was acknowledged is counted.
+//! Writers that post numbered lines during power cuts, each to its own room, and count the acknowledgments.
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use syncnet::rng::mix;
 
-/// Lines on their way at most.
+/// Maximum number of lines in flight.
 const UNACKNOWLEDGED: u64 = 24;
-/// Lines of one `send --id`.
+/// Number of lines per `send --id`.
 const BATCH: u64 = 20;
 
-/// The text of a line. Some are longer than a page.
+/// Returns the text of a line. Some are longer than a page.
 pub fn text(room: &str, line: u64) -> String {
     let random = mix(line);
     let length = match random % 16 {
@@ -25,7 +25,7 @@ pub fn text(room: &str, line: u64) -> String {
     format!("{room} {line} {}", "x".repeat(length as usize))
 }
 
-/// One who writes; ends with this.
+/// A background writer, which stops when dropped.
 pub struct Writer {
     pub room: &'static str,
     acknowledged: Arc<AtomicU64>,
@@ -34,7 +34,7 @@ pub struct Writer {
     thread: Option<JoinHandle<Result<(), String>>>,
 }
 
-/// What the thread of a writer knows.
+/// State shared with the writer's thread.
 struct Shared {
     room: &'static str,
     acknowledged: Arc<AtomicU64>,
@@ -43,12 +43,12 @@ struct Shared {
 }
 
 impl Writer {
-    /// One `syncnet send` that lives as long as the writer. `command` runs `syncnet`.
+    /// Starts one long-running `syncnet send`. `command` builds the `syncnet` command.
     pub fn stream(room: &'static str, command: impl Fn() -> Command + Send + 'static) -> Writer {
         Writer::new(room, move |shared| stream(&shared, command()))
     }
 
-    /// A `syncnet send --id` after the other. One that is interrupted is run again.
+    /// Runs `syncnet send --id` repeatedly, and reruns a batch that is interrupted.
     pub fn keyed(room: &'static str, command: impl Fn() -> Command + Send + 'static) -> Writer {
         Writer::new(room, move |shared| keyed(&shared, command))
     }
@@ -64,27 +64,27 @@ impl Writer {
         Writer { room, acknowledged, stop, interrupt, thread: Some(std::thread::spawn(move || run(shared))) }
     }
 
-    /// How many lines are acknowledged: all up to this one.
+    /// Returns the number of acknowledged lines, which form a prefix.
     pub fn acknowledged(&self) -> u64 {
         self.acknowledged.load(Ordering::SeqCst)
     }
 
-    /// Kills the program that is writing.
+    /// Kills the current `syncnet` process.
     pub fn interrupt(&self) {
         self.interrupt.store(true, Ordering::SeqCst);
     }
 
-    /// Ends the writer.
+    /// Stops the writer.
     ///
     /// # Panics
-    /// If something was wrong with what it was told.
+    /// If it received an unexpected acknowledgment.
     pub fn end(mut self) {
         if let Err(text) = self.join() {
             panic!("{}: {text}", self.room);
         }
     }
 
-    /// Whether it has ended, which it doesn't by itself unless something is wrong.
+    /// Checks whether the writer has exited, which it only does on an error.
     pub fn has_ended(&self) -> bool {
         self.thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
@@ -92,7 +92,7 @@ impl Writer {
     fn join(&mut self) -> Result<(), String> {
         self.stop.store(true, Ordering::SeqCst);
         match self.thread.take() {
-            Some(thread) => thread.join().unwrap_or_else(|_| Err("its thread panicked".to_owned())),
+            Some(thread) => thread.join().unwrap_or_else(|_| Err("the writer thread panicked".to_owned())),
             None => Ok(()),
         }
     }
@@ -106,20 +106,20 @@ impl Drop for Writer {
 
 fn spawn(mut command: Command) -> Result<Child, String> {
     let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
-    child.map_err(|error| format!("syncnet can't be started: {error}"))
+    child.map_err(|error| format!("cannot start syncnet: {error}"))
 }
 
-/// Reads acknowledgements, which must come one after the other; `before` lines had them before the first.
+/// Reads acknowledgments, which must be consecutive. `before` is the number of lines acknowledged earlier.
 fn read(shared: &Shared, stdout: ChildStdout, before: u64) -> JoinHandle<Result<(), String>> {
     let (room, acknowledged) = (shared.room, Arc::clone(&shared.acknowledged));
     std::thread::spawn(move || {
         let lines = BufReader::new(stdout).lines().map_while(Result::ok);
         for (next, line) in (1..).zip(lines) {
             let value: serde_json::Value = serde_json::from_str(&line).map_err(|error| format!("{error}: {line}"))?;
-            // Only its writer writes to a room, so a line has its number there too.
+            // Each room has one writer, so line numbers match sequence numbers.
             let expected = (Some(next), Some(before + next), Some(room));
             if (value["line"].as_u64(), value["seq"].as_u64(), value["room"].as_str()) != expected {
-                return Err(format!("line {next} of {room}, {before} before it: {line}"));
+                return Err(format!("unexpected acknowledgment for line {next} of {room} (offset {before}): {line}"));
             }
             acknowledged.fetch_max(before + next, Ordering::SeqCst);
         }
@@ -136,7 +136,7 @@ fn stream(shared: &Shared, mut command: Command) -> Result<(), String> {
     let mut outcome = Ok(());
     while !shared.stop.load(Ordering::SeqCst) {
         if reader.is_finished() {
-            outcome = Err("it has ended".to_owned());
+            outcome = Err("syncnet exited".to_owned());
             break;
         }
         if said < shared.acknowledged.load(Ordering::SeqCst) + UNACKNOWLEDGED
@@ -149,7 +149,7 @@ fn stream(shared: &Shared, mut command: Command) -> Result<(), String> {
     }
     let _ = child.kill();
     let _ = child.wait();
-    reader.join().unwrap_or_else(|_| Err("its reader panicked".to_owned())).and(outcome)
+    reader.join().unwrap_or_else(|_| Err("the reader thread panicked".to_owned())).and(outcome)
 }
 
 fn keyed(shared: &Shared, command: impl Fn() -> Command) -> Result<(), String> {
@@ -175,7 +175,7 @@ fn keyed(shared: &Shared, command: impl Fn() -> Command) -> Result<(), String> {
             }
             std::thread::sleep(Duration::from_millis(2));
         };
-        reader.join().unwrap_or_else(|_| Err("its reader panicked".to_owned()))?;
+        reader.join().unwrap_or_else(|_| Err("the reader thread panicked".to_owned()))?;
         if let Some(status) = status {
             if !status.success() {
                 return Err(format!("{key}: {status}"));

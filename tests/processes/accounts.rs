@@ -1,4 +1,4 @@
-//! Accounts with the real programs: invited, logged in once, and talking on through the death of a server.
+//! End-to-end account tests: invitations, logins, tokens and secret rotation.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -18,7 +18,7 @@ pub const CLOSED: Options = Options {
     calm: false,
 };
 
-/// Somebody with a key file of their own, who asks one server first.
+/// A user with their own key file and a preferred server.
 struct Somebody<'a> {
     cluster: &'a Cluster,
     name: &'a str,
@@ -28,7 +28,7 @@ struct Somebody<'a> {
 impl Somebody<'_> {
     fn command(&self, args: &[&str]) -> Command {
         let server = self.cluster.address(self.at);
-        // All others are tried, too.
+        // The other servers are tried too.
         let mut command = self.cluster.command("syncnet", args);
         let others = self.cluster.servers.iter().map(|server| self.cluster.address(&server.id));
         command.env(
@@ -52,7 +52,7 @@ pub fn operator(cluster: &Cluster, args: &[&str]) -> Ran {
 }
 
 #[test]
-fn who_has_logged_in_once_talks_on_whichever_server_dies() {
+fn a_login_survives_the_failure_of_any_server() {
     let mut cluster = Cluster::start(CLOSED);
     let code = operator(&cluster, &["invite", "new", "--uses", "2"]).code(0).stdout;
     {
@@ -85,7 +85,7 @@ fn who_has_logged_in_once_talks_on_whichever_server_dies() {
 }
 
 #[test]
-fn a_token_speaks_for_its_account_over_http_until_it_is_revoked() {
+fn a_token_authenticates_over_http_until_it_is_revoked() {
     let cluster = Cluster::start(Options { alone: true, ..CLOSED });
     let users = |args: &[&str]| {
         let mut command =
@@ -121,9 +121,9 @@ fn a_token_speaks_for_its_account_over_http_until_it_is_revoked() {
     ann.does(&["token", "revoke", "ci"]).code(0);
     assert!(ask("POST /ops", &token).starts_with("HTTP/1.1 401 "), "{}", ask("POST /ops", &token));
 
-    // Whoever follows is cut off with the right to do so.
+    // Suspending an account also ends its subscriptions.
     let following = spawn(ann.command(&["tail", "--timeout", "0", "ops"]));
-    wait_until("she reads", || following.output().contains("built"));
+    wait_until("ann receives the message", || following.output().contains("built"));
     users(&["suspend", "ann"]);
     assert_eq!(following.end().status.code(), Some(5));
     ann.does(&["send", "ops", "me again"]).code(5);
@@ -143,13 +143,13 @@ fn a_token_speaks_for_its_account_over_http_until_it_is_revoked() {
 }
 
 #[test]
-fn the_secret_is_exchanged_while_all_servers_run() {
+fn the_secret_can_be_rotated_without_downtime() {
     let mut cluster = Cluster::start(CLOSED);
     let file = cluster.path("cluster.secret");
-    let (old, next) = (std::fs::read_to_string(&file).expect("its secret"), "cd".repeat(32));
+    let (old, next) = (std::fs::read_to_string(&file).expect("a readable secret file"), "cd".repeat(32));
     let steps = [("both", format!("{old}\nnext:\n{next}\n")), ("none", "nonsense".to_string()), ("next", next)];
     for (what, text) in steps {
-        std::fs::write(&file, text).expect("a file of ours");
+        std::fs::write(&file, text).expect("a writable file");
         let ids: Vec<String> = cluster.servers.iter().map(|server| server.id.clone()).collect();
         for id in &ids {
             let told = |log: &str| match what {
@@ -158,25 +158,25 @@ fn the_secret_is_exchanged_while_all_servers_run() {
                 _ => log.contains("were read again: 1 and 0"),
             };
             cluster.signal(id, Signal::HUP);
-            wait_until(&format!("{id} has {what}"), || told(&cluster.log(id)));
+            wait_until(&format!("{id} has reloaded the secret file ({what})"), || told(&cluster.log(id)));
         }
         if what != "none" {
             operator(&cluster, &["user", "list"]).code(0);
-            // Whoever comes back proves what the others take.
+            // A restarted server must authenticate with a secret that the others accept.
             let links = |cluster: &Cluster| cluster.log("server1").matches("link to server3 at").count();
             let before = links(&cluster);
             cluster.kill("server1");
             cluster.launch("server1");
-            wait_until("it is linked again", || links(&cluster) > before);
+            wait_until("server1 has reconnected", || links(&cluster) > before);
         }
     }
 }
 
-/// The files below a folder in which these bytes stand.
+/// Returns the files in a directory tree that contain these bytes.
 fn holding(folder: &Path, bytes: &[u8]) -> Vec<PathBuf> {
     let mut found = Vec::new();
-    for entry in std::fs::read_dir(folder).expect("a folder of ours") {
-        let path = entry.expect("a readable folder").path();
+    for entry in std::fs::read_dir(folder).expect("a readable directory") {
+        let path = entry.expect("a readable directory").path();
         if path.is_dir() {
             found.extend(holding(&path, bytes));
         } else if std::fs::read(&path).is_ok_and(|text| text.windows(bytes.len()).any(|part| part == bytes)) {

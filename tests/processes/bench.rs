@@ -1,5 +1,5 @@
-//! `syncnetctl bench` against real servers: what it counts is what stands in the rooms, and what is wrong makes it fail. How fast
-//! anything was is nobody's business here.
+//! Tests `syncnetctl bench` against real servers: its counts must match the rooms' contents, and inconsistencies must
+//! make it fail. Performance is not checked.
 
 use std::fs;
 
@@ -19,14 +19,14 @@ fn result(ran: &Ran) -> Value {
     ran.json().pop().unwrap_or_else(|| panic!("no result: {ran:?}"))
 }
 
-/// Messages of a room, as a server has them.
+/// Counts the messages in a room.
 #[track_caller]
 fn messages(cluster: &Cluster, room: &str) -> usize {
     cluster.messages("server1", room).lines().len()
 }
 
 #[test]
-fn a_bench_counts_what_stands_in_the_rooms() {
+fn benchmark_counts_match_the_stored_messages() {
     let cluster = Cluster::start(Options::default());
     let args = ["publish", "--json", "--count", "201", "--connections", "3", "--in-flight", "10", "--rooms", "2"];
     let published = result(&bench(&cluster, &args).code(0));
@@ -46,7 +46,7 @@ fn a_bench_counts_what_stands_in_the_rooms() {
 
     let args = ["publish", "--json", "--rate", "100", "--seconds", "0.5", "--size", "1000"];
     let paced = result(&bench(&cluster, &args).code(0));
-    assert_eq!(paced["messages"], 50, "an open loop leaves nothing out");
+    assert_eq!(paced["messages"], 50, "an open-loop benchmark must not skip messages");
     assert!(paced["late_ms"]["p50"].is_number());
     assert_eq!(messages(&cluster, "bench-1"), one + 50);
 
@@ -61,7 +61,7 @@ fn a_bench_counts_what_stands_in_the_rooms() {
     assert_eq!((&paced["messages"], &paced["deliveries"]), (&25.into(), &75.into()));
     assert_eq!(messages(&cluster, "bench-fanout") as u64, posted + 25);
 
-    // As a table, and twice: the names are free again.
+    // Use table output, and run twice to check that the user names were released.
     for _ in 0..2 {
         let idle = bench(&cluster, &["idle", "--connections", "20", "--seconds", "0.1"]).code(0);
         assert!(idle.stdout.contains("bytes a connection"), "{idle:?}");
@@ -77,7 +77,7 @@ fn a_bench_counts_what_stands_in_the_rooms() {
 }
 
 #[test]
-fn a_bench_that_reads_what_it_did_not_write_fails() {
+fn a_benchmark_fails_on_messages_that_it_did_not_post() {
     let cluster = Cluster::start(Options::default());
     let args = ["bench", "fanout", "--json", "--readers", "4", "--rate", "20", "--seconds", "60"];
     let fanout = spawn(cluster.command("syncnetctl", &args));
@@ -91,7 +91,7 @@ fn a_bench_that_reads_what_it_did_not_write_fails() {
 }
 
 #[test]
-fn a_pause_is_noticed_and_nothing_is_lost_in_it() {
+fn the_failover_benchmark_reports_pauses_and_loses_nothing() {
     let mut cluster = Cluster::start(Options::default());
     let servers: Vec<String> = cluster.servers.iter().map(|server| cluster.address(&server.id)).collect();
     let [one, two, three] = [&servers[0], &servers[1], &servers[2]];
@@ -108,11 +108,11 @@ fn a_pause_is_noticed_and_nothing_is_lost_in_it() {
     assert_eq!(found["problems"], Value::Array(Vec::new()), "{ran:?}");
     assert_eq!(found["messages"], messages(&cluster, "bench-failover"));
     let pauses = found["gaps_ms"].as_array().map_or(0, Vec::len);
-    assert_eq!(ran.lines().len(), pauses + 1, "a line for each pause, and the result");
+    assert_eq!(ran.lines().len(), pauses + 1, "expected one line per pause, plus the result");
 }
 
 #[test]
-fn a_cluster_of_its_own_is_harmed_and_removed() {
+fn the_failover_benchmark_starts_and_removes_its_own_cluster() {
     let cluster = Cluster::configured(Options::default());
     let temporary = cluster.path("tmp");
     fs::create_dir(&temporary).expect("a writable directory");
@@ -126,6 +126,6 @@ fn a_cluster_of_its_own_is_harmed_and_removed() {
         assert!(gaps[0].as_f64() > Some(0.0) && found["gap_worst_ms"] == gaps[0], "{ran:?}");
         assert!(found["messages"].as_u64() > Some(100), "{ran:?}");
         let left = fs::read_dir(&temporary).expect("a directory").count();
-        assert_eq!(left, 0, "nothing is left behind");
+        assert_eq!(left, 0, "temporary files were left behind");
     }
 }

@@ -1,6 +1,6 @@
-//! Somebody who isn't of a closed cluster and tries everything, again and again: passwords, keys, tokens, invitations, others' sessions,
-//! requests and broken TLS. Nothing comes of any try, and a member who talks meanwhile doesn't notice. `scripts/hostile.sh` does it a hundred
-//! thousand times each.
+//! An unauthenticated client repeatedly tries passwords, keys, tokens, invitations, other users' sessions, requests and
+//! invalid TLS against a closed cluster. Every attempt must fail, and a member who is posting must be unaffected.
+//! `scripts/hostile.sh` runs 100,000 attempts of each kind.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
@@ -22,24 +22,24 @@ use crate::support::PATIENCE;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
 
-/// Requests that are sent together.
+/// Number of requests per pipelined batch.
 const TOGETHER: usize = 50;
 const MEMBER: &str = "member";
 
-/// What is tried.
+/// The kinds of attempts.
 #[derive(Clone, Copy, Debug)]
 enum Guess {
     Passwords,
     Invitations,
     Keys,
     Sessions,
-    /// To see to accounts without a right to do so.
+    /// Account administration without permission.
     Administration,
-    /// To look around, and to speak.
+    /// Queries, subscriptions and posts.
     Requests,
-    /// Of an account, over HTTP.
+    /// Account tokens over HTTP.
     Tokens,
-    /// Handshakes of TLS that are none.
+    /// Invalid TLS handshakes.
     Handshakes,
 }
 
@@ -59,23 +59,23 @@ fn random(rng: &mut Rng) -> [u8; 32] {
 }
 
 fn connect(port: u16) -> TcpStream {
-    let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the port is served");
+    let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connect to the server");
     stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
     stream
 }
 
-/// Says this, and reads until the server has answered so many requests.
+/// Sends the bytes and reads `count` responses.
 fn ask(stream: &mut TcpStream, bytes: &[u8], count: usize) -> Vec<Answer> {
-    stream.write_all(bytes).expect("the server reads");
+    stream.write_all(bytes).expect("write to the server");
     let (mut input, mut answers) = (Vec::new(), Vec::new());
     while answers.len() < count {
         let mut more = [0; 65_536];
-        let n = stream.read(&mut more).expect("an answer");
+        let n = stream.read(&mut more).expect("a response");
         assert!(n > 0, "disconnected after {answers:?}");
         input.extend_from_slice(&more[..n]);
         while let Split::Complete { body, consumed } = split(&input, limits::CLIENT_FRAME_BYTES_MAX) {
-            let answer = decode_answer(2, body).ok().and_then(Decoded::answer).expect("servers are well-behaved");
-            // News that nobody asked for.
+            let answer = decode_answer(2, body).ok().and_then(Decoded::answer).expect("a valid frame from the server");
+            // Skip unsolicited notifications.
             if !matches!(answer, Answer::Quorum { leader: None, .. }) {
                 answers.push(answer);
             }
@@ -86,7 +86,7 @@ fn ask(stream: &mut TcpStream, bytes: &[u8], count: usize) -> Vec<Answer> {
 }
 
 impl Guess {
-    /// One try over the native protocol; `None`: it isn't made there.
+    /// Returns one attempt as a native request, or `None` if this kind does not use the native protocol.
     fn request(self, rng: &mut Rng, id: u64) -> Option<Ask> {
         let key = KeyOffer { secret: KeySecret(random(rng)), label: "x".to_owned(), ..KeyOffer::default() };
         let text = Hidden(format!("{:016X}", rng.draw()));
@@ -103,7 +103,7 @@ impl Guess {
             Guess::Administration => {
                 let add = AdminAsk::Add { name: "mallory".to_owned(), password: text, rank: Rank::Administrator };
                 let asks = [add, AdminAsk::Accounts { after: String::new() }, AdminAsk::Invitations, AdminAsk::Bans];
-                account(AccountAsk::Administer(rng.pick(&asks).cloned().expect("some")))
+                account(AccountAsk::Administer(rng.pick(&asks).cloned().expect("a non-empty list")))
             }
             Guess::Requests => {
                 let room = RoomId(rng.below(100));
@@ -126,7 +126,7 @@ impl Guess {
         }
     }
 
-    /// So many tries. Every one must come to nothing.
+    /// Makes `tries` attempts, all of which must fail.
     fn go_on(self, cluster: &Cluster, rng: &mut Rng, tries: usize) {
         let port = cluster.servers[0].client_port;
         match self {
@@ -142,11 +142,11 @@ impl Guess {
                 let length = rng.below(64) as u8;
                 let mut bytes = vec![22, 3, 1, 0, length, 1, 0, 0];
                 bytes.extend((0..length).map(|_| rng.draw() as u8));
-                // It may have had enough before all is there.
+                // The server may close the connection before everything is written.
                 let _ = stream.write_all(&bytes).and_then(|()| stream.shutdown(std::net::Shutdown::Write));
                 let mut told = Vec::new();
                 let _ = stream.read_to_end(&mut told);
-                assert!(told.len() < 100, "an alert, and no more: {told:?}");
+                assert!(told.len() < 100, "expected at most a TLS alert: {told:?}");
             }),
             _ => {
                 let mut stream = connect(port);
@@ -169,14 +169,15 @@ impl Guess {
     }
 }
 
-/// Makes so many tries of each kind beside a member who talks. How long that one waits, without any and beside each.
+/// Makes `tries` attempts of each kind while a member posts. Returns the member's latency at baseline and during each
+/// kind.
 fn try_everything(tries: usize) -> Vec<(String, (Duration, Duration))> {
     let cluster = Cluster::start(Options { calm: true, ..CLOSED });
     let mut add = cluster.bare_command("syncnetctl", &["user", "add", MEMBER, "--config", "cluster.toml"]);
     add.env("SYNCNET_PASSWORD", "correct horse");
     run(add, "").code(0);
     let port = cluster.servers[0].client_port;
-    // The key with which she comes is hers from now on.
+    // Log in with the key that the member's client will use.
     let mut secret = [0; 32];
     secret[..MEMBER.len()].copy_from_slice(MEMBER.as_bytes());
     let key = KeyOffer { secret: KeySecret(secret), label: "test".to_owned(), ..KeyOffer::default() };
@@ -199,7 +200,7 @@ fn try_everything(tries: usize) -> Vec<(String, (Duration, Duration))> {
                 std::thread::sleep(Duration::from_millis(5));
             }
         });
-        assert!(is_over.load(Ordering::Relaxed), "{what} came to something");
+        assert!(is_over.load(Ordering::Relaxed), "an attempt of kind {what} was not rejected");
         (what.to_owned(), middle_and_worst(times))
     };
     let mut table = vec![beside("none", &|| std::thread::sleep(Duration::from_millis(tries as u64 / 10)))];
@@ -212,23 +213,23 @@ fn try_everything(tries: usize) -> Vec<(String, (Duration, Duration))> {
 }
 
 #[test]
-fn who_tries_everything_is_never_let_in() {
+fn brute_force_attempts_never_gain_access() {
     try_everything(200);
 }
 
-/// For `scripts/hostile.sh`.
+/// Run by `scripts/hostile.sh`.
 #[test]
-#[ignore = "takes minutes, and measures: scripts/hostile.sh"]
+#[ignore = "slow latency measurement: run scripts/hostile.sh"]
 fn a_hundred_thousand_tries_of_each_kind_slow_nobody() {
     let tries = std::env::var("SYNCNET_TRIES").map_or(100_000, |text| text.parse().expect("a number"));
     let began = Instant::now();
     let table = try_everything(tries);
-    println!("{tries} tries of each kind in {:.0?}", began.elapsed());
-    println!("{:<16} {:>12} {:>12}", "tried", "median", "1 in 100");
+    println!("{tries} attempts of each kind in {:.0?}", began.elapsed());
+    println!("{:<16} {:>12} {:>12}", "attempt", "median", "p99");
     for (what, (middle, worst)) in &table {
         println!("{what:<16} {middle:>12.1?} {worst:>12.1?}");
     }
     let calm = table[0].1.0;
     let slow: Vec<&str> = table.iter().filter(|(_, times)| times.0 > 2 * calm).map(|(what, _)| &**what).collect();
-    assert!(slow.is_empty(), "acknowledgements took more than twice as long beside {slow:?}");
+    assert!(slow.is_empty(), "acknowledgment latency more than doubled during {slow:?}");
 }

@@ -1,4 +1,4 @@
-//! What the programs say and end with: exit codes, refusals, status.
+//! Tests the programs' command-line contract: exit codes, error messages and status output.
 
 use std::fs;
 use std::net::TcpListener;
@@ -15,7 +15,7 @@ use crate::support::wait_until;
 const DOWN: [&str; 3] = ["server1", "server2", "server3"];
 
 #[test]
-fn status_tells_how_bad_it_is() {
+fn status_reports_the_health_in_its_exit_code() {
     let mut cluster = Cluster::start(Options::default());
     let healthy = cluster.status(&[]).code(0);
     for expected in [
@@ -40,11 +40,11 @@ fn status_tells_how_bad_it_is() {
 }
 
 #[test]
-fn status_as_json_has_the_promised_shape() {
+fn status_json_has_the_documented_fields() {
     let mut cluster = Cluster::start(Options::default());
     cluster.syncnet(&["send", "ops", "hello"], "").code(0);
     cluster.kill("server1");
-    wait_until("server1 is missed", || cluster.status(&[]).status.code() == Some(1));
+    wait_until("server1 is reported offline", || cluster.status(&[]).status.code() == Some(1));
     let report = cluster.status(&["--json"]).json().remove(0);
     let keys =
         |value: &Value| -> Vec<String> { value.as_object().map(|o| o.keys().cloned().collect()).unwrap_or_default() };
@@ -94,10 +94,10 @@ fn status_as_json_has_the_promised_shape() {
 }
 
 #[test]
-fn without_a_quorum_nothing_is_accepted_and_everything_can_be_read() {
+fn without_a_quorum_writes_fail_and_stale_reads_work() {
     let mut cluster = Cluster::start(Options::default());
     cluster.syncnet(&["send", "ops", "before"], "").code(0);
-    // Acknowledged is what a majority has; the one that will be left must have it, too.
+    // An acknowledgment only needs a majority. Make sure that the surviving server has the message too.
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["before"]);
     cluster.kill("server3");
     cluster.await_other_leader("server3");
@@ -120,7 +120,7 @@ fn without_a_quorum_nothing_is_accepted_and_everything_can_be_read() {
 }
 
 #[test]
-fn refusals_name_their_reason_and_stop_nothing_else() {
+fn a_rejected_line_reports_its_reason_and_does_not_stop_the_rest() {
     let cluster = Cluster::start(Options::default());
     let long = "x".repeat(65 * 1024);
     let stdin = format!("one\n\n{long}\r\ntwo\r\n");
@@ -140,7 +140,7 @@ fn refusals_name_their_reason_and_stop_nothing_else() {
 }
 
 #[test]
-fn a_name_is_refused_to_another_key_while_it_is_held() {
+fn a_name_in_use_is_denied_to_another_key() {
     let cluster = Cluster::start(Options::default());
     let mut holder = cluster.spawn_syncnet(&["send", "--json", "ops"]);
     holder.say("mine\n");
@@ -150,21 +150,21 @@ fn a_name_is_refused_to_another_key_while_it_is_held() {
     run(stranger, "").code(5);
     cluster.syncnet(&["send", "ops", "the same key"], "").code(0);
     holder.end().code(0);
-    // An orderly end frees the name.
+    // A clean exit releases the name.
     let mut stranger = cluster.command("syncnet", &["send", "ops", "mine now"]);
     stranger.env("SYNCNET_KEY_FILE", cluster.path("other-key"));
     run(stranger, "").code(0);
 }
 
 #[test]
-fn what_cannot_work_is_said_before_the_first_line() {
+fn send_fails_early_without_waiting_for_input() {
     let cluster = Cluster::start(Options::default());
-    // They end by themselves, with their input still open.
+    // The program must exit while its input is still open.
     let ends = |mut send: Command, code| {
         let mut child = send.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("a program");
         let _open = child.stdin.take();
         let said = std::io::read_to_string(child.stderr.take().expect("a pipe")).expect("text");
-        assert_eq!(child.wait().expect("a child of ours").code(), Some(code), "{said}");
+        assert_eq!(child.wait().expect("a valid child process").code(), Some(code), "{said}");
         said
     };
     let said = ends(cluster.command("syncnet", &["send", "--no-create", "nowhere"]), 1);
@@ -181,7 +181,7 @@ fn what_cannot_work_is_said_before_the_first_line() {
 }
 
 #[test]
-fn texts_arrive_as_people_mean_them() {
+fn send_strips_colors_and_accepts_a_leading_dash() {
     let cluster = Cluster::start(Options::default());
     cluster.syncnet(&["send", "ops", "-uplink of site 2 is down"], "").code(0);
     let piped = "\u{FEFF}disk full\r\n    \n\x1b[31mFAILED \x1b[0mdb1\n\x1b[32mOK\x1b[0m db2\n";
@@ -192,7 +192,7 @@ fn texts_arrive_as_people_mean_them() {
 }
 
 #[test]
-fn a_send_with_a_key_can_be_repeated() {
+fn send_with_an_id_is_idempotent() {
     let cluster = Cluster::start(Options::default());
     for _ in 0..3 {
         let sent = cluster.syncnet(&["send", "--json", "--id", "build-1", "ops"], "one\ntwo\n").code(0);
@@ -203,7 +203,7 @@ fn a_send_with_a_key_can_be_repeated() {
 }
 
 #[test]
-fn tail_begins_and_ends_where_it_is_told() {
+fn tail_honors_its_range_options() {
     let cluster = Cluster::start(Options::default());
     let lines: Vec<String> = (1..=30).map(|n| n.to_string()).collect();
     cluster.syncnet(&["send", "ops"], &lines.join("\n")).code(0);
@@ -217,15 +217,15 @@ fn tail_begins_and_ends_where_it_is_told() {
 }
 
 #[test]
-fn who_waits_for_a_room_gets_all_that_is_said_in_it() {
+fn tail_wait_receives_every_message_of_a_new_room() {
     let cluster = Cluster::start(Options::default());
     let waiting = cluster.spawn_syncnet(&["tail", "--wait", "--json", "--last", "0", "--count", "100", "ops"]);
-    wait_until("it is connected", || {
+    wait_until("tail is connected", || {
         let report = cluster.status(&["--json"]).json().remove(0);
         let rows = report["servers"].as_array().expect("rows").iter();
         rows.filter_map(|row| row["clients"].as_u64()).sum::<u64>() > 0
     });
-    // Until it knows that there is no such room.
+    // Give it time to learn that the room does not exist.
     std::thread::sleep(Duration::from_secs(1));
     let lines: Vec<String> = (1..=100).map(|n| n.to_string()).collect();
     cluster.syncnet(&["send", "ops"], &lines.join("\n")).code(0);
@@ -233,23 +233,23 @@ fn who_waits_for_a_room_gets_all_that_is_said_in_it() {
 }
 
 #[test]
-fn a_line_waits_for_who_reads_the_answers_and_not_for_the_servers() {
+fn a_slow_output_reader_does_not_cause_a_send_timeout() {
     let cluster = Cluster::start(Options::default());
     let mut send = cluster.command("syncnet", &["send", "--timeout", "5", "--json", "ops"]);
     let lines: Vec<String> = (1..=20_000).map(|n| n.to_string()).collect();
     fs::write(cluster.path("lines"), lines.join("\n")).expect("a writable directory");
-    send.stdin(fs::File::open(cluster.path("lines")).expect("it was written"));
+    send.stdin(fs::File::open(cluster.path("lines")).expect("a readable file"));
     let mut send = send.stdout(Stdio::piped()).spawn().expect("a program");
     std::thread::sleep(Duration::from_secs(8));
     let answers = std::io::read_to_string(send.stdout.take().expect("a pipe")).expect("lines");
     assert_eq!(answers.lines().count(), 20_000);
-    assert_eq!(send.wait().expect("a child of ours").code(), Some(0));
+    assert_eq!(send.wait().expect("a valid child process").code(), Some(0));
 }
 
 #[test]
-fn a_server_whose_own_name_is_not_known_yet_is_worth_another_start() {
+fn an_unresolvable_host_name_is_a_retryable_startup_error() {
     let cluster = Cluster::configured(Options { secret: true, ..Options::default() });
-    let good = fs::read_to_string(cluster.path("cluster.toml")).expect("it was written");
+    let good = fs::read_to_string(cluster.path("cluster.toml")).expect("a readable file");
     let named = good.replacen("127.0.0.1", "nowhere.invalid", 1);
     fs::write(cluster.path("cluster.toml"), named).expect("a writable directory");
     let ran = run(cluster.server_command("server1"), "").code(3);
@@ -264,9 +264,9 @@ fn the_chat_without_a_terminal_posts_each_line() {
 }
 
 #[test]
-fn a_second_server_on_the_same_place_is_refused() {
+fn a_second_server_cannot_use_the_same_ports_or_directory() {
     let cluster = Cluster::start(Options::default());
-    // The same server on another directory: the same ports.
+    // The same ports with another directory.
     let mut elsewhere = cluster.bare_command("syncnetd", &["--config", "cluster.toml", "--server-id", "server1"]);
     elsewhere.args(["--data-dir", "elsewhere"]);
     run(elsewhere, "").code(3);
@@ -282,7 +282,7 @@ fn a_second_server_on_the_same_place_is_refused() {
 }
 
 #[test]
-fn a_port_that_is_taken_is_named() {
+fn a_port_in_use_is_reported() {
     let cluster = Cluster::configured(Options::default());
     let port = cluster.servers[0].client_port;
     let _taken = TcpListener::bind(("127.0.0.1", port)).expect("a free port");
@@ -291,7 +291,7 @@ fn a_port_that_is_taken_is_named() {
 }
 
 #[test]
-fn a_wrong_configuration_is_told_by_file_and_line() {
+fn configuration_errors_name_the_file_and_line() {
     let cluster = Cluster::configured(Options::default());
     let check = |file: &str, more: &[&str]| {
         run(cluster.bare_command("syncnetd", &[&["--config", file, "--check-config"], more].concat()), "")
@@ -301,8 +301,8 @@ fn a_wrong_configuration_is_told_by_file_and_line() {
     check("cluster.toml", &["--server-id", "server9"]).code(2);
     check("nothing.toml", &[]).code(2);
     check("cluster.toml", &["--loud"]).code(2);
-    let good = fs::read_to_string(cluster.path("cluster.toml")).expect("it was written");
-    // 2 s and 5 s are what the system before this one had.
+    let good = fs::read_to_string(cluster.path("cluster.toml")).expect("a readable file");
+    // The predecessor system used 2 s and 5 s.
     let slow = "[timing]\nheartbeat_interval = \"2s\"\nfailure_timeout = \"5s\"\nelection_timeout = \"6s\"\n[cluster]";
     fs::write(cluster.path("slow.toml"), good.replace("[cluster]", slow)).expect("a writable directory");
     let warned = check("slow.toml", &[]).code(0);
@@ -317,16 +317,16 @@ fn a_wrong_configuration_is_told_by_file_and_line() {
         let ran = check("wrong.toml", &[]).code(2);
         assert!(ran.stderr.contains(named), "{ran:?}");
     }
-    assert!(!cluster.path("data").exists(), "checking makes no data");
+    assert!(!cluster.path("data").exists(), "--check-config must not create data");
 }
 
 #[test]
-fn a_server_that_other_machines_would_not_reach_is_not_started() {
+fn a_server_that_its_peers_cannot_reach_does_not_start() {
     let secret = Options { secret: true, ..Options::default() };
     let cluster = Cluster::configured(secret);
     let file = cluster.path("cluster.toml");
-    let near = fs::read_to_string(&file).expect("it was written");
-    // As a machine's own name means it on Debian; the others are elsewhere.
+    let near = fs::read_to_string(&file).expect("a readable file");
+    // Debian resolves a machine's own name to 127.0.1.1. The other servers are remote.
     let far = near.replace("host = \"127.0.0.1\"", "host = \"192.0.2.1\"");
     let far = far.replacen("host = \"192.0.2.1\"", "host = \"127.0.1.1\"", 1);
     fs::write(&file, &far).expect("a writable directory");
@@ -345,7 +345,7 @@ fn a_server_that_other_machines_would_not_reach_is_not_started() {
 }
 
 #[test]
-fn what_the_server_prints_may_be_unwritable() {
+fn unwritable_output_is_handled() {
     let syncnetd = || Command::new(env!("CARGO_BIN_EXE_syncnetd"));
     let full = fs::OpenOptions::new().write(true).open("/dev/full").expect("/dev/full");
     let told = syncnetd().arg("--version").stdout(full).output().expect("syncnetd");
@@ -355,7 +355,7 @@ fn what_the_server_prints_may_be_unwritable() {
     let (reader, writer) = std::io::pipe().expect("a pipe");
     drop(reader);
     let told = syncnetd().arg("--help").stdout(writer).output().expect("syncnetd");
-    assert_eq!((told.status.code(), told.stderr.len()), (Some(0), 0), "nobody reads it");
+    assert_eq!((told.status.code(), told.stderr.len()), (Some(0), 0), "a closed pipe is not an error");
     for program in [env!("CARGO_BIN_EXE_syncnetd"), env!("CARGO_BIN_EXE_syncnet")] {
         let (reader, writer) = std::io::pipe().expect("a pipe");
         drop(reader);
@@ -364,7 +364,8 @@ fn what_the_server_prints_may_be_unwritable() {
     }
 }
 
-/// Runs a script in a network of its own, with the file as the system's hosts. Whatever it leaves ends with it. `None` where that can't be done.
+/// Returns a command that runs a script in private namespaces, with `hosts` as `/etc/hosts`. Its child processes die
+/// with it. Returns `None` if namespaces are unavailable.
 fn alone(hosts: &Path, script: &str, program: &str) -> Option<Command> {
     let command = |script: &str| {
         let script = format!("ip link set lo up && mount --bind \"$1\" /etc/hosts && {script}");
@@ -375,20 +376,20 @@ fn alone(hosts: &Path, script: &str, program: &str) -> Option<Command> {
     if command("true").output().is_ok_and(|tried| tried.status.success()) {
         return Some(command(script));
     }
-    eprintln!("skipped: no namespaces can be made here");
+    eprintln!("skipped: cannot create namespaces");
     None
 }
 
 #[test]
-fn a_name_that_is_loopback_too_is_bound_where_others_reach_it() {
+fn a_name_that_also_resolves_to_loopback_binds_the_external_address() {
     let cluster = Cluster::configured(Options { secret: true, ..Options::default() });
     let file = cluster.path("cluster.toml");
-    let mut text = fs::read_to_string(&file).expect("it was written");
+    let mut text = fs::read_to_string(&file).expect("a readable file");
     for name in ["chat1", "chat2", "chat3"] {
         text = text.replacen("host = \"127.0.0.1\"", &format!("host = \"{name}\""), 1);
     }
     fs::write(&file, text).expect("a writable directory");
-    // What Debian's installer writes, and what an administrator adds.
+    // The first line is from Debian's installer, and an administrator added the others.
     let hosts = cluster.path("hosts");
     fs::write(&hosts, "127.0.1.1 chat1\n10.0.0.1 chat1\n10.0.0.2 chat2\n10.0.0.3 chat3\n")
         .expect("a writable directory");
@@ -397,27 +398,27 @@ fn a_name_that_is_loopback_too_is_bound_where_others_reach_it() {
     let Some(mut command) = alone(&hosts, script, env!("CARGO_BIN_EXE_syncnetd")) else { return };
     command.current_dir(cluster.path(""));
     let server = spawn(command);
-    wait_until("it listens", || server.output().contains("server1 listens"));
+    wait_until("the server listens", || server.output().contains("server1 listens"));
     assert!(server.output().contains("server1 listens at 10.0.0.1: "), "{}", server.output());
 }
 
 #[test]
-fn the_demo_is_a_cluster_until_it_is_stopped() {
+fn the_demo_runs_a_cluster_until_it_is_stopped() {
     let dir = tempfile::tempdir().expect("a directory");
-    // Its ports are fixed.
+    // The demo uses fixed ports.
     let script = "{ \"$0\" demo & read -r _; kill $!; wait $!; }";
     let Some(mut command) = alone(Path::new("/etc/hosts"), script, env!("CARGO_BIN_EXE_syncnetctl")) else { return };
-    // Whose programs would ask other servers is told how to name these.
+    // If the environment names other servers, the demo must print how to connect to its own.
     command.env("TMPDIR", dir.path()).env("SYNCNET_SERVERS", "chat.example:8000");
     let demo = spawn(command);
-    wait_until("the demo says how it ends", || demo.output().contains("Ctrl-C stops the servers"));
+    wait_until("the demo prints how to stop it", || demo.output().contains("Ctrl-C stops the servers"));
     let ran = demo.end().code(0);
     assert!(ran.stdout.contains("HEALTHY") && ran.stdout.contains("syncnet -s 127.0.0.1:8000 lobby"), "{ran:?}");
-    assert_eq!(fs::read_dir(&dir).expect("a directory").count(), 0, "nothing is left");
+    assert_eq!(fs::read_dir(&dir).expect("a directory").count(), 0, "temporary files were left behind");
 }
 
 #[test]
-fn a_server_without_a_configuration_names_the_demo() {
+fn a_server_without_a_configuration_suggests_the_demo() {
     let dir = tempfile::tempdir().expect("a directory");
     if Path::new(syncnet::config::SYSTEM_CONFIG).exists() {
         return;

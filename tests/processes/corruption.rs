@@ -1,4 +1,5 @@
-//! Disks go bad in one place or altogether: a server of three repairs itself without an operator, one that is alone says where.
+//! Tests partial and total data corruption. A server in a cluster of three repairs itself without an operator, and a
+//! single server reports the location.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -15,10 +16,10 @@ use data::{ENTRY, SEAL, STATE};
 
 /// Small segments and frequent checkpoints, so that there are several of each.
 const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 100";
-/// How long a server may take to come back.
+/// Time limit for a repair.
 const REPAIR: Duration = Duration::from_secs(30);
 
-/// Messages of some 10 KiB each, which name their number: a hundred fill a segment.
+/// Returns numbered messages of about 10 KiB. A hundred of them fill a segment.
 fn lines(from: usize, to: usize) -> Vec<String> {
     (from..=to)
         .map(|n| format!("message {n} {}", char::from(b'a' + (n % 26) as u8).to_string().repeat(10_000)))
@@ -34,15 +35,15 @@ fn send(cluster: &Cluster, texts: &[String]) {
     assert_eq!(sent.numbers("line").len(), texts.len());
 }
 
-/// What a server must leave of what it couldn't trust.
+/// The expected state of the quarantine directory after a repair.
 enum Quarantine {
-    /// It was set aside.
+    /// The corrupt data must have been quarantined.
     Filled,
-    /// It could be repaired in its place, made again, or was gone.
+    /// No expectation: the data was repaired in place, rebuilt or missing.
     Any,
 }
 
-/// Waits until all servers are well and none repairs, for as long as a repair may take.
+/// Waits until the cluster is healthy and no server is repairing.
 #[track_caller]
 fn await_repaired(cluster: &Cluster) {
     let deadline = Instant::now() + REPAIR;
@@ -59,7 +60,7 @@ fn await_repaired(cluster: &Cluster) {
     }
 }
 
-/// All servers have these messages and no others, and say so in the same bytes.
+/// Asserts that all servers return exactly these messages, with identical output.
 #[track_caller]
 fn all_have(cluster: &Cluster, texts: &[String]) {
     let expected = cluster.messages("server2", "ops");
@@ -67,11 +68,11 @@ fn all_have(cluster: &Cluster, texts: &[String]) {
     for id in ["server1", "server3"] {
         let found = cluster.messages(id, "ops");
         assert_eq!(found.numbers("seq"), expected.numbers("seq"), "at {id}");
-        assert!(found.stdout == expected.stdout, "{id} has other texts than server2");
+        assert!(found.stdout == expected.stdout, "{id} differs from server2");
     }
 }
 
-/// Three servers with some segments and checkpoints; `server1` is stopped.
+/// Returns three servers with several segments and checkpoints. `server1` is stopped.
 fn filled(texts: &[String]) -> (Cluster, PathBuf) {
     let mut cluster = Cluster::start(Options { cluster: LOG, ..Options::default() });
     send(&cluster, texts);
@@ -86,8 +87,8 @@ fn filled(texts: &[String]) -> (Cluster, PathBuf) {
     (cluster, server1)
 }
 
-/// The data of a stopped `server1` is damaged: the others go on, it comes back by itself with all that was acknowledged, stays whole
-/// when it is started again, and counts for a majority.
+/// Corrupts the stopped `server1`. Checks that the others continue, and that it recovers all acknowledged messages,
+/// stays intact after a restart and counts toward a majority.
 fn repairs_itself(damage: impl FnOnce(&Path), quarantine: Quarantine) {
     let mut texts = lines(1, 450);
     let (cluster, server1) = filled(&texts);
@@ -110,16 +111,16 @@ fn comes_back(mut cluster: Cluster, server1: &Path, texts: &mut Vec<String>, qua
     all_have(&cluster, &all);
     if let Quarantine::Filled = quarantine {
         let set_aside = fs::read_dir(server1.join("quarantine")).map(Iterator::count).unwrap_or(0);
-        assert!(set_aside > 0, "nothing was set aside");
+        assert!(set_aside > 0, "nothing was quarantined");
     }
 
-    // What was repaired is on the disk.
+    // The repair must be durable.
     assert_eq!(cluster.stop("server1").0.code(), Some(0));
     cluster.launch("server1");
     await_repaired(&cluster);
     all_have(&cluster, &all);
 
-    // Of the two that are left, it is the majority's second: its vote elects, and its disk acknowledges.
+    // With only two servers left, the majority needs server1's vote and its acknowledgments.
     cluster.kill("server3");
     cluster.await_other_leader("server3");
     let all = more(&cluster);
@@ -138,7 +139,7 @@ fn a_bit_flipped_in_an_old_records_header_is_repaired_from_the_others() {
 }
 
 #[test]
-fn a_bit_flipped_in_the_last_synced_record_is_not_taken_for_a_torn_end() {
+fn a_bit_flipped_in_the_last_synced_record_is_not_mistaken_for_a_torn_write() {
     repairs_itself(
         |server1| {
             let (entry, seal) = (data::last(server1, ENTRY), data::last(server1, SEAL));
@@ -150,10 +151,10 @@ fn a_bit_flipped_in_the_last_synced_record_is_not_taken_for_a_torn_end() {
 }
 
 #[test]
-fn a_server_whose_vote_is_damaged_votes_again_only_as_a_new_one() {
+fn a_server_with_a_corrupt_vote_rejoins_with_a_new_identity() {
     let mut texts = lines(1, 450);
     let (mut cluster, server1) = filled(&texts);
-    // A vote in the newest segment, where nothing later stands for it.
+    // Cause a vote in the newest segment, so that no later segment header repeats it.
     cluster.launch("server1");
     cluster.await_leader("server3");
     cluster.kill("server3");
@@ -165,23 +166,23 @@ fn a_server_whose_vote_is_damaged_votes_again_only_as_a_new_one() {
     assert_eq!(Some(&vote.segment), newest_with_records(&server1).as_ref(), "{vote:?}");
     let identity = fs::read(server1.join("identity")).expect("an identity");
     vote.flip_payload();
-    // An orderly stop writes a seal, which says it once more.
+    // A clean shutdown writes a seal that repeats the vote.
     let seals = data::all(&server1, SEAL);
     let after = |seal: &&data::Place| (&seal.segment, seal.offset) > (&vote.segment, vote.offset);
     seals.iter().filter(after).for_each(data::Place::flip_payload);
-    // The directory is there as long as the cluster is.
+    // Keep the cluster alive, because dropping it removes the directory.
     let _cluster = comes_back(cluster, &server1, &mut texts, Quarantine::Filled);
     assert_ne!(fs::read(server1.join("identity")).expect("an identity"), identity);
 }
 
-/// The segment that is written; a later one may be prepared already.
+/// Returns the active segment. A later one may already be preallocated.
 fn newest_with_records(data: &Path) -> Option<PathBuf> {
     let written = |segment: &PathBuf| fs::read(segment).is_ok_and(|bytes| bytes.get(12).is_some_and(|kind| *kind != 0));
     data::segments(data).into_iter().rfind(written)
 }
 
 #[test]
-fn a_damaged_checkpoint_is_done_without() {
+fn a_server_recovers_from_a_corrupt_checkpoint() {
     repairs_itself(
         |server1| {
             let newest = data::files(&server1.join("checkpoint"), "ckpt").pop().expect("a checkpoint");
@@ -193,7 +194,7 @@ fn a_damaged_checkpoint_is_done_without() {
 }
 
 #[test]
-fn no_checkpoint_that_can_be_read_is_done_without() {
+fn a_server_recovers_when_all_checkpoints_are_corrupt() {
     repairs_itself(
         |server1| {
             for checkpoint in data::files(&server1.join("checkpoint"), "ckpt") {
@@ -206,7 +207,7 @@ fn no_checkpoint_that_can_be_read_is_done_without() {
 }
 
 #[test]
-fn a_damaged_index_is_made_again() {
+fn a_corrupt_index_is_rebuilt() {
     repairs_itself(
         |server1| {
             let oldest = data::files(&server1.join("log"), "idx").remove(0);
@@ -223,22 +224,22 @@ fn a_segment_that_is_missing_in_the_middle_is_repaired_from_the_others() {
 }
 
 #[test]
-fn a_torn_end_is_cut_off() {
+fn a_torn_write_is_truncated() {
     repairs_itself(data::tear, Quarantine::Any);
 }
 
 #[test]
-fn a_server_whose_log_is_gone_comes_back_as_a_new_one() {
+fn a_server_without_its_log_rejoins_as_new() {
     repairs_itself(|server1| data::empty(&server1.join("log")), Quarantine::Filled);
 }
 
 #[test]
-fn a_server_whose_directory_is_gone_comes_back_as_a_new_one() {
+fn a_server_without_its_directory_rejoins_as_new() {
     repairs_itself(|server1| fs::remove_dir_all(server1).expect("a directory"), Quarantine::Any);
 }
 
 #[test]
-fn a_server_whose_identity_is_damaged_comes_back_as_a_new_one() {
+fn a_server_with_a_corrupt_identity_rejoins_as_new() {
     repairs_itself(
         |server1| {
             let identity = server1.join("identity");
@@ -249,15 +250,15 @@ fn a_server_whose_identity_is_damaged_comes_back_as_a_new_one() {
     );
 }
 
-// --- Alone ---------------------------------------------------------------------------------------
+// --- Single server -------------------------------------------------------------------------------
 
-/// One server with some segments, stopped.
+/// Returns a stopped single server with several segments.
 fn alone(log: &'static str, texts: &[String]) -> (Cluster, PathBuf) {
     let mut cluster = Cluster::start(Options { cluster: log, alone: true, ..Options::default() });
     send(&cluster, texts);
     let server1 = cluster.path("server1");
     if log == LOG {
-        wait_until("it has checkpoints and indexes", || {
+        wait_until("the server has checkpoints and indexes", || {
             !data::files(&server1.join("checkpoint"), "ckpt").is_empty()
                 && !data::files(&server1.join("log"), "idx").is_empty()
         });
@@ -266,10 +267,11 @@ fn alone(log: &'static str, texts: &[String]) -> (Cluster, PathBuf) {
     (cluster, server1)
 }
 
-/// The damage ends a server that nobody can help, and it says where; once the damage is undone it has everything.
+/// Checks that a single server exits and reports the location of the corruption, and that it has all messages once the
+/// data is restored.
 fn ends_alone(damage: impl FnOnce(&Path) -> String) {
     let texts = lines(1, 150);
-    // Without a checkpoint, all of the log is needed.
+    // Without a checkpoint, the whole log is needed.
     let (mut cluster, server1) = alone("[log]\nsegment_size = \"1MiB\"", &texts);
     let kept = cluster.path("kept");
     copy(&server1, &kept);
@@ -286,7 +288,7 @@ fn ends_alone(damage: impl FnOnce(&Path) -> String) {
     assert!(cluster.messages("server1", "ops").texts("text") == texts, "messages are lost");
 }
 
-/// The damage costs a server nothing, although nobody helps it.
+/// Checks that a single server recovers from the corruption without losing messages.
 fn goes_on_alone(damage: impl FnOnce(&Path)) {
     let mut texts = lines(1, 250);
     let (mut cluster, server1) = alone(LOG, &texts);
@@ -302,7 +304,7 @@ fn goes_on_alone(damage: impl FnOnce(&Path)) {
 fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("a writable directory");
     for entry in fs::read_dir(from).expect("a directory") {
-        let path = entry.expect("a readable folder").path();
+        let path = entry.expect("a readable directory").path();
         let to = to.join(path.file_name().expect("a file"));
         if path.is_dir() {
             copy(&path, &to);
@@ -313,7 +315,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-fn alone_a_bit_flipped_in_a_message_is_told_by_file_and_offset() {
+fn a_single_server_reports_the_offset_of_a_corrupt_message() {
     ends_alone(|server1| {
         let entry = data::entry_with(server1, "message 7 ");
         entry.flip_payload();
@@ -322,7 +324,7 @@ fn alone_a_bit_flipped_in_a_message_is_told_by_file_and_offset() {
 }
 
 #[test]
-fn alone_a_bit_flipped_in_a_header_is_told_by_file_and_offset() {
+fn a_single_server_reports_the_offset_of_a_corrupt_header() {
     ends_alone(|server1| {
         let entry = data::entry_with(server1, "message 7 ");
         entry.flip_header();
@@ -331,7 +333,7 @@ fn alone_a_bit_flipped_in_a_header_is_told_by_file_and_offset() {
 }
 
 #[test]
-fn alone_a_bit_flipped_in_the_last_synced_record_is_told_by_file_and_offset() {
+fn a_single_server_reports_the_offset_of_a_corrupt_last_record() {
     ends_alone(|server1| {
         let entry = data::last(server1, ENTRY);
         entry.flip_payload();
@@ -340,7 +342,7 @@ fn alone_a_bit_flipped_in_the_last_synced_record_is_told_by_file_and_offset() {
 }
 
 #[test]
-fn alone_a_bit_flipped_in_a_vote_is_told_by_file_and_offset() {
+fn a_single_server_reports_the_offset_of_a_corrupt_vote() {
     ends_alone(|server1| {
         let vote = data::last(server1, STATE);
         vote.flip_payload();
@@ -349,7 +351,7 @@ fn alone_a_bit_flipped_in_a_vote_is_told_by_file_and_offset() {
 }
 
 #[test]
-fn alone_a_missing_segment_is_told_by_file() {
+fn a_single_server_reports_a_missing_segment() {
     ends_alone(|server1| {
         let segments = data::segments(server1);
         fs::remove_file(&segments[0]).expect("a segment");
@@ -358,7 +360,7 @@ fn alone_a_missing_segment_is_told_by_file() {
 }
 
 #[test]
-fn alone_an_emptied_log_is_told() {
+fn a_single_server_reports_an_emptied_log() {
     ends_alone(|server1| {
         data::empty(&server1.join("log"));
         "at offset ".to_string()
@@ -366,7 +368,7 @@ fn alone_an_emptied_log_is_told() {
 }
 
 #[test]
-fn alone_a_damaged_identity_is_told() {
+fn a_single_server_reports_a_corrupt_identity() {
     ends_alone(|server1| {
         data::flip(&server1.join("identity"), 20);
         "identity at offset ".to_string()
@@ -374,12 +376,12 @@ fn alone_a_damaged_identity_is_told() {
 }
 
 #[test]
-fn alone_a_torn_end_is_cut_off() {
+fn a_single_server_truncates_a_torn_write() {
     goes_on_alone(data::tear);
 }
 
 #[test]
-fn alone_a_damaged_checkpoint_and_index_are_made_again() {
+fn a_single_server_rebuilds_a_corrupt_checkpoint_and_index() {
     goes_on_alone(|server1| {
         let newest = data::files(&server1.join("checkpoint"), "ckpt").pop().expect("a checkpoint");
         let oldest = data::files(&server1.join("log"), "idx").remove(0);

@@ -1,4 +1,4 @@
-//! Servers fail, messages don't.
+//! Checks that no message is lost or duplicated when servers fail.
 
 use std::time::Duration;
 
@@ -8,12 +8,12 @@ use crate::support::cluster::{Cluster, Options, SECRET};
 use crate::support::run::{Ran, Running, run};
 use crate::support::wait_until;
 
-/// `line 1` to `line n`.
+/// Returns the lines `line {from}` to `line {to}`.
 fn lines(from: usize, to: usize) -> Vec<String> {
     (from..=to).map(|n| format!("line {n}")).collect()
 }
 
-/// Every server has exactly these messages, in this order, numbered without gaps, and all have the same.
+/// Asserts that every server has exactly these messages, in order, with gapless sequence numbers and identical output.
 #[track_caller]
 fn all_have(cluster: &Cluster, room: &str, texts: &[String]) {
     let mut first: Option<String> = None;
@@ -27,7 +27,7 @@ fn all_have(cluster: &Cluster, room: &str, texts: &[String]) {
     }
 }
 
-/// The acknowledgements of a `send --json` of `count` lines: each once, in order.
+/// Asserts that `send --json` acknowledged each of `count` lines once, in order.
 #[track_caller]
 fn all_acknowledged(sent: Ran, count: usize) {
     let sent = sent.code(0);
@@ -35,7 +35,7 @@ fn all_acknowledged(sent: Ran, count: usize) {
     assert_eq!(sent.numbers("line"), numbers, "{sent:?}");
 }
 
-/// Says lines at a steady pace, and waits until that many are acknowledged.
+/// Sends lines at a steady rate, then waits until `acknowledged` lines are acknowledged in total.
 fn say(sender: &mut Running, from: usize, to: usize, acknowledged: usize) {
     for chunk in lines(from, to).chunks(20) {
         sender.say(&(chunk.join("\n") + "\n"));
@@ -53,7 +53,7 @@ fn three_servers_agree_on_two_thousand_messages() {
 }
 
 #[test]
-fn killing_the_leader_in_mid_stream_loses_and_doubles_nothing() {
+fn killing_the_leader_mid_stream_loses_and_duplicates_nothing() {
     let mut cluster = Cluster::start(Options::default());
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
     say(&mut sender, 1, 1000, 200);
@@ -67,7 +67,7 @@ fn killing_the_leader_in_mid_stream_loses_and_doubles_nothing() {
 }
 
 #[test]
-fn a_leader_that_hangs_is_replaced_and_comes_back_as_a_follower_of_the_truth() {
+fn a_hung_leader_is_replaced_and_catches_up_after_resuming() {
     let cluster = Cluster::start(Options::default());
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
     say(&mut sender, 1, 1000, 200);
@@ -82,7 +82,7 @@ fn a_leader_that_hangs_is_replaced_and_comes_back_as_a_follower_of_the_truth() {
 }
 
 #[test]
-fn a_client_whose_server_dies_goes_on_at_another() {
+fn a_client_fails_over_when_its_server_dies() {
     let mut cluster = Cluster::start(Options::default());
     let server = cluster.address("server1");
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "-s", &server, "ops"]);
@@ -99,7 +99,7 @@ fn a_client_whose_server_dies_goes_on_at_another() {
 }
 
 #[test]
-fn all_servers_killed_at_once_have_everything_that_was_acknowledged() {
+fn acknowledged_messages_survive_killing_all_servers() {
     let mut cluster = Cluster::start(Options::default());
     all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], &lines(1, 500).join("\n")), 500);
     for id in ["server1", "server2", "server3"] {
@@ -130,7 +130,7 @@ fn a_rolling_restart_is_not_noticed_by_a_sender() {
 }
 
 #[test]
-fn the_secret_is_exchanged_server_by_server_while_people_write() {
+fn the_secret_can_be_rotated_by_rolling_restart_under_load() {
     let mut cluster = Cluster::start(Options { secret: true, ..Options::default() });
     let next = "next".bytes().map(|byte| format!("{byte:02x}")).collect::<String>().repeat(8);
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
@@ -140,7 +140,7 @@ fn the_secret_is_exchanged_server_by_server_while_people_write() {
         for id in ["server1", "server2", "server3"] {
             assert_eq!(cluster.stop(id).0.code(), Some(0), "{id}");
             cluster.launch(id);
-            // Links to all others, or it would not be healthy.
+            // A healthy cluster implies that it has connected to all peers.
             cluster.await_leader("server3");
             say(&mut sender, said + 1, said + 100, said + 100);
             said += 100;
@@ -154,7 +154,7 @@ fn the_secret_is_exchanged_server_by_server_while_people_write() {
 }
 
 #[test]
-fn a_leader_that_is_asked_to_stop_hands_over_and_ends_in_time() {
+fn a_stopping_leader_transfers_leadership_and_exits_in_time() {
     let mut cluster = Cluster::start(Options::default());
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
     say(&mut sender, 1, 100, 100);
@@ -166,7 +166,7 @@ fn a_leader_that_is_asked_to_stop_hands_over_and_ends_in_time() {
     all_acknowledged(sender.end(), 200);
 }
 
-/// A cluster of another configuration keeps the promises, too: it forms, loses its leader under load, and gets it back.
+/// Checks that a cluster with this configuration forms, survives the loss of its leader under load, and takes it back.
 fn works(options: Options) {
     let mut cluster = Cluster::start(options);
     let server = cluster.address("server1");
@@ -183,7 +183,7 @@ fn works(options: Options) {
 }
 
 #[test]
-fn the_ring_election_keeps_the_promises() {
+fn failover_works_with_ring_election() {
     works(Options { cluster: "election = \"lcr\"", ..Options::default() });
 }
 
@@ -193,17 +193,17 @@ fn clients_that_are_redirected_to_the_leader_lose_nothing() {
 }
 
 #[test]
-fn heartbeats_by_unicast_keep_the_promises() {
+fn failover_works_with_unicast_heartbeats() {
     works(Options { unicast: true, ..Options::default() });
 }
 
 #[test]
-fn servers_that_share_a_secret_keep_the_promises() {
+fn failover_works_with_a_cluster_secret() {
     works(Options { secret: true, ..Options::default() });
 }
 
 #[test]
-fn slow_timing_keeps_the_promises() {
+fn failover_works_with_slow_timing() {
     works(Options {
         cluster: "[timing]\nheartbeat_interval = \"2s\"\nfailure_timeout = \"10s\"\nelection_timeout = \"6s\"\nconnect_timeout = \"3s\"",
         ..Options::default()
@@ -211,20 +211,20 @@ fn slow_timing_keeps_the_promises() {
 }
 
 #[test]
-fn a_sticky_leader_stays_where_it_is() {
+fn a_sticky_leader_keeps_its_leadership() {
     let mut cluster = Cluster::start(Options { cluster: "leader = \"sticky\"", ..Options::default() });
     cluster.kill("server3");
     cluster.await_other_leader("server3");
     cluster.launch("server3");
     cluster.await_leader("server2");
     all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], "hello\n"), 1);
-    // Long enough for a preferred one to have taken over.
+    // Long enough for the preferred server to take over, if it were going to.
     std::thread::sleep(Duration::from_secs(3));
     cluster.await_leader("server2");
 }
 
 #[test]
-fn what_was_seen_before_has_the_lower_timestamp_whatever_room_and_server() {
+fn lamport_time_follows_causality_across_rooms_and_servers() {
     let cluster = Cluster::start(Options::default());
     let mut last = 0;
     for n in 0..6 {
@@ -244,12 +244,12 @@ fn what_was_seen_before_has_the_lower_timestamp_whatever_room_and_server() {
 }
 
 #[test]
-fn a_send_that_fills_its_outbox_still_gives_up_in_time() {
+fn a_send_with_a_full_outbox_still_times_out() {
     let mut cluster = Cluster::start(Options { alone: true, ..Options::default() });
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "--timeout", "2", "ops"]);
     say(&mut sender, 1, 1, 1);
     cluster.kill("server1");
-    // More than the outbox takes, and the way to it.
+    // More than the outbox and the buffers in front of it can hold.
     let line = "x".repeat(60_000) + "\n";
     (0..215).for_each(|_| sender.say(&line));
     let gone = sender.end();
@@ -257,13 +257,13 @@ fn a_send_that_fills_its_outbox_still_gives_up_in_time() {
 }
 
 #[test]
-fn somebody_lets_another_server_lead_and_nothing_is_lost() {
+fn a_manual_leadership_transfer_loses_nothing() {
     let cluster = Cluster::start(Options::default());
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
     say(&mut sender, 1, 100, 100);
     let lead = |server: &str| run(cluster.command("syncnetctl", &["lead", server]), "");
-    // The first leader has only just begun.
-    wait_until("the lead has rested", || lead("server1").status.success());
+    // A transfer is rejected while the leader is new.
+    wait_until("the leadership transfer is accepted", || lead("server1").status.success());
     say(&mut sender, 101, 200, 200);
     all_acknowledged(sender.end(), 200);
     cluster.await_leader("server1");

@@ -1,5 +1,6 @@
-//! Hostile clients beside a normal one, which must not notice: all that it says is acknowledged, on the same connection, and the server's
-//! memory and descriptors stay bounded. `scripts/hostile.sh` does the same for long, and measures how long acknowledgements take.
+//! Runs hostile clients next to a normal one, which must be unaffected: all its posts are acknowledged on the same
+//! connection, and the server's memory and file descriptors stay bounded. `scripts/hostile.sh` runs longer and measures
+//! acknowledgment latency.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
@@ -18,25 +19,25 @@ use syncnet::wire::frame::{Split, split};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::{PATIENCE, wait_until};
 
-/// Bytes of resident memory that a server may have more at the end of an attack than at its beginning.
+/// Maximum growth of a server's resident memory during an attack, in bytes.
 const MEMORY_MORE_MAX: u64 = 256 * 1024 * 1024;
 
-/// A normal client whose command isn't answered for so long sends it again.
+/// The normal client resends a command after this long without a response.
 const SILENCE: Duration = Duration::from_secs(3);
 
-/// The frame of a request.
+/// Encodes a request as a frame.
 pub fn frame_of(request: &Ask) -> Vec<u8> {
     let mut bytes = Vec::new();
     encode_ask(request, &mut bytes);
     bytes
 }
 
-/// The first frame of a client.
+/// Returns a client's first frame.
 pub fn hello() -> Vec<u8> {
     frame_of(&Ask::Hello { agent: "test".to_owned() })
 }
 
-/// Opens a session of a client that has a key and a secret of its own.
+/// Returns the request that opens a session, with a key and secret derived from the name.
 fn open(name: &str) -> Vec<u8> {
     let mut key = [0; 32];
     key[..name.len()].copy_from_slice(name.as_bytes());
@@ -45,7 +46,7 @@ fn open(name: &str) -> Vec<u8> {
     frame_of(&Ask::Open { name: name.to_owned(), key, secret, lamport: Lamport(0), is_guess: false })
 }
 
-/// A client as it should be, on one connection that it never gives up.
+/// A well-behaved client that never reconnects.
 pub struct Normal {
     stream: TcpStream,
     input: Vec<u8>,
@@ -55,12 +56,12 @@ pub struct Normal {
 }
 
 impl Normal {
-    /// Connects, opens a session and makes a room.
+    /// Connects, opens a session and creates a room.
     pub fn connect(port: u16, name: &str) -> Normal {
-        let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the port is served");
+        let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connect to the server");
         stream.set_read_timeout(Some(SILENCE)).expect("a socket option");
         stream.set_nodelay(true).expect("a socket option");
-        stream.write_all(&[hello(), open(name)].concat()).expect("the server reads");
+        stream.write_all(&[hello(), open(name)].concat()).expect("write to the server");
         let mut normal = Normal { stream, input: Vec::new(), session: SessionId(0), room: RoomId(0), seq: 0 };
         while normal.session.0 == 0 {
             if let Some(Answer::Opened { session, .. }) = normal.read() {
@@ -70,19 +71,20 @@ impl Normal {
         let (user, room) = (name.to_owned(), Name::new(name, name));
         let outcome = normal.act(&user, Act::Create { room: room.clone(), or_find: true });
         let Outcome::Room { room: id, .. } = outcome else {
-            panic!("no room: {outcome:?}");
+            panic!("cannot create the room: {outcome:?}");
         };
         normal.room = id;
         normal.act(&user, Act::Join { room });
         normal
     }
 
-    /// What comes next; nothing if the server has been silent for a while.
+    /// Returns the next response, or `None` after `SILENCE`.
     #[track_caller]
     fn read(&mut self) -> Option<Answer> {
         loop {
             if let Split::Complete { body, consumed } = split(&self.input, limits::CLIENT_FRAME_BYTES_MAX) {
-                let response = decode_answer(2, body).ok().and_then(Decoded::answer).expect("servers are well-behaved");
+                let response =
+                    decode_answer(2, body).ok().and_then(Decoded::answer).expect("a valid frame from the server");
                 self.input.drain(..consumed);
                 assert!(!matches!(response, Answer::Fatal { .. }), "disconnected: {response:?}");
                 return Some(response);
@@ -104,7 +106,7 @@ impl Normal {
         let head = Head { session, seq, unacknowledged: seq, lamport: Lamport(0) };
         let frame = frame_of(&Ask::Act(Numbered { head, user: user.to_owned().into(), act }));
         let deadline = Instant::now() + PATIENCE;
-        self.stream.write_all(&frame).expect("the server reads");
+        self.stream.write_all(&frame).expect("write to the server");
         loop {
             assert!(Instant::now() < deadline, "command {} is not acknowledged", self.seq);
             match self.read() {
@@ -113,14 +115,14 @@ impl Normal {
                         return ack.outcome;
                     }
                 }
-                // A repetition is recognised.
-                Some(Answer::Resend { .. }) | None => self.stream.write_all(&frame).expect("the server reads"),
+                // Resending is safe, because the server detects duplicates.
+                Some(Answer::Resend { .. }) | None => self.stream.write_all(&frame).expect("write to the server"),
                 Some(_) => {}
             }
         }
     }
 
-    /// Says something, and waits for the acknowledgement. How long that took.
+    /// Posts a message and returns the time until its acknowledgment.
     #[track_caller]
     pub fn say(&mut self, name: &str) -> Duration {
         let (room, began) = (self.room, Instant::now());
@@ -130,28 +132,28 @@ impl Normal {
     }
 }
 
-/// Ways to be a nuisance.
+/// Kinds of hostile client behavior.
 #[derive(Clone, Copy, Debug)]
 pub enum Attack {
-    /// Hundreds of connections that say half a hello, and are made anew when they are closed.
+    /// Hundreds of connections that send half a hello and reconnect when closed.
     HalfHellos,
-    /// A hello, a byte at a time.
+    /// Sends a hello one byte at a time.
     SlowHellos,
-    /// Announces 4 GiB, and begins to send them.
+    /// Announces a 4 GiB frame and starts sending it.
     Giant,
-    /// Frames of the greatest length, of which the end never comes, before and after the hello.
+    /// Sends incomplete frames of the maximum length, before and after the hello.
     HalfFrames,
-    /// Thousands of connections that said hello and nothing more.
+    /// Thousands of connections that stay idle after the hello.
     Crowd,
-    /// Questions as fast as they can be written; no answer is ever read.
+    /// Floods the server with queries and never reads the responses.
     NeverReads,
-    /// Questions as fast as they can be written, and all answers are read.
+    /// Floods the server with queries and reads all responses.
     Questions,
-    /// Garbage in frames of the right length, reconnecting each time.
+    /// Sends correctly framed garbage, reconnecting each time.
     Garbage,
-    /// Connects and goes away at once.
+    /// Connects and disconnects immediately.
     Knocks,
-    /// Opens a session and goes away without closing it.
+    /// Opens a session and disconnects without closing it.
     Sessions,
 }
 
@@ -168,14 +170,13 @@ pub const ATTACKS: [Attack; 10] = [
     Attack::Sessions,
 ];
 
-/// An attack that goes on until it is stopped.
+/// An attack that runs until dropped.
 pub struct Attacker {
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Attacker {
-    /// Begins.
     pub fn start(attack: Attack, port: u16) -> Attacker {
         let stop = Arc::new(AtomicBool::new(false));
         let stopped = Arc::clone(&stop);
@@ -184,7 +185,7 @@ impl Attacker {
             let mut turn = 0u64;
             while !stopped.load(Ordering::Relaxed) {
                 turn += 1;
-                // Whatever the server does to it, the attacker goes on.
+                // Ignore errors and keep going.
                 let _ = attack.go_on(port, turn, &mut held);
                 std::thread::sleep(Duration::from_millis(1));
             }
@@ -202,14 +203,14 @@ impl Drop for Attacker {
     }
 }
 
-/// A connection that never waits.
+/// Opens a nonblocking connection.
 fn connect(port: u16) -> std::io::Result<TcpStream> {
     let stream = TcpStream::connect_timeout(&(Ipv4Addr::LOCALHOST, port).into(), Duration::from_millis(200))?;
     stream.set_nonblocking(true)?;
     Ok(stream)
 }
 
-/// Whether the other side has closed; what came is thrown away.
+/// Discards pending input and returns whether the server has closed the connection.
 fn is_closed(stream: &mut TcpStream) -> bool {
     let mut bytes = [0; 65_536];
     loop {
@@ -222,7 +223,7 @@ fn is_closed(stream: &mut TcpStream) -> bool {
 }
 
 impl Attack {
-    /// Connections that are held open.
+    /// Returns the number of connections to hold open.
     fn crowd(self) -> usize {
         match self {
             Attack::Crowd => 2000,
@@ -271,7 +272,7 @@ impl Attack {
                 Attack::Sessions => {
                     stream.set_nonblocking(false)?;
                     stream.set_read_timeout(Some(Duration::from_millis(200)))?;
-                    // Until the session is open or refused.
+                    // Wait until the session is opened or rejected.
                     let _ = stream.read(&mut [0; 4096]).and_then(|_| stream.read(&mut [0; 4096]));
                 }
                 Attack::Knocks => {}
@@ -298,7 +299,7 @@ impl Attack {
     }
 }
 
-/// The term and leader that all servers agree on.
+/// Returns the term and leader, on which all servers must agree.
 #[track_caller]
 pub fn reign(cluster: &Cluster) -> (u64, String) {
     let report = cluster.status(&["--json"]).code(0).json().remove(0);
@@ -311,19 +312,19 @@ pub fn reign(cluster: &Cluster) -> (u64, String) {
     of(&rows[0])
 }
 
-/// Connections that have said hello: those that were welcomed, and those that were told that the server is full.
+/// Opens `count` connections. Returns the accepted ones, and the number rejected because the server is full.
 fn crowd(port: u16, count: usize) -> (Vec<TcpStream>, usize) {
     let (mut welcome, mut refused) = (Vec::new(), 0);
     for _ in 0..count {
-        let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the port is served");
+        let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connect to the server");
         stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
-        // A refused one may be closed already.
+        // A rejected connection may already be closed.
         let _ = stream.write_all(&hello());
         let mut bytes = [0; 4096];
         let n = stream.read(&mut bytes).unwrap_or(0);
         match split(&bytes[..n], limits::CLIENT_FRAME_BYTES_MAX) {
             Split::Complete { body, .. } => {
-                match decode_answer(2, body).ok().and_then(Decoded::answer).expect("servers are well-behaved") {
+                match decode_answer(2, body).ok().and_then(Decoded::answer).expect("a valid frame from the server") {
                     Answer::Welcome { .. } => welcome.push(stream),
                     Answer::Fatal { text } => {
                         assert!(text.contains("full"), "{text}");
@@ -338,11 +339,11 @@ fn crowd(port: u16, count: usize) -> (Vec<TcpStream>, usize) {
     (welcome, refused)
 }
 
-/// Descriptors that leave room for some dozens of clients.
+/// A file descriptor limit that allows a few dozen clients.
 const FEW: u32 = limits::DESCRIPTORS_RESERVED as u32 + 72;
 
 #[test]
-fn a_server_without_descriptors_serves_those_who_are_there_links_and_recovers() {
+fn a_server_out_of_descriptors_keeps_serving_clients_and_peers_and_recovers() {
     let mut cluster =
         Cluster::start(Options { secret: true, calm: true, descriptors: Some(FEW), ..Options::default() });
     let port = cluster.servers[0].client_port;
@@ -350,25 +351,26 @@ fn a_server_without_descriptors_serves_those_who_are_there_links_and_recovers() 
     let (welcome, refused) = crowd(port, 200);
     assert!(welcome.len() > 20 && refused > 100, "{} and {refused}", welcome.len());
     normal.say("normal");
-    // Full of clients, it still finds room for a server that comes back.
+    // A server at its client limit must still accept a restarted peer.
     cluster.kill("server2");
     normal.say("normal");
     cluster.launch("server2");
-    wait_until("server2 is linked again", || cluster.log("server1").matches("link to server2 at").count() >= 2);
+    wait_until("server2 has reconnected", || cluster.log("server1").matches("link to server2 at").count() >= 2);
     normal.say("normal");
     drop(welcome);
-    wait_until("there is room again", || crowd(port, 1).0.len() == 1);
+    wait_until("new clients are accepted again", || crowd(port, 1).0.len() == 1);
 
-    // None left at all, as if all files of the system were open.
+    // Leave no descriptors at all, as if the system-wide limit were reached.
     let limit = |soft: u64| {
         let limit = Rlimit { current: Some(soft), maximum: Some(u64::from(FEW)) };
-        prlimit(Some(cluster.process("server1")), Resource::Nofile, limit).expect("a child of ours");
+        prlimit(Some(cluster.process("server1")), Resource::Nofile, limit).expect("a valid child process");
     };
     limit(3);
     let waiting: Vec<TcpStream> = (0..20)
         .map(|_| {
-            let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the system accepts");
-            stream.write_all(&hello()).expect("the system takes it");
+            let mut stream =
+                TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the kernel accepts the connection");
+            stream.write_all(&hello()).expect("the kernel buffers the hello");
             stream
         })
         .collect();
@@ -377,11 +379,11 @@ fn a_server_without_descriptors_serves_those_who_are_there_links_and_recovers() 
         std::thread::sleep(Duration::from_millis(50));
     }
     let complaints = cluster.log("server1").matches("no connection can be accepted").count();
-    assert_eq!(complaints, 1, "it is said once, not at every try");
+    assert_eq!(complaints, 1, "the warning must be logged only once");
     limit(u64::from(FEW));
     for mut stream in waiting {
         stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
-        assert!(stream.read(&mut [0; 4096]).is_ok_and(|n| n > 0), "served when there are some again");
+        assert!(stream.read(&mut [0; 4096]).is_ok_and(|n| n > 0), "waiting clients must be served after recovery");
     }
     normal.say("normal");
 }
@@ -391,24 +393,24 @@ fn acknowledgements_that_cannot_be_written_are_an_error() {
     let cluster = Cluster::start(Options::default());
     let full = || std::fs::OpenOptions::new().write(true).open("/dev/full").expect("a full device");
     let mut command = cluster.command("syncnet", &["send", "--json", "ops", "hello"]);
-    let ended = command.stdin(std::process::Stdio::null()).stdout(full()).output().expect("it runs");
+    let ended = command.stdin(std::process::Stdio::null()).stdout(full()).output().expect("a runnable program");
     let told = String::from_utf8_lossy(&ended.stderr);
     assert_eq!(ended.status.code(), Some(1), "{told}");
     assert!(told.contains("standard output can't be written"), "{told}");
-    // What was asked is done all the same.
+    // The message is posted anyway.
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["hello"]);
 }
 
-/// The middle and the worst but one in a hundred.
+/// Returns the median and the 99th percentile.
 pub fn middle_and_worst(mut times: Vec<Duration>) -> (Duration, Duration) {
     times.sort();
     (times[times.len() / 2], times[times.len() * 99 / 100])
 }
 
-/// For `scripts/hostile.sh`: as long as SYNCNET_HOSTILE_MINUTES says, each attack in turn; how long the normal client waits for its
-/// acknowledgements is measured before and while.
+/// Runs the attacks in turn for a total of `SYNCNET_HOSTILE_MINUTES`, and compares the normal client's acknowledgment
+/// latency with a baseline. Run by `scripts/hostile.sh`.
 #[test]
-#[ignore = "takes minutes, and measures: scripts/hostile.sh"]
+#[ignore = "slow latency measurement: run scripts/hostile.sh"]
 fn hostile_for_long() {
     let minutes = std::env::var("SYNCNET_HOSTILE_MINUTES").map_or(5.0, |text| text.parse::<f64>().expect("a number"));
     let each = Duration::from_secs_f64(minutes * 60.0 / (ATTACKS.len() as f64 + 1.0));
@@ -425,7 +427,7 @@ fn hostile_for_long() {
     };
     let calm = measure(each);
     let (before, memory) = (reign(&cluster), cluster.memory("server1"));
-    println!("{:<12} {:>12} {:>12} {:>10} {:>12}", "attack", "median", "1 in 100", "memory", "descriptors");
+    println!("{:<12} {:>12} {:>12} {:>10} {:>12}", "attack", "median", "p99", "memory", "descriptors");
     let row = |name: &str, (middle, worst): (Duration, Duration)| {
         let (memory, open) = (cluster.memory("server1") / 1024 / 1024, cluster.descriptors("server1"));
         println!("{name:<12} {middle:>12.1?} {worst:>12.1?} {memory:>6} MiB {open:>12}");
@@ -442,12 +444,12 @@ fn hostile_for_long() {
         }
         drop(attacker);
     }
-    assert_eq!(reign(&cluster), before, "nobody had to elect again");
-    assert!(slow.is_empty(), "acknowledgements took more than twice as long under {slow:?}");
+    assert_eq!(reign(&cluster), before, "unexpected election");
+    assert!(slow.is_empty(), "acknowledgment latency more than doubled during {slow:?}");
 }
 
 #[test]
-fn a_normal_client_does_not_notice_hostile_ones() {
+fn hostile_clients_do_not_affect_a_normal_one() {
     let cluster = Cluster::start(Options { secret: true, calm: true, ..Options::default() });
     let before = reign(&cluster);
     let mut normals: Vec<Normal> =
@@ -467,7 +469,7 @@ fn a_normal_client_does_not_notice_hostile_ones() {
         assert!(open < limits::CONNECTIONS_MAX, "{attack:?}: {open} descriptors");
         drop(attackers);
     }
-    assert_eq!(reign(&cluster), before, "nobody had to elect again");
-    // Those who never said hello are gone a while later, and so is all that was held for them.
-    wait_until("what the attackers held is given back", || cluster.descriptors("server1") <= descriptors + 10);
+    assert_eq!(reign(&cluster), before, "unexpected election");
+    // Connections without a hello time out, which frees their resources.
+    wait_until("the attackers' descriptors are released", || cluster.descriptors("server1") <= descriptors + 10);
 }

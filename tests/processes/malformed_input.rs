@@ -1,4 +1,4 @@
-//! Whoever talks nonsense to a port gets an error, and costs nobody else anything.
+//! Checks that malformed input on any port gets an error and does not affect other clients.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream, UdpSocket};
@@ -11,35 +11,35 @@ use syncnet::wire::frame::{self, Split};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::{PATIENCE, wait_until};
 
-/// A connection to a port of this machine that gives up instead of hanging.
+/// Connects to a local port, with a read timeout.
 fn connect(port: u16) -> TcpStream {
-    let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the port is served");
+    let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connect to the server");
     stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
     stream
 }
 
-/// Everything that comes until the other side closes.
+/// Reads until the server closes the connection.
 #[track_caller]
 fn until_closed(mut stream: TcpStream) -> Vec<u8> {
     let mut bytes = Vec::new();
     match stream.read_to_end(&mut bytes) {
         Ok(_) => {}
-        // Closed with bytes of ours unread.
+        // The server closed with some of our bytes unread.
         Err(error) if error.kind() == std::io::ErrorKind::ConnectionReset => {}
         Err(error) => panic!("the connection wasn't closed: {error}"),
     }
     bytes
 }
 
-/// The answers in a stream of frames.
+/// Decodes a stream of response frames.
 #[track_caller]
 fn answers(mut bytes: &[u8]) -> Vec<Answer> {
     let mut found = Vec::new();
     while let Split::Complete { body, consumed } = frame::split(bytes, limits::CLIENT_FRAME_BYTES_MAX) {
-        found.push(decode_answer(2, body).ok().and_then(Decoded::answer).expect("servers are well-behaved"));
+        found.push(decode_answer(2, body).ok().and_then(Decoded::answer).expect("a valid frame from the server"));
         bytes = &bytes[consumed..];
     }
-    assert!(bytes.is_empty(), "half a frame at the end");
+    assert!(bytes.is_empty(), "incomplete trailing frame");
     found
 }
 
@@ -56,7 +56,7 @@ fn framed(body: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Does something bad, and sees that a reader and a writer go on, and that all servers still run.
+/// Runs `bad`, and checks that a reader, a writer and all servers are unaffected.
 fn others_go_on(bad: impl FnOnce(&Cluster)) {
     let cluster = Cluster::start(Options::default());
     let server = cluster.address("server1");
@@ -65,26 +65,26 @@ fn others_go_on(bad: impl FnOnce(&Cluster)) {
     wait_until("the first message is acknowledged", || sender.output().contains("\"seq\":1"));
     let reader =
         cluster.spawn_syncnet(&["tail", "--only", "-s", &server, "--after", "0", "--count", "2", "--json", "ops"]);
-    wait_until("the reader reads", || reader.output().contains("before"));
+    wait_until("the reader receives the first message", || reader.output().contains("before"));
     bad(&cluster);
     sender.say("after\n");
     assert_eq!(sender.end().code(0).numbers("seq"), [1, 2]);
     assert_eq!(reader.end().code(0).texts("text"), ["before", "after"]);
     let report = cluster.status(&["--json"]).code(0).json().remove(0);
     for row in report["servers"].as_array().expect("rows") {
-        assert_eq!(row["term"], 2, "nobody had to elect again: {row}");
+        assert_eq!(row["term"], 2, "unexpected election: {row}");
     }
 }
 
 #[test]
-fn garbage_at_the_clients_port_is_answered_and_closed() {
+fn garbage_on_the_client_port_gets_an_error_and_a_disconnect() {
     others_go_on(|cluster| {
         let port = cluster.servers[0].client_port;
         let oversized = (limits::CLIENT_FRAME_BYTES_MAX as u32 + 1).to_le_bytes();
         let hello_with = |versions: [u8; 2]| {
             let mut bytes = Vec::new();
             encode_ask(&Ask::Hello { agent: String::new() }, &mut bytes);
-            // They stand behind the magic word.
+            // The versions follow the magic number.
             bytes.splice(10..12, versions);
             bytes
         };
@@ -94,12 +94,12 @@ fn garbage_at_the_clients_port_is_answered_and_closed() {
             ("an oversized frame", [hello(), oversized.to_vec()].concat()),
             ("a frame of garbage", [hello(), framed(&[1, 0xFF, 0xFF])].concat()),
             ("an empty frame", [hello(), framed(&[])].concat()),
-            ("bytes behind a request of version 1", [hello_with([1, 1]), framed(&[10, 1, 0])].concat()),
+            ("trailing bytes after a version 1 request", [hello_with([1, 1]), framed(&[10, 1, 0])].concat()),
             ("a request before the hello", framed(&[10, 1])),
             ("a hello of another version", hello_with([200, 201])),
         ] {
             let mut stream = connect(port);
-            stream.write_all(&bytes).expect("the server reads");
+            stream.write_all(&bytes).expect("write to the server");
             let answers = answers(&until_closed(stream));
             let fatal = |answer: &Answer| matches!(answer, Answer::Fatal { text } if !text.is_empty());
             assert!(answers.iter().any(fatal), "{what}: {answers:?}");
@@ -108,11 +108,11 @@ fn garbage_at_the_clients_port_is_answered_and_closed() {
 }
 
 #[test]
-fn who_has_not_said_hello_may_send_no_more_than_one() {
+fn the_first_frame_is_limited_to_the_size_of_a_hello() {
     others_go_on(|cluster| {
         let mut stream = connect(cluster.servers[0].client_port);
         let announced = (limits::HELLO_BYTES_MAX as u32 + 1).to_le_bytes();
-        stream.write_all(&announced).expect("the server reads");
+        stream.write_all(&announced).expect("write to the server");
         let limit = format!("the limit is {}", limits::HELLO_BYTES_MAX);
         let told = answers(&until_closed(stream));
         assert!(matches!(&told[..], [Answer::Fatal { text }] if text.contains(&limit)), "{told:?}");
@@ -120,20 +120,20 @@ fn who_has_not_said_hello_may_send_no_more_than_one() {
 }
 
 #[test]
-fn connections_that_end_or_stall_in_the_middle_cost_nothing() {
+fn truncated_and_stalled_connections_do_no_harm() {
     others_go_on(|cluster| {
         let port = cluster.servers[0].client_port;
         let hello = hello();
         for end in 0..hello.len() {
             let mut stream = connect(port);
-            stream.write_all(&hello[..end]).expect("the server reads");
+            stream.write_all(&hello[..end]).expect("write to the server");
         }
         let mut truncated = connect(port);
-        truncated.write_all(&[&hello[..], &[100, 0, 0, 0, 1, 2, 3]].concat()).expect("the server reads");
+        truncated.write_all(&[&hello[..], &[100, 0, 0, 0, 1, 2, 3]].concat()).expect("write to the server");
         drop(truncated);
-        // Half a hello and then nothing: closed by the server.
+        // The server must close a connection that stalls in the hello.
         let mut half = connect(port);
-        half.write_all(&hello[..5]).expect("the server reads");
+        half.write_all(&hello[..5]).expect("write to the server");
         let silent = connect(port);
         until_closed(half);
         until_closed(silent);
@@ -141,12 +141,12 @@ fn connections_that_end_or_stall_in_the_middle_cost_nothing() {
 }
 
 #[test]
-fn garbage_at_the_servers_ports_is_dropped() {
+fn garbage_on_the_peer_ports_is_dropped() {
     others_go_on(|cluster| {
         for server in &cluster.servers {
             for bytes in [&b"GET / HTTP/1.1\r\n\r\n"[..], &u32::MAX.to_le_bytes(), &framed(&[0xFF; 64])] {
                 let mut stream = connect(server.peer_port);
-                stream.write_all(bytes).expect("the server reads");
+                stream.write_all(bytes).expect("write to the server");
                 until_closed(stream);
             }
         }
@@ -154,7 +154,7 @@ fn garbage_at_the_servers_ports_is_dropped() {
         for n in 0..500usize {
             let bytes = [&b"SYND\x01\x01"[..], &vec![n as u8; n * 3]].concat();
             for target in [Ipv4Addr::LOCALHOST, Ipv4Addr::new(239, 255, 83, 78)] {
-                // A machine without a route for multicast refuses; unicast reaches one of them.
+                // Multicast fails on a machine without a route for it. Unicast still reaches one of the servers.
                 let _ = socket.send_to(&bytes[n % 7..], (target, cluster.multicast.port()));
             }
         }

@@ -1,4 +1,5 @@
-//! A private room at real servers. What its people do there survives a restart of all, and to everybody else it answers like a room that never was.
+//! Tests private rooms on real servers. Their contents survive a full restart, and to non-members they are
+//! indistinguishable from rooms that do not exist.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -16,7 +17,7 @@ use crate::support::PATIENCE;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{run, spawn};
 
-/// A client of raw frames.
+/// A client that sends raw frames.
 struct Raw {
     stream: TcpStream,
     input: Vec<u8>,
@@ -26,9 +27,9 @@ struct Raw {
 
 impl Raw {
     fn open(cluster: &Cluster, server: &str, name: &'static str, token: &str) -> Raw {
-        let mut stream = TcpStream::connect(cluster.address(server)).expect("the port is served");
+        let mut stream = TcpStream::connect(cluster.address(server)).expect("connect to the server");
         stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
-        stream.write_all(&hello()).expect("the server reads");
+        stream.write_all(&hello()).expect("write to the server");
         let mut raw = Raw { stream, input: Vec::new(), head: Head::default(), name };
         let key = KeySecret::of_token(token).expect("a token").0;
         let secret = std::array::from_fn(|n| key[n]);
@@ -39,10 +40,11 @@ impl Raw {
     }
 
     fn ask(&mut self, ask: &Ask) -> Answer {
-        self.stream.write_all(&frame_of(ask)).expect("the server reads");
+        self.stream.write_all(&frame_of(ask)).expect("write to the server");
         loop {
             while let Split::Complete { body, consumed } = split(&self.input, limits::CLIENT_FRAME_BYTES_MAX) {
-                let answer = decode_answer(2, body).ok().and_then(Decoded::answer).expect("servers are well-behaved");
+                let answer =
+                    decode_answer(2, body).ok().and_then(Decoded::answer).expect("a valid frame from the server");
                 self.input.drain(..consumed);
                 match answer {
                     Answer::Welcome { .. } | Answer::Quorum { .. } | Answer::Room { id: 0, .. } => {}
@@ -53,7 +55,7 @@ impl Raw {
                 }
             }
             let mut more = [0; 4096];
-            let n = self.stream.read(&mut more).expect("an answer");
+            let n = self.stream.read(&mut more).expect("a response");
             assert!(n > 0, "disconnected at {ask:?}");
             self.input.extend_from_slice(&more[..n]);
         }
@@ -67,7 +69,7 @@ impl Raw {
         }
     }
 
-    /// All that can be tried with an id and a name, and the answers, without the id.
+    /// Tries every request that takes a room id or name, and returns the responses with the id removed.
     fn probe(&mut self, room: RoomId, name: &str) -> String {
         let acts = [
             Act::Post { room, text: "x".into(), dedup: None },
@@ -91,7 +93,7 @@ impl Raw {
             .replace(&format!("{room:?}"), "")
     }
 
-    /// All that is told without an id or a name.
+    /// Returns the responses to all queries that need no room id or name.
     fn browse(&mut self) -> String {
         let search = Search { words: vec!["merger".to_string()], ..Search::default() };
         let asks = [
@@ -104,7 +106,7 @@ impl Raw {
     }
 }
 
-/// What `syncnet` prints on that person's machine.
+/// Runs `syncnet` as the given user and returns its output.
 fn syncnet(cluster: &Cluster, name: &str, args: &[&str]) -> String {
     let mut command = cluster.command("syncnet", args);
     command
@@ -119,7 +121,7 @@ fn get(path: &str, token: &str) -> String {
 }
 
 #[test]
-fn a_private_room_outlasts_all_servers_and_is_there_for_its_people_alone() {
+fn a_private_room_survives_a_full_restart_and_is_visible_only_to_members() {
     let mut cluster = Cluster::start(Options { calm: true, ..Options::default() });
     let [anns, bobs, eves] = ["ann", "bob", "eve"].map(|name| {
         syncnet(&cluster, name, &["login", "--new", name]);
@@ -127,11 +129,11 @@ fn a_private_room_outlasts_all_servers_and_is_there_for_its_people_alone() {
     });
     let bound = |name| syncnet(&cluster, name, &["token", "new", "--room", "lobby", "bound"]);
     let (bobs_bound, eves_bound) = (bound("bob"), bound("eve"));
-    // A screen on the wall shows the lobby with bob's token.
-    let mut wall = TcpStream::connect(cluster.http("server2")).expect("the web door is open");
+    // A wall display follows the lobby with bob's token.
+    let mut wall = TcpStream::connect(cluster.http("server2")).expect("connect to the HTTP listener");
     wall.set_read_timeout(Some(PATIENCE)).expect("a socket option");
-    write!(wall, "{}\r\n", get("/lobby/raw?since=all", &bobs)).expect("the server reads");
-    let mut wall = BufReader::new(wall).lines().map(|line| line.expect("the room goes on"));
+    write!(wall, "{}\r\n", get("/lobby/raw?since=all", &bobs)).expect("write to the server");
+    let mut wall = BufReader::new(wall).lines().map(|line| line.expect("the stream stays open"));
     syncnet(&cluster, "ann", &["send", "lobby", "first"]);
     assert!(wall.any(|line| line == "first"));
 
@@ -258,7 +260,7 @@ fn a_lagging_server_does_not_send_to_the_room_that_a_name_used_to_mean() {
     let mut ann = Raw::open(&cluster, "server3", "ann", &token);
     let created = ann.act(Act::Create { room: "hr".into(), or_find: false });
     let Outcome::Room { room, .. } = created else { panic!("{created:?}") };
-    // A restarted server knows an entry as committed only if a later one says so.
+    // A restarted server only knows that an entry is committed if a later one says so.
     for _ in 0..2 {
         cluster.ask("server1", &get("/hr/publish?message=public", &token));
     }
@@ -271,7 +273,7 @@ fn a_lagging_server_does_not_send_to_the_room_that_a_name_used_to_mean() {
     let mut send = cluster.command("syncnet", &["send", "-s", &address, "--only", "--no-create", "hr", "private"]);
     send.env("SYNCNET_KEY_FILE", cluster.path("ann")).env("SYNCNET_USER", "ann");
     let send = spawn(send);
-    // This ends after the server has begun to answer without a quorum.
+    // This returns once the server has started to respond without a quorum.
     cluster.syncnet(&["send", "-s", &address, "--only", "--timeout", "4", "lobby", "x"], "");
     cluster.launch("server2");
     send.end().code(0);

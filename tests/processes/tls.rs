@@ -1,4 +1,4 @@
-//! TLS between real programs: whom clients trust, and certificates that are replaced while servers run.
+//! End-to-end TLS tests: server verification, and certificate renewal without a restart.
 
 use std::fs;
 
@@ -10,7 +10,7 @@ use crate::support::wait_until;
 
 const TLS: &str = "[tls]\ncertificate_file = \"tls/server.crt\"\nkey_file = \"tls/server.key\"";
 
-/// A cluster with a certificate that the product has made for it.
+/// Starts a cluster with a certificate from `syncnetctl cert`.
 fn cluster(alone: bool) -> Cluster {
     let mut cluster = Cluster::configured(Options { cluster: TLS, alone, ..Options::default() });
     certify(&cluster).code(0);
@@ -24,14 +24,14 @@ fn certify(cluster: &Cluster) -> Ran {
 }
 
 #[test]
-fn people_write_and_read_in_tls_through_a_fail_over() {
+fn tls_clients_survive_a_failover() {
     let mut cluster = cluster(false);
     let mut writer = cluster.spawn_syncnet(&["send", "--tls", "tls/ca.crt", "--json", "ops"]);
     let mut reader = cluster.spawn_syncnet(&["tail", "--tls", "tls/ca.crt", "--wait", "--count", "40", "ops"]);
     for n in 0..20 {
         writer.say(&format!("{n}\n"));
     }
-    wait_until("half is sent", || writer.output().lines().count() == 20);
+    wait_until("half of the lines are acknowledged", || writer.output().lines().count() == 20);
     cluster.kill("server3");
     for n in 20..40 {
         writer.say(&format!("{n}\n"));
@@ -45,19 +45,22 @@ fn people_write_and_read_in_tls_through_a_fail_over() {
 }
 
 #[test]
-fn only_a_server_that_is_trusted_hears_anything() {
+fn clients_send_nothing_to_an_untrusted_server() {
     let cluster = cluster(true);
-    // Nobody waits for a server that will never do.
+    // A verification failure must be immediate, despite the long timeout.
     let send = |tls: &str, text: &str| cluster.syncnet(&["send", "--tls", tls, "--timeout", "3600", "ops", text], "");
     let other = run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml", "--out", "other"]), "");
     other.code(0);
     let refused = send("other/ca.crt", "by another authority").code(3);
     assert!(refused.stderr.contains("no authority that is trusted here"), "{refused:?}");
-    // What it says to do works.
-    let pin =
-        refused.stderr.split_whitespace().find(|word| word.starts_with("sha256:")).expect("what the server showed");
+    // The pin that the error suggests must work.
+    let pin = refused
+        .stderr
+        .split_whitespace()
+        .find(|word| word.starts_with("sha256:"))
+        .expect("the server's key fingerprint");
     send(pin, "by its key").code(0);
-    // Authorities of the system are read where OpenSSL's variables say.
+    // System CAs are located through OpenSSL's environment variables.
     for (authority, code) in [("tls/ca.crt", 0), ("other/ca.crt", 3)] {
         let mut by_system = cluster.command("syncnet", &["send", "--tls", "system", "ops", "by the system"]);
         by_system.env("SSL_CERT_FILE", cluster.path(authority));
@@ -78,7 +81,7 @@ fn only_a_server_that_is_trusted_hears_anything() {
 }
 
 #[test]
-fn a_certificate_is_renewed_while_the_server_runs_and_a_broken_one_is_refused() {
+fn a_renewed_certificate_is_reloaded_and_a_broken_one_is_rejected() {
     let cluster = cluster(true);
     let server = cluster.path("tls/server.crt");
     let logged = |text: &str| wait_until(text, || cluster.log("server1").contains(text));

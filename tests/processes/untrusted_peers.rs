@@ -1,6 +1,5 @@
-//! Somebody who isn't of the cluster at the ports of its servers: at the peer port and in the multicast group, with what was heard there
-//! before, and without. All of it is refused, said in the log, and without effect: the same leader in the same term, and every message
-//! acknowledged.
+//! Sends forged and replayed traffic to the peer port and the multicast group. All of it must be rejected and logged
+//! without any effect: the leader and term stay the same, and every message is acknowledged.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream, UdpSocket};
@@ -34,7 +33,7 @@ fn id(n: u64) -> ServerId {
     ServerId::new(&format!("server{n}")).expect("an id")
 }
 
-/// A member of the multicast group that nobody has asked for.
+/// An unauthorized member of the multicast group.
 struct Eavesdropper {
     socket: UdpSocket,
     group: SocketAddr,
@@ -54,7 +53,7 @@ impl Eavesdropper {
         Eavesdropper { socket, group: group.into() }
     }
 
-    /// The next datagrams of the group.
+    /// Receives the group's next datagrams.
     fn capture(&self, count: usize) -> Vec<Vec<u8>> {
         let mut bytes = [0; 2048];
         let mut next = |_| {
@@ -65,11 +64,11 @@ impl Eavesdropper {
     }
 
     fn say(&self, bytes: &[u8]) {
-        // A full buffer is the flood's own fault.
+        // Ignore errors: the flood itself can fill the send buffer.
         let _ = self.socket.send_to(bytes, self.group);
     }
 
-    /// What a server says of itself in its datagrams.
+    /// Returns the identity that a server announces in its datagrams.
     fn sender_of(&self, n: u64, secret: Option<&Secret>) -> SenderIdentity {
         let deadline = Instant::now() + PATIENCE;
         while Instant::now() < deadline {
@@ -79,7 +78,7 @@ impl Eavesdropper {
                 return sealed.sender;
             }
         }
-        panic!("server{n} is silent");
+        panic!("no datagram from server{n}");
     }
 }
 
@@ -108,18 +107,18 @@ fn token(sender: SenderIdentity, sequence: u64, secret: Option<&Secret>) -> Vec<
     seal(&Sealed { sender, sequence, datagram }, secret)
 }
 
-/// Says bad things, while a client goes on; nothing comes of them but what the log says.
+/// Runs `bad` repeatedly while a client posts. Checks that its only effect is the given log warnings.
 fn without_effect(cluster: &Cluster, complaints: &[&str], bad: impl Fn(u64)) {
     let before = reign(cluster);
     let mut normal = Normal::connect(cluster.servers[0].client_port, "normal");
-    // `scripts/hostile.sh` asks for more.
+    // `scripts/hostile.sh` sets a higher count.
     for round in 0..std::env::var("SYNCNET_TRIES").map_or(20, |text| text.parse().expect("a number")) {
         bad(round);
         normal.say("normal");
     }
     assert_eq!(reign(cluster), before);
     for complaint in complaints {
-        wait_until(&format!("the log says: {complaint}"), || cluster.log("server2").contains(complaint));
+        wait_until(&format!("the log contains: {complaint}"), || cluster.log("server2").contains(complaint));
     }
 }
 
@@ -153,7 +152,7 @@ fn datagrams_that_are_forged_replayed_or_of_others_are_counted_and_without_effec
             ear.say(&datagram(real, 1 << 40, 1 << 20, stopping, Some(&Secret(vec![9; 32]))));
             ear.say(&datagram(other_cluster, 1 << 40, 1 << 20, stopping, Some(&secret)));
             ear.say(&datagram(other_members, 1 << 40, 1 << 20, stopping, Some(&secret)));
-            // From before the last start: authentic, and still not to be believed.
+            // From the previous boot: authentic, but stale.
             ear.say(&datagram(earlier, round, 1 << 20, stopping, Some(&secret)));
         }
         let stranger = SenderIdentity { server: id(4), ..real };
@@ -165,12 +164,12 @@ fn datagrams_that_are_forged_replayed_or_of_others_are_counted_and_without_effec
             ear.say(&vec![n as u8; n * 3]);
         }
     });
-    // Heartbeats of the servers themselves are still heard: with none, this one would suspect the others.
+    // Real heartbeats must still get through, or this server would suspect the others.
     assert!(!cluster.log("server2").contains("is suspected"));
 }
 
 #[test]
-fn forged_datagrams_are_hints_only_where_there_is_no_secret() {
+fn without_a_secret_forged_datagrams_are_only_hints() {
     let cluster = cluster(false);
     let ear = Eavesdropper::join(&cluster);
     let senders = [1, 2, 3].map(|n| ear.sender_of(n, None));
@@ -192,13 +191,13 @@ fn forged_datagrams_are_hints_only_where_there_is_no_secret() {
 struct Caller {
     stream: TcpStream,
     input: Vec<u8>,
-    /// Bodies of the hellos of both.
+    /// The bodies of our hello and the server's.
     hellos: (Vec<u8>, Vec<u8>),
 }
 
 impl Caller {
     fn connect(port: u16) -> Caller {
-        let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("the port is served");
+        let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connect to the server");
         stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
         Caller { stream, input: Vec::new(), hellos: (Vec::new(), Vec::new()) }
     }
@@ -206,16 +205,16 @@ impl Caller {
     fn say(&mut self, handshake: &Handshake) -> Vec<u8> {
         let mut bytes = Vec::new();
         encode_handshake(handshake, &mut bytes);
-        // The server may have had enough already.
+        // The server may have closed the connection already.
         let _ = self.stream.write_all(&bytes);
         bytes.split_off(4)
     }
 
-    /// The next frame, or nothing if the server has closed.
+    /// Returns the next frame, or `None` if the server has closed the connection.
     fn read(&mut self) -> Option<Handshake> {
         loop {
             if let Split::Complete { body, consumed } = split(&self.input, limits::HANDSHAKE_BYTES_MAX) {
-                let handshake = decode_handshake(body).expect("servers are well-behaved");
+                let handshake = decode_handshake(body).expect("a valid frame from the server");
                 if matches!(handshake, Handshake::Hello { .. }) {
                     self.hellos.1 = body.to_vec();
                 }
@@ -230,25 +229,25 @@ impl Caller {
         }
     }
 
-    /// Says hello and reads that of the server, if it answers with one.
+    /// Sends a hello and returns the server's response, if any.
     fn greet(&mut self, hello: Handshake) -> Option<Handshake> {
         self.hellos.0 = self.say(&hello);
         self.read()
     }
 
-    /// Ends the handshake with this proof; why it is refused.
+    /// Finishes the handshake with this proof, and returns the reason for its rejection.
     #[track_caller]
     fn refused(&mut self, proof: &Handshake) -> String {
         self.say(proof);
         self.refusal()
     }
 
-    /// The proof of a secret, as an older program gives it.
+    /// Returns a proof of the secret in the format of older versions.
     fn proof(&self, secret: &Secret) -> Handshake {
         Handshake::Proof { mac: link_proof(secret, Side::Caller, &self.hellos.0, &self.hellos.1).to_vec() }
     }
 
-    /// The beginning of a sealed link.
+    /// Returns the first handshake message of an encrypted link.
     fn offer(&self, secret: &Secret) -> Handshake {
         let hellos = [&self.hellos.0[..], &self.hellos.1].concat();
         Handshake::Noise { messages: Offers::make(std::slice::from_ref(secret), &hellos).1 }
@@ -260,13 +259,13 @@ impl Caller {
             match self.read() {
                 Some(Handshake::Refused { text }) => return text,
                 Some(_) => {}
-                None => panic!("closed without a word"),
+                None => panic!("closed without a rejection message"),
             }
         }
     }
 }
 
-/// The versions of a program that seals no links.
+/// The protocol versions of a server without link encryption.
 const OLD: (u16, u16) = (3, 4);
 
 fn hello(versions: (u16, u16), sender: SenderIdentity) -> Handshake {
@@ -301,18 +300,18 @@ fn handshakes_that_are_forged_replayed_or_of_others_are_refused_and_without_effe
             let mut caller = greeted(versions);
             let forged = prove(&caller, &another);
             assert_eq!(caller.refused(&forged), wrong, "with another secret");
-            // A good proof of one link, sent on another with the same hello: as somebody would who has listened.
+            // Replay a valid proof from one connection on another with the same hello, as an eavesdropper could.
             let heard = prove(&greeted(versions), &secret);
             assert_eq!(greeted(versions).refused(&heard), wrong, "replayed");
         }
         let mut caller = greeted(VERSIONS);
         let old = caller.proof(&secret);
-        assert_eq!(caller.refused(&old), wrong, "a link without a seal, where both sides can seal");
+        assert_eq!(caller.refused(&old), wrong, "downgrade to an unencrypted link");
         let mut caller = greeted(OLD);
         let Some(proof @ Handshake::Proof { .. }) = caller.read() else {
-            panic!("to an older program the called proves itself first");
+            panic!("with an older version, the accepting side must send its proof first");
         };
-        assert_eq!(caller.refused(&proof), wrong, "sent back");
+        assert_eq!(caller.refused(&proof), wrong, "reflected");
 
         let other = SenderIdentity { cluster: ClusterId(real.cluster.0 ^ 1), ..real };
         let stranger = SenderIdentity { server: id(4), ..real };
@@ -331,19 +330,19 @@ fn handshakes_that_are_forged_replayed_or_of_others_are_refused_and_without_effe
         assert!(early.refused(&Handshake::Proof { mac: vec![0; 32] }).contains("out of turn"));
         let mut flood = Caller::connect(port);
         let _ = flood.stream.write_all(&vec![0xFF; 1 << 20]);
-        assert!(flood.read().is_none(), "a frame of 4 GiB ends the connection");
+        assert!(flood.read().is_none(), "a 4 GiB frame must close the connection");
     });
 }
 
 #[test]
-fn servers_link_while_strangers_hold_the_peer_port_with_handshakes() {
+fn servers_connect_while_idle_handshakes_occupy_the_peer_port() {
     let mut cluster = cluster(true);
     let mut normal = Normal::connect(cluster.servers[2].client_port, "normal");
     let hold = |n: usize| {
         let port = cluster.servers[n].peer_port;
         (0..3 * limits::HANDSHAKES_MAX).map(|_| Caller::connect(port)).collect::<Vec<_>>()
     };
-    // Given up only after `connect_timeout`, which is longer here than the test.
+    // These only expire after `connect_timeout`, which is longer than the test.
     let mut held = [hold(1), hold(2)];
     cluster.kill("server1");
     normal.say("normal");
@@ -351,6 +350,6 @@ fn servers_link_while_strangers_hold_the_peer_port_with_handshakes() {
     cluster.await_leader("server3");
     normal.say("normal");
     for port in &mut held {
-        assert!(port[0].read().is_none(), "the oldest has made room");
+        assert!(port[0].read().is_none(), "the oldest handshake must be evicted");
     }
 }

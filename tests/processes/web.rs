@@ -1,4 +1,4 @@
-//! HTTP as a server speaks it by itself: who may, what monitoring finds, and what is not served. `tests/foreign.rs` has the programs of others.
+//! Tests the HTTP listener's access control and metrics. Tests with third-party clients are in `tests/foreign.rs`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,7 +8,7 @@ use crate::support::cluster::{Cluster, Options};
 use crate::support::package;
 
 #[test]
-fn alerts_and_dashboard_ask_for_figures_that_there_are() {
+fn alerts_and_dashboard_use_only_existing_metrics() {
     let cluster = Cluster::start(Options::default());
     let page = cluster.get("server3", "/metrics");
     let told: BTreeSet<&str> =
@@ -21,13 +21,13 @@ fn alerts_and_dashboard_ask_for_figures_that_there_are() {
             words.filter(|word| word.starts_with("syncnet_") || word.starts_with("process_")).collect();
         assert!(names.len() > 8, "{file}: {names:?}");
         for name in names {
-            assert!(told.contains(name.trim_end_matches("_bucket")), "{file}: there is no {name}");
+            assert!(told.contains(name.trim_end_matches("_bucket")), "{file}: unknown metric {name}");
         }
     }
 }
 
 #[test]
-fn whoever_a_proxy_speaks_for_needs_a_token() {
+fn proxied_requests_need_a_token() {
     let mut cluster = Cluster::configured(Options {
         cluster: "[http]\ntoken_file = \"http.tokens\"",
         alone: true,
@@ -44,9 +44,9 @@ fn whoever_a_proxy_speaks_for_needs_a_token() {
     assert!(read(&format!("{forwarded}Authorization: Bearer 0123456789abcdef\r\n")).starts_with("HTTP/1.1 200 "));
 }
 
-/// Whoever leaves several rooms does so in each at the same moment.
+/// Quitting leaves several rooms at once, which gives the events the same timestamp.
 #[test]
-fn readers_of_several_rooms_outlive_those_who_leave_them_at_once() {
+fn a_multi_room_read_handles_simultaneous_leave_events() {
     let cluster = Cluster::start(Options { alone: true, ..Options::default() });
     for room in ["a", "b"] {
         cluster.syncnet(&["send", room, "before"], "").code(0);
@@ -58,7 +58,7 @@ fn readers_of_several_rooms_outlive_those_who_leave_them_at_once() {
 }
 
 #[test]
-fn a_server_without_a_port_for_http_serves_none() {
+fn http_is_disabled_without_an_http_port() {
     let mut cluster = Cluster::configured(Options { alone: true, ..Options::default() });
     let file = cluster.path("cluster.toml");
     let text = fs::read_to_string(&file).unwrap();

@@ -1,4 +1,5 @@
-//! A native client that knows bytes and no types: it plays a recorded conversation, and asks for rooms and people.
+//! A byte-level native client that shares no types with the server. It replays recorded conversations and lists rooms
+//! and members.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -6,7 +7,7 @@ use std::net::TcpStream;
 
 use crate::support::PATIENCE;
 
-/// The body of a hello: kind 0, the bytes SYNC as a number, versions 1 to 1, agent `test`.
+/// The body of a hello: kind 0, the magic `SYNC` as a varint, versions 1 to 1, and user agent `test`.
 const HELLO: &[u8] = b"\x00\xfcSYNC\x01\x01\x04test";
 
 /// A connection to a server's client port.
@@ -14,7 +15,7 @@ pub struct Connection(TcpStream);
 
 impl Connection {
     pub fn open(address: &str) -> Connection {
-        let stream = TcpStream::connect(address).expect("the port is served");
+        let stream = TcpStream::connect(address).expect("connect to the server");
         stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
         Connection(stream)
     }
@@ -25,10 +26,10 @@ impl Connection {
     }
 
     pub fn send_frames(&mut self, frames: &[u8]) {
-        self.0.write_all(frames).expect("the server reads");
+        self.0.write_all(frames).expect("write to the server");
     }
 
-    /// The body of the next frame; empty at the end of the connection.
+    /// Returns the body of the next frame, which is empty if the connection is closed.
     pub fn receive(&mut self) -> Vec<u8> {
         let mut length = [0; 4];
         if self.0.read_exact(&mut length).is_err() {
@@ -39,16 +40,16 @@ impl Connection {
         body
     }
 
-    /// Sends a question and gives its answer, behind the number of its kind and the id 1.
+    /// Sends a query and returns the response without its kind and request id, which must be 1.
     fn ask(&mut self, question: &[u8], kind: u8) -> Vec<u8> {
         self.send(question);
         let mut answer = self.receive();
-        assert!(answer.starts_with(&[kind, 1]), "{question:?} is answered by {answer:?}");
+        assert!(answer.starts_with(&[kind, 1]), "unexpected response to {question:?}: {answer:?}");
         answer.split_off(2)
     }
 }
 
-/// Takes a number off the front.
+/// Consumes a varint.
 fn number(bytes: &mut &[u8]) -> Option<u64> {
     let (&first, rest) = bytes.split_first()?;
     let length = match first {
@@ -66,7 +67,7 @@ fn number(bytes: &mut &[u8]) -> Option<u64> {
     Some(number.iter().rev().fold(0, |sum, &byte| sum << 8 | u64::from(byte)))
 }
 
-/// Takes a text off the front.
+/// Consumes a length-prefixed string.
 fn text<'b>(bytes: &mut &'b [u8]) -> Option<&'b str> {
     let length = number(bytes)?;
     let (text, rest) = bytes.split_at_checked(usize::try_from(length).ok()?)?;
@@ -74,7 +75,7 @@ fn text<'b>(bytes: &mut &'b [u8]) -> Option<&'b str> {
     std::str::from_utf8(text).ok()
 }
 
-/// A room as its list shows it.
+/// An entry of the room list.
 pub struct Room {
     pub name: String,
     pub topic: String,
@@ -83,11 +84,11 @@ pub struct Room {
     pub messages: u64,
 }
 
-/// All rooms of a server, with the people in them.
+/// Lists all rooms of a server, with their members.
 pub fn rooms(address: &str) -> Vec<Room> {
     let mut connection = Connection::open(address);
     connection.send(HELLO);
-    assert_eq!(connection.receive().first(), Some(&0), "a welcome");
+    assert_eq!(connection.receive().first(), Some(&0), "expected a welcome");
     let answer = connection.ask(&[5, 1, 0], 8);
     read_rooms(&mut &answer[..], &mut connection).expect("a list of rooms")
 }
@@ -95,7 +96,7 @@ pub fn rooms(address: &str) -> Vec<Room> {
 fn read_rooms(answer: &mut &[u8], connection: &mut Connection) -> Option<Vec<Room>> {
     let mut rooms = Vec::new();
     for _ in 0..number(answer)? {
-        let id = u8::try_from(number(answer)?).expect("the room is among the first entries");
+        let id = u8::try_from(number(answer)?).expect("a room id that fits in one byte");
         let (name, topic) = (text(answer)?.to_string(), text(answer)?.to_string());
         let (members, position, messages) = (number(answer)?, number(answer)?, number(answer)?);
         let who = connection.ask(&[6, 1, id], 9);
@@ -107,7 +108,7 @@ fn read_rooms(answer: &mut &[u8], connection: &mut Connection) -> Option<Vec<Roo
     Some(rooms)
 }
 
-/// A frame of a recorded conversation: its words are hex, or names of what differs from run to run.
+/// A frame of a recorded conversation. Each word is either hex or a placeholder for a value that varies between runs.
 struct Frame<'t> {
     line: usize,
     who: &'t str,
@@ -135,7 +136,7 @@ fn is_name(word: &str) -> bool {
     word.starts_with(|c: char| c.is_ascii_uppercase())
 }
 
-/// Compares an answer with its record, and learns the numbers that have names; `None` if it has another form.
+/// Matches a response against its recording, and binds named placeholders. Returns `None` on a mismatch.
 fn agrees<'t>(words: &[&'t str], mut found: &[u8], known: &mut BTreeMap<&'t str, u64>) -> Option<()> {
     let mut after_records = Vec::new();
     for word in words {
@@ -161,10 +162,10 @@ fn agrees<'t>(words: &[&'t str], mut found: &[u8], known: &mut BTreeMap<&'t str,
     found.is_empty().then_some(())
 }
 
-/// Plays a conversation to a server; `tests/release/conversation.txt` says how it is written.
+/// Replays a conversation against a server. `tests/release/conversation.txt` describes the format.
 ///
 /// # Panics
-/// If an answer differs from its record.
+/// If a response differs from its recording.
 pub fn play(script: &str, address: &str) {
     let mut connections: BTreeMap<&str, Connection> = BTreeMap::new();
     let mut known = BTreeMap::new();
@@ -172,7 +173,7 @@ pub fn play(script: &str, address: &str) {
         let connection = connections.entry(who).or_insert_with(|| Connection::open(address));
         if is_request {
             let bytes = |word: &&str| match known.get(word) {
-                // One byte, as the recorded lengths count it.
+                // The recorded lengths assume a single byte.
                 Some(&number) => vec![u8::try_from(number).ok().filter(|&byte| byte < 251).expect("a fresh directory")],
                 None => hex(word),
             };
@@ -182,7 +183,7 @@ pub fn play(script: &str, address: &str) {
             let shown: String = answer.iter().map(|byte| format!("{byte:02x}")).collect();
             assert!(
                 agrees(&words, &answer, &mut known).is_some(),
-                "line {line} of the conversation: recorded is\n{}\nand the answer is\n{shown}\nwith {known:?}",
+                "line {line} of the conversation: expected\n{}\nbut received\n{shown}\nwith {known:?}",
                 words.join(" ")
             );
         }
@@ -190,7 +191,7 @@ pub fn play(script: &str, address: &str) {
 }
 
 #[test]
-fn an_answer_of_another_form_is_noticed() {
+fn a_mismatched_response_is_detected() {
     let words = ["03", "ANN", "fd", "TEXT", "NUMBER", "NUMBERS", "ANN", "00"];
     let agrees = |answer: &[u8]| agrees(&words, answer, &mut BTreeMap::new()).is_some();
     let answer = [3, 7, 0xFD, 2, b'h', b'i', 251, 0, 1, 2, 8, 9, 7, 0];

@@ -51,14 +51,14 @@ fn unpacked() -> Cluster {
 fn unpacked_with_tail() -> Cluster {
     let cluster = unpacked();
     let last = checkpoints(&cluster).pop().expect("a checkpoint").applied();
-    fs::remove_file(cluster.path("server1").join(checkpoint::file_name(last))).expect("a file of ours");
+    fs::remove_file(cluster.path("server1").join(checkpoint::file_name(last))).expect("a writable file");
     cluster
 }
 
 /// Loads all checkpoints, oldest first.
 fn checkpoints(cluster: &Cluster) -> Vec<State> {
     let (directory, _) = offline::open(&cluster.path("server1")).expect("a data directory");
-    let checkpoints = Checkpoints::look(directory.disk, directory.identity.directory).expect("a readable folder");
+    let checkpoints = Checkpoints::look(directory.disk, directory.identity.directory).expect("a readable directory");
     let mut states = Vec::new();
     for info in checkpoints.list() {
         let blocks = checkpoints.open_stream(&info.id).expect("a readable file");

@@ -1,5 +1,5 @@
-//! A rolling upgrade from the release, under load: its own `syncnet` writes and reads while its servers are exchanged one by one for
-//! today's. `scripts/upgrade.sh` builds the release and names its programs.
+//! Tests a rolling upgrade under load. The released `syncnet` writes and reads while the released servers are replaced
+//! one by one with the current build. `scripts/upgrade.sh` builds the release and sets `SYNCNET_RELEASE`.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -10,18 +10,18 @@ use crate::load::{Load, ROOM};
 use crate::support::cluster::{Cluster, Options, today};
 use crate::watch::Watch;
 
-/// A restart of a server costs a writer up to a second and a half, when its client has to find out that a server is silent. The rest is for
-/// machines that are busy.
+/// A server restart delays a writer by up to 1.5 s, the time its client needs to detect a silent server. The rest is a
+/// margin for busy machines.
 const GAP_MAX: Duration = Duration::from_secs(10);
 
-/// How many times half of the cluster must acknowledge something new before the next server is exchanged.
+/// Rounds of progress that the mixed-version cluster must make after the first server is upgraded.
 const ROUNDS_HALF_WAY: usize = 40;
 
 fn has_level_5() -> bool {
     std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("30973f4"))
 }
 
-/// Exchanges the servers in that order. The first of them stays alone with two of the release for a while.
+/// Upgrades the servers in the given order. The first runs alongside two released servers for a while.
 fn upgrade(release: &Path, order: [&str; 3]) {
     let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 500";
     let mut cluster = Cluster::configured(Options { cluster: log, secret: true, ..Options::default() });
@@ -31,7 +31,7 @@ fn upgrade(release: &Path, order: [&str; 3]) {
     let mut team = has_level_5().then(|| Team::create(&cluster));
     let mut load = Load::start(&cluster, 2, 2);
     let watch = Watch::start(&cluster);
-    load.await_progress(&load.mark(), "everything is of the release");
+    load.await_progress(&load.mark(), "before the upgrade");
     cluster.programs = today();
     for (at, id) in order.into_iter().enumerate() {
         let began = Instant::now();
@@ -39,10 +39,10 @@ fn upgrade(release: &Path, order: [&str; 3]) {
         cluster.launch(id);
         cluster.await_leader("server3");
         let rounds = if at == 0 { ROUNDS_HALF_WAY } else { 1 };
-        (0..rounds).for_each(|_| load.await_progress(&load.mark(), &format!("{id} is exchanged")));
+        (0..rounds).for_each(|_| load.await_progress(&load.mark(), &format!("{id} is upgraded")));
         let gap = load.longest_gap(began);
-        println!("{id} exchanged, {} of 3: healthy, longest gap {} ms", at + 1, gap.as_millis());
-        assert!(gap < GAP_MAX, "a writer waited for {gap:?} when {id} was exchanged");
+        println!("{id} upgraded, {} of 3: healthy, longest gap {} ms", at + 1, gap.as_millis());
+        assert!(gap < GAP_MAX, "a writer waited for {gap:?} while {id} was upgraded");
         if let Some(team) = &mut team {
             if at == 0 {
                 check_login(&cluster, id);
@@ -64,7 +64,7 @@ fn upgrade(release: &Path, order: [&str; 3]) {
     assert!(complaints.is_empty(), "{complaints:#?}");
 }
 
-/// Today's server follows a leader of the release at first, and then leads followers of the release.
+/// The upgraded server follows a released leader in the first run, and leads released followers in the second.
 #[test]
 fn a_rolling_upgrade_loses_nothing() {
     let Some(release) = std::env::var_os("SYNCNET_RELEASE") else { return };

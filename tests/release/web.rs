@@ -16,12 +16,12 @@ pub struct Response {
 
 /// Sends a request and reads the head of its response.
 fn exchange(address: &str, line: &str, headers: &[&str], body: &str) -> (String, BufReader<TcpStream>) {
-    let mut stream = TcpStream::connect(address).expect("the port is served");
+    let mut stream = TcpStream::connect(address).expect("connect to the server");
     stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
     let headers: String = headers.iter().flat_map(|header| [header, "\r\n"]).collect();
     let request =
         format!("{line} HTTP/1.1\r\nHost: {address}\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len());
-    stream.write_all(request.as_bytes()).expect("the server reads");
+    stream.write_all(request.as_bytes()).expect("write to the server");
     let (mut head, mut reader) = (String::new(), BufReader::new(stream));
     while !head.ends_with("\r\n\r\n") {
         assert_ne!(reader.read_line(&mut head).expect("a response"), 0, "{line}: {head}");
@@ -73,7 +73,7 @@ impl WebSocket {
             [high, low] => vec![0x81, 0x80 | 126, high, low],
         };
         let mask = [0; 4];
-        self.0.get_mut().write_all(&[&head, &mask[..], text.as_bytes()].concat()).expect("the server reads");
+        self.0.get_mut().write_all(&[&head, &mask[..], text.as_bytes()].concat()).expect("write to the server");
     }
 
     /// Returns the next text message, or `None` after the timeout or at the end of the connection.

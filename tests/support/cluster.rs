@@ -19,17 +19,17 @@ use tempfile::TempDir;
 use super::run::{Ran, Running, end_of, run, spawn};
 use super::{PATIENCE, wait_until};
 
-/// Ports that tests of this process were given: the system may give one again while nothing listens on it.
+/// Ports already assigned to tests in this process. They look free whenever their server is down.
 static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
 
-/// Where test ports are looked for: below the range from which the system gives ports to connections. One of those could be taken by
-/// any client between the moment it was found free and the moment a server binds it, also while that server is being restarted.
+/// Port range for tests, below the ephemeral range. Any client could take an ephemeral port before the server binds it,
+/// or while the server restarts.
 const PORTS: std::ops::Range<u16> = 10_000..32_000;
 
-/// The secret of clusters that have one, in hex.
+/// The cluster secret used in tests, in hex.
 pub const SECRET: &str = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff";
 
-/// A port that is free, and that no other test of this process has.
+/// Returns a free port that no other test in this process uses.
 fn port(is_free: impl Fn(u16) -> bool) -> u16 {
     loop {
         let random = RandomState::new().hash_one(0_u8);
@@ -41,7 +41,7 @@ fn port(is_free: impl Fn(u16) -> bool) -> u16 {
 }
 
 pub fn tcp_port() -> u16 {
-    // A listener could live on for a moment, in a program that another test starts just then.
+    // Probe by connecting: a listener could leak briefly into a process that another test is spawning.
     port(|port| TcpStream::connect(("127.0.0.1", port)).is_err())
 }
 
@@ -55,7 +55,7 @@ pub struct Server {
     pub client_port: u16,
     pub http_port: u16,
     pub peer_port: u16,
-    /// Without multicast.
+    /// Used only with unicast heartbeats.
     pub heartbeat_port: u16,
     host: Host,
     child: Option<Child>,
@@ -64,19 +64,19 @@ pub struct Server {
 /// Where a server runs.
 #[derive(Clone)]
 pub struct Host {
-    /// By which others reach it.
+    /// The address at which others reach the host.
     pub address: String,
-    /// The network namespace in which it runs; this process's own if there is none.
+    /// The network namespace, or `None` for that of the test process.
     pub namespace: Option<String>,
 }
 
 impl Host {
-    /// This machine, for programs of this machine only.
+    /// Returns the loopback host.
     pub fn here() -> Host {
         Host { address: "127.0.0.1".to_string(), namespace: None }
     }
 
-    /// The command that runs a program there: the process is the program's own.
+    /// Returns a command that runs a program on this host. The child's PID is that of the program.
     pub fn command(&self, program: &Path) -> Command {
         let Some(namespace) = &self.namespace else {
             return Command::new(program);
@@ -87,52 +87,52 @@ impl Host {
     }
 }
 
-/// A cluster in a directory of its own. Its processes end with it.
+/// A cluster in a temporary directory. Dropping it kills its processes.
 pub struct Cluster {
     dir: TempDir,
     descriptors: Option<u32>,
     /// Where clients run.
     clients: Host,
-    /// In the order of the ring; the last one is preferred as leader.
+    /// In ring order. The last one is the preferred leader.
     pub servers: Vec<Server>,
     pub multicast: SocketAddrV4,
-    /// Where the data directories are, each in a folder of its server's name, if not in the directory of the cluster.
+    /// Parent of the per-server disks, if the data directories are not in the cluster's directory.
     pub disks: Option<PathBuf>,
-    /// The directory of the programs that are started from now on: today's, unless a test wants those of a release.
+    /// Directory of the binaries to start. Defaults to the current build; upgrade tests point it at a release.
     pub programs: PathBuf,
-    /// By which an operator asks how the servers are, if strangers are told nothing.
+    /// Operator token for `syncnetctl status`, if the configuration sets `auth`.
     token: Option<String>,
 }
 
-/// The directory of the programs that were built with this test.
+/// Returns the directory of the binaries built with this test.
 pub fn today() -> PathBuf {
     let program = Path::new(env!("CARGO_BIN_EXE_syncnetd"));
     program.parent().expect("a file has a directory").to_path_buf()
 }
 
-/// How a cluster differs from the usual.
+/// Deviations from the default test cluster.
 #[derive(Clone, Copy, Default)]
 pub struct Options {
-    /// Lines for `[cluster]`.
+    /// Extra lines for `[cluster]`.
     pub cluster: &'static str,
     pub unicast: bool,
     pub secret: bool,
     /// One server instead of three.
     pub alone: bool,
-    /// Descriptors that each server may have open.
+    /// File descriptor limit for each server.
     pub descriptors: Option<u32>,
-    /// With timing so slow that nobody is suspected because the machine is busy.
+    /// Use timeouts long enough that a busy machine causes no false failure detection.
     pub calm: bool,
 }
 
 impl Cluster {
-    /// Writes the configuration of a cluster of three (or of one), and starts nothing.
+    /// Writes the configuration for three servers (or one) without starting them.
     pub fn configured(options: Options) -> Cluster {
         let hosts = vec![Host::here(); if options.alone { 1 } else { 3 }];
         Cluster::configured_on(options, &hosts, Host::here(), &std::env::temp_dir())
     }
 
-    /// Writes the configuration of a cluster with a server on each of the hosts, in a new directory below one, and starts nothing.
+    /// Writes the configuration for one server per host into a new directory in `below`, without starting them.
     pub fn configured_on(options: Options, hosts: &[Host], clients: Host, below: &Path) -> Cluster {
         let dir = TempDir::with_prefix_in("syncnet-test-", below).expect("a temporary directory");
         let mut toml = "[cluster]\nname = \"test\"\n".to_string();
@@ -140,10 +140,10 @@ impl Cluster {
             use std::os::unix::fs::PermissionsExt;
             let file = dir.path().join("cluster.secret");
             fs::write(&file, SECRET).expect("a writable directory");
-            fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).expect("a file of ours");
+            fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).expect("a writable file");
             toml += "secret_file = \"cluster.secret\"\n";
         }
-        // It may go on with other tables.
+        // These lines may open further tables.
         toml += options.cluster;
         toml.push('\n');
         if options.calm {
@@ -178,14 +178,14 @@ impl Cluster {
             servers.push(server);
         }
         fs::write(dir.path().join("cluster.toml"), toml).expect("a writable directory");
-        let secret = options.secret.then(|| Secret(hex(SECRET.as_bytes()).expect("it is")));
+        let secret = options.secret.then(|| Secret(hex(SECRET.as_bytes()).expect("valid hex")));
         let token =
             options.cluster.contains("auth = ").then(|| KeySecret(operator_key("test", secret.as_ref())).token());
         let descriptors = options.descriptors;
         Cluster { dir, descriptors, clients, servers, multicast, disks: None, programs: today(), token }
     }
 
-    /// All servers started, and healthy.
+    /// Starts all servers and waits until the cluster is healthy.
     pub fn start(options: Options) -> Cluster {
         let mut cluster = Cluster::configured(options);
         cluster.launch_all();
@@ -193,7 +193,7 @@ impl Cluster {
         cluster
     }
 
-    /// A path below its directory.
+    /// Returns a path in the cluster's directory.
     pub fn path(&self, below: &str) -> PathBuf {
         self.dir.path().join(below)
     }
@@ -203,7 +203,7 @@ impl Cluster {
         found.unwrap_or_else(|| panic!("no server {id}"))
     }
 
-    /// The data directory of a server, from the directory of the cluster.
+    /// Returns a server's data directory, which may be relative to the cluster's directory.
     pub fn data_dir(&self, id: &str) -> PathBuf {
         match &self.disks {
             None => PathBuf::from(id),
@@ -230,13 +230,13 @@ impl Cluster {
         command
     }
 
-    /// Starts a server; its log goes on in the same file.
+    /// Starts a server, appending to its log file.
     pub fn launch(&mut self, id: &str) {
         let command = self.server_command(id);
         self.launch_as(id, command);
     }
 
-    /// Starts a server by another program, which must become it: the words that stand before its own.
+    /// Starts a server through a wrapper command, which must `exec` it.
     pub fn launch_under(&mut self, id: &str, program: &[&str]) {
         let server = self.server_command(id);
         let mut command = Command::new(program[0]);
@@ -250,7 +250,7 @@ impl Cluster {
         let log = log.expect("a writable directory");
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         let at = self.index(id);
-        assert!(self.servers[at].child.is_none(), "{id} runs already");
+        assert!(self.servers[at].child.is_none(), "{id} is already running");
         self.servers[at].child = Some(command.spawn().expect("syncnetd can be started"));
     }
 
@@ -261,54 +261,54 @@ impl Cluster {
         }
     }
 
-    /// Ends a server without any notice.
+    /// Kills a server with SIGKILL.
     pub fn kill(&mut self, id: &str) {
         let at = self.index(id);
-        let mut child = self.servers[at].child.take().unwrap_or_else(|| panic!("{id} doesn't run"));
-        child.kill().expect("a child of ours");
-        child.wait().expect("a child of ours");
+        let mut child = self.servers[at].child.take().unwrap_or_else(|| panic!("{id} is not running"));
+        child.kill().expect("a valid child process");
+        child.wait().expect("a valid child process");
     }
 
-    /// The process of a server.
+    /// Returns the PID of a running server.
     pub fn process(&self, id: &str) -> Pid {
         let child = self.servers[self.index(id)].child.as_ref();
-        Pid::from_child(child.unwrap_or_else(|| panic!("{id} doesn't run")))
+        Pid::from_child(child.unwrap_or_else(|| panic!("{id} is not running")))
     }
 
-    /// Resident memory of a server, in bytes.
+    /// Returns a server's resident memory in bytes.
     pub fn memory(&self, id: &str) -> u64 {
         let file = format!("/proc/{}/status", self.process(id).as_raw_nonzero());
-        let status = fs::read_to_string(file).expect("a process of ours");
+        let status = fs::read_to_string(file).expect("a running process");
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
         let kib = line.and_then(|line| line.split_whitespace().next()).and_then(|kib| kib.parse::<u64>().ok());
-        kib.expect("the system tells it") * 1024
+        kib.expect("a VmRSS line") * 1024
     }
 
-    /// How many descriptors a server has open.
+    /// Returns the number of file descriptors that a server has open.
     pub fn descriptors(&self, id: &str) -> usize {
         let folder = format!("/proc/{}/fd", self.process(id).as_raw_nonzero());
-        fs::read_dir(folder).expect("a process of ours").count()
+        fs::read_dir(folder).expect("a running process").count()
     }
 
     pub fn log(&self, id: &str) -> String {
         fs::read_to_string(self.path(&format!("{id}.log"))).unwrap_or_default()
     }
 
-    /// Ends all servers that run without any notice.
+    /// Kills all running servers with SIGKILL.
     pub fn kill_all(&mut self) {
         for server in &mut self.servers {
             if let Some(mut child) = server.child.take() {
-                // Also ends one that was stopped with SIGSTOP.
+                // This also kills a server stopped with SIGSTOP.
                 let _ = child.kill();
                 let _ = child.wait();
             }
         }
     }
 
-    /// How a server has ended without being asked; `None` if it runs, or doesn't any more.
+    /// Returns the exit status of a server that exited on its own, or `None` if it is running or was already reaped.
     pub fn ended(&mut self, id: &str) -> Option<ExitStatus> {
         let at = self.index(id);
-        let status = self.servers[at].child.as_mut()?.try_wait().expect("a child of ours");
+        let status = self.servers[at].child.as_mut()?.try_wait().expect("a valid child process");
         if status.is_some() {
             self.servers[at].child = None;
         }
@@ -316,56 +316,56 @@ impl Cluster {
     }
 
     pub fn signal(&self, id: &str, signal: Signal) {
-        kill_process(self.process(id), signal).expect("a child of ours");
+        kill_process(self.process(id), signal).expect("a valid child process");
     }
 
-    /// The process of a server, if it runs.
+    /// Returns a server's PID, if it is running.
     pub fn pid(&self, id: &str) -> Option<Pid> {
         self.servers[self.index(id)].child.as_ref().map(Pid::from_child)
     }
 
-    /// Asks a server to stop, and waits until it has: how, and how long it took.
+    /// Sends SIGTERM and waits for the server to exit. Returns its status and the time it took.
     pub fn stop(&mut self, id: &str) -> (ExitStatus, Duration) {
         self.signal(id, Signal::TERM);
         let asked = Instant::now();
         let at = self.index(id);
-        let mut child = self.servers[at].child.take().expect("it was signalled");
+        let mut child = self.servers[at].child.take().expect("a running server");
         while asked.elapsed() < PATIENCE {
-            if let Some(status) = child.try_wait().expect("a child of ours") {
+            if let Some(status) = child.try_wait().expect("a valid child process") {
                 return (status, asked.elapsed());
             }
             std::thread::sleep(Duration::from_millis(5));
         }
         let _ = child.kill();
         let _ = child.wait();
-        panic!("{id} doesn't stop");
+        panic!("{id} did not stop");
     }
 
-    /// `host:port` of a server's clients.
+    /// Returns the `host:port` of a server's client listener.
     pub fn address(&self, id: &str) -> String {
         let server = &self.servers[self.index(id)];
         format!("{}:{}", server.host.address, server.client_port)
     }
 
-    /// `host:port` of a server's web door.
+    /// Returns the `host:port` of a server's HTTP listener.
     pub fn http(&self, id: &str) -> String {
         let server = &self.servers[self.index(id)];
         format!("{}:{}", server.host.address, server.http_port)
     }
 
-    /// Sends the head of a request to a server's web door, as one who has nothing more to say, and gives all that comes.
+    /// Sends an HTTP request head, half-closes the connection and returns the whole response.
     #[track_caller]
     pub fn ask(&self, id: &str, head: &str) -> String {
-        let mut stream = TcpStream::connect(self.http(id)).expect("the web door is open");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a time that isn't zero");
-        stream.write_all(format!("{head}\r\n").as_bytes()).expect("the server reads");
-        stream.shutdown(Shutdown::Write).expect("it is connected");
+        let mut stream = TcpStream::connect(self.http(id)).expect("connect to the HTTP listener");
+        stream.set_read_timeout(Some(PATIENCE)).expect("a nonzero timeout");
+        stream.write_all(format!("{head}\r\n").as_bytes()).expect("write to the server");
+        stream.shutdown(Shutdown::Write).expect("a connected socket");
         let mut answer = String::new();
-        stream.read_to_string(&mut answer).expect("the server ends the connection");
+        stream.read_to_string(&mut answer).expect("the server closes the connection");
         answer
     }
 
-    /// The body of a page.
+    /// Sends a GET request that must succeed, and returns the body.
     #[track_caller]
     pub fn get(&self, id: &str, path: &str) -> String {
         let answer = self.ask(id, &format!("GET {path} HTTP/1.0\r\n"));
@@ -374,7 +374,7 @@ impl Cluster {
         body.to_string()
     }
 
-    /// A client program that knows all servers, with a home of its own.
+    /// Returns a client command with an isolated home directory and the addresses of all servers.
     pub fn command(&self, program: &str, args: &[&str]) -> Command {
         let mut command = self.bare_command(program, args);
         let all: Vec<String> = self.servers.iter().map(|server| self.address(&server.id)).collect();
@@ -382,7 +382,7 @@ impl Cluster {
         command
     }
 
-    /// A client program that knows no server.
+    /// Returns a client command without server addresses.
     pub fn bare_command(&self, program: &str, args: &[&str]) -> Command {
         let mut command = self.clients.command(&self.programs.join(program));
         command
@@ -395,25 +395,25 @@ impl Cluster {
         command
     }
 
-    /// Runs `syncnet` to its end.
+    /// Runs `syncnet` to completion.
     #[track_caller]
     pub fn syncnet(&self, args: &[&str], stdin: &str) -> Ran {
         run(self.command("syncnet", args), stdin)
     }
 
-    /// Starts `syncnet` beside the test.
+    /// Starts `syncnet` in the background.
     #[track_caller]
     pub fn spawn_syncnet(&self, args: &[&str]) -> Running {
         spawn(self.command("syncnet", args))
     }
 
-    /// All messages of a room, as one server has them.
+    /// Reads all messages of a room from one server.
     #[track_caller]
     pub fn messages(&self, id: &str, room: &str) -> Ran {
         self.tail(id, room, 0, &[]).code(0)
     }
 
-    /// What one server has of a room after a number, asked with these options more.
+    /// Reads a room from one server, starting after sequence number `after`, with extra options.
     pub fn tail(&self, id: &str, room: &str, after: u64, more: &[&str]) -> Ran {
         let (server, after) = (self.address(id), after.to_string());
         let mut args = vec!["tail", "--json", "--only", "-s", &server, "--after", &after, "--no-follow"];
@@ -422,7 +422,7 @@ impl Cluster {
         self.syncnet(&args, "")
     }
 
-    /// The messages of a room as a server prints them, once it knows that there are no others.
+    /// Returns a room's messages from one server, retrying until the server confirms that it is up to date.
     pub fn history(&self, id: &str, room: &str) -> Vec<String> {
         let mut lines = Vec::new();
         wait_until(&format!("{id} shows all of {room}"), || {
@@ -440,19 +440,19 @@ impl Cluster {
         run(command, "")
     }
 
-    /// Waits until all servers are well and follow that leader.
+    /// Waits until the cluster is healthy with the given leader.
     #[track_caller]
     pub fn await_leader(&self, id: &str) {
-        wait_until(&format!("the cluster is healthy under {id}"), || {
+        wait_until(&format!("the cluster is healthy with leader {id}"), || {
             let status = self.status(&["--json"]);
             status.status.success() && status.json()[0]["servers"][0]["leader"] == id
         });
     }
 
-    /// Waits until a majority has another leader than that one.
+    /// Waits until a different server is the leader.
     #[track_caller]
     pub fn await_other_leader(&self, than: &str) {
-        wait_until(&format!("another one than {than} leads"), || {
+        wait_until(&format!("a server other than {than} is the leader"), || {
             let status = self.status(&["--json", "--timeout", "1"]);
             let Some(report) = status.json().pop() else {
                 return false;
@@ -469,7 +469,7 @@ impl Drop for Cluster {
         if std::thread::panicking() {
             for server in &self.servers {
                 let log = fs::read_to_string(self.path(&format!("{}.log", server.id))).unwrap_or_default();
-                eprintln!("--- the end of the log of {}\n{}", server.id, end_of(&log));
+                eprintln!("--- end of the log of {}\n{}", server.id, end_of(&log));
             }
         }
     }

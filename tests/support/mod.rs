@@ -1,7 +1,8 @@
-//! What tests of the real programs share: a cluster of `syncnetd` processes on ports and in a directory of its own, and runs of the
-//! other programs against it. Whatever happens, the processes end with the test, and a failure shows what was run and what it said.
+//! Shared support for process tests: a cluster of `syncnetd` processes with its own ports and directory, and helpers
+//! that run the other programs against it. Processes never outlive the test, and a failure prints the command and its
+//! output.
 
-// Every test program uses its part of this.
+// Each test binary uses only part of this module.
 #![allow(dead_code)]
 
 pub mod cluster;
@@ -16,14 +17,14 @@ pub fn package() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// How long anything may take before the test fails: long, as the machine may be busy. Nothing is expected to take it.
+/// Timeout for every wait. It is generous because the machine may be busy; a passing test never reaches it.
 pub const PATIENCE: Duration = Duration::from_secs(90);
 
-/// Waits until something holds.
+/// Polls until a condition holds, and panics after `PATIENCE`.
 pub fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
     let deadline = Instant::now() + PATIENCE;
     while !holds() {
-        assert!(Instant::now() < deadline, "waited in vain until {what}");
+        assert!(Instant::now() < deadline, "timed out waiting until {what}");
         std::thread::sleep(Duration::from_millis(30));
     }
 }

@@ -1,4 +1,4 @@
-//! Runs a program to its end, or beside the test, with everything that it says kept for the message of a failure.
+//! Runs a program to completion or in the background, and captures its output for failure messages.
 
 use std::fmt;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -9,9 +9,9 @@ use std::time::Instant;
 
 use super::PATIENCE;
 
-/// A program that has ended.
+/// The result of a finished program.
 pub struct Ran {
-    /// As it was typed.
+    /// The command line.
     pub command: String,
     pub status: ExitStatus,
     pub stdout: String,
@@ -19,7 +19,7 @@ pub struct Ran {
 }
 
 impl Ran {
-    /// Fails unless it ended with that code.
+    /// Asserts the exit code.
     #[track_caller]
     pub fn code(self, code: i32) -> Ran {
         assert_eq!(self.status.code(), Some(code), "{self:?}");
@@ -30,29 +30,31 @@ impl Ran {
         self.stdout.lines().collect()
     }
 
-    /// The objects of its standard output, one a line.
+    /// Parses each line of standard output as JSON.
     #[track_caller]
     pub fn json(&self) -> Vec<serde_json::Value> {
         let parse = |line: &str| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}\n{self:?}"));
         self.stdout.lines().map(parse).collect()
     }
 
-    /// A field of each object.
+    /// Returns a string field of each JSON line.
     #[track_caller]
     pub fn texts(&self, field: &str) -> Vec<String> {
         let text = |value: &serde_json::Value| value[field].as_str().map(str::to_string);
         self.json()
             .iter()
-            .map(|value| text(value).unwrap_or_else(|| panic!("no text {field} in {value}\n{self:?}")))
+            .map(|value| text(value).unwrap_or_else(|| panic!("no string field {field} in {value}\n{self:?}")))
             .collect()
     }
 
-    /// A field of each object.
+    /// Returns a numeric field of each JSON line.
     #[track_caller]
     pub fn numbers(&self, field: &str) -> Vec<u64> {
         self.json()
             .iter()
-            .map(|value| value[field].as_u64().unwrap_or_else(|| panic!("no number {field} in {value}\n{self:?}")))
+            .map(|value| {
+                value[field].as_u64().unwrap_or_else(|| panic!("no numeric field {field} in {value}\n{self:?}"))
+            })
             .collect()
     }
 }
@@ -64,20 +66,20 @@ impl fmt::Debug for Ran {
     }
 }
 
-/// The last lines of a text.
+/// Returns the last 25 lines of a text.
 pub fn end_of(text: &str) -> String {
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(25)..].join("\n")
 }
 
-/// Lines that a program wrote, with their ends, and when they came.
+/// Output lines, including their terminators, with their arrival times.
 type Lines = Arc<Mutex<Vec<(Instant, String)>>>;
 
-/// A program that runs beside the test; killed when this is dropped.
+/// A background process, which is killed when dropped.
 pub struct Running {
     command: String,
     child: Child,
-    /// Open until the program is to end, unless somebody else takes it.
+    /// Stays open until `finish`, unless the caller takes it.
     pub stdin: Option<ChildStdin>,
     stdout: Lines,
     stderr: Lines,
@@ -92,7 +94,7 @@ fn collect(from: impl Read + Send + 'static) -> (Lines, JoinHandle<()>) {
         let mut line = Vec::new();
         while from.read_until(b'\n', &mut line).is_ok_and(|n| n > 0) {
             let text = String::from_utf8_lossy(&line).into_owned();
-            shared.lock().expect("no reader panics").push((Instant::now(), text));
+            shared.lock().expect("an unpoisoned lock").push((Instant::now(), text));
             line.clear();
         }
     });
@@ -100,10 +102,10 @@ fn collect(from: impl Read + Send + 'static) -> (Lines, JoinHandle<()>) {
 }
 
 fn text(of: &Lines) -> String {
-    of.lock().expect("no reader panics").iter().map(|(_, line)| line.as_str()).collect()
+    of.lock().expect("an unpoisoned lock").iter().map(|(_, line)| line.as_str()).collect()
 }
 
-/// The same command once more.
+/// Clones a command.
 pub fn again(command: &Command) -> Command {
     let mut copy = Command::new(command.get_program());
     copy.args(command.get_args()).env_clear();
@@ -114,19 +116,19 @@ pub fn again(command: &Command) -> Command {
     copy
 }
 
-/// Starts a program with its standard input open.
+/// Starts a program and keeps its standard input open.
 #[track_caller]
 pub fn spawn(mut command: Command) -> Running {
     let shown = format!("{command:?}");
     let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
     let mut child = child.unwrap_or_else(|error| panic!("{shown}: {error}"));
     let stdin = child.stdin.take();
-    let (stdout, out) = collect(child.stdout.take().expect("it is piped"));
-    let (stderr, err) = collect(child.stderr.take().expect("it is piped"));
+    let (stdout, out) = collect(child.stdout.take().expect("a piped stream"));
+    let (stderr, err) = collect(child.stderr.take().expect("a piped stream"));
     Running { command: shown, child, stdin, stdout, stderr, readers: vec![out, err] }
 }
 
-/// Runs a program to its end, with that as its standard input.
+/// Runs a program to completion with the given standard input.
 #[track_caller]
 pub fn run(command: Command, stdin: &str) -> Ran {
     let mut running = spawn(command);
@@ -135,36 +137,36 @@ pub fn run(command: Command, stdin: &str) -> Ran {
 }
 
 impl Running {
-    /// Writes to its standard input. A program that has ended doesn't read it; what it ended with tells more.
+    /// Writes to standard input. Errors are ignored, because the exit status is more informative.
     pub fn say(&mut self, text: &str) {
         if let Some(stdin) = &mut self.stdin {
             let _ = stdin.write_all(text.as_bytes());
         }
     }
 
-    /// What it has written to standard output until now, in whole lines.
+    /// Returns the complete lines written to standard output so far.
     pub fn output(&self) -> String {
         text(&self.stdout)
     }
 
-    /// When each of these lines came.
+    /// Returns the arrival time of each output line.
     pub fn times(&self) -> Vec<Instant> {
-        self.stdout.lock().expect("no reader panics").iter().map(|(came, _)| *came).collect()
+        self.stdout.lock().expect("an unpoisoned lock").iter().map(|(came, _)| *came).collect()
     }
 
-    /// Closes its standard input and waits for its end.
+    /// Closes standard input and waits for the program to exit.
     #[track_caller]
     pub fn end(mut self) -> Ran {
         self.finish()
     }
 
-    /// The same for one that belongs to something else.
+    /// Like `end`, but does not consume the handle.
     #[track_caller]
     pub fn finish(&mut self) -> Ran {
         self.stdin = None;
         let deadline = Instant::now() + PATIENCE;
         let status = loop {
-            match self.child.try_wait().expect("a child of ours") {
+            match self.child.try_wait().expect("a valid child process") {
                 Some(status) => break Some(status),
                 None if Instant::now() > deadline => break None,
                 None => std::thread::sleep(std::time::Duration::from_millis(5)),
@@ -174,12 +176,12 @@ impl Running {
         if !ended {
             let _ = self.child.kill();
         }
-        let status = status.unwrap_or_else(|| self.child.wait().expect("a child of ours"));
+        let status = status.unwrap_or_else(|| self.child.wait().expect("a valid child process"));
         for reader in self.readers.drain(..) {
             let _ = reader.join();
         }
         let ran = Ran { command: self.command.clone(), status, stdout: text(&self.stdout), stderr: text(&self.stderr) };
-        assert!(ended, "it did not end by itself: {ran:?}");
+        assert!(ended, "the program did not exit: {ran:?}");
         ran
     }
 }

@@ -1,23 +1,23 @@
-//! What a terminal shows: as much of one as the programs use. It keeps what has scrolled away, so tests look for text in one place,
-//! and knows no line too long for it.
+//! A minimal terminal emulator that supports only what the programs use. It keeps the scrollback, so that tests search
+//! one buffer, and never wraps lines.
 
-/// Rows that are visible; `home` is the first of them.
+/// Number of visible rows. Cursor home is the first of them.
 pub const ROWS: u16 = 50;
-/// Columns that the programs are told of; tests type less.
+/// Terminal width reported to the programs. Tests type shorter lines.
 pub const COLUMNS: u16 = 200;
 
-/// The text of a terminal.
+/// The contents of a terminal.
 #[derive(Default)]
 pub struct Screen {
     rows: Vec<Vec<char>>,
     row: usize,
     column: usize,
-    /// An escape sequence that isn't whole yet, without its ESC.
+    /// An incomplete escape sequence, without its ESC.
     sequence: Option<String>,
 }
 
 impl Screen {
-    /// Shows what a program has written.
+    /// Processes program output.
     pub fn write(&mut self, text: &str) {
         for c in text.chars() {
             match self.sequence.take() {
@@ -27,13 +27,13 @@ impl Screen {
         }
     }
 
-    /// All rows, also those that have scrolled away, without blanks at their ends.
+    /// Returns all rows, including the scrollback, without trailing spaces.
     pub fn rows(&self) -> Vec<String> {
         let row = |row: &Vec<char>| row.iter().collect::<String>().trim_end().to_string();
         self.rows.iter().map(row).collect()
     }
 
-    /// The row in which the cursor stands, up to its end, but without blanks there.
+    /// Returns the cursor's row without trailing spaces.
     pub fn cursor_row(&self) -> String {
         self.rows().get(self.row).cloned().unwrap_or_default()
     }
@@ -52,7 +52,7 @@ impl Screen {
         }
     }
 
-    /// The rest of the row from the cursor; at least one character.
+    /// Returns the row from the cursor onward, padded to at least one character.
     fn here(&mut self) -> &mut [char] {
         if self.rows.len() <= self.row {
             self.rows.resize(self.row + 1, Vec::new());
@@ -67,7 +67,7 @@ impl Screen {
     fn escape(&mut self, mut begun: String, c: char) {
         begun.push(c);
         let Some(parameters) = begun.strip_prefix('[') else {
-            // A sequence of another kind: two characters, none of which is shown.
+            // Not a CSI sequence: ignore both characters.
             return;
         };
         if parameters.is_empty() || !('@'..='~').contains(&c) {

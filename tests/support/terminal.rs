@@ -1,5 +1,5 @@
-//! A program at a pseudo-terminal of its own, which is its controlling one, so that Ctrl-C is a signal where the program wants it
-//! to be. A thread reads all that it writes, so it never waits for the test.
+//! Runs a program on its own controlling pseudo-terminal, so that Ctrl-C can raise a signal. A thread drains the
+//! output, so the program never blocks on the test.
 
 use std::ffi::OsStr;
 use std::fs::{File, OpenOptions};
@@ -16,14 +16,14 @@ use super::PATIENCE;
 use super::run::end_of;
 use super::screen::{COLUMNS, ROWS, Screen};
 
-/// What the prompt of the chat begins with.
+/// The prefix of the chat prompt.
 const PROMPT: &str = ">";
 
-/// All that a program has written.
+/// The program's output so far.
 #[derive(Default)]
 struct Seen {
     raw: Vec<u8>,
-    /// Up to here `raw` is on the screen: characters come in pieces.
+    /// Number of bytes of `raw` passed to the screen. The rest is an incomplete UTF-8 character.
     shown: usize,
     screen: Screen,
 }
@@ -42,7 +42,7 @@ impl Seen {
     }
 }
 
-/// A program at a terminal; killed when this is dropped.
+/// A program on a terminal, which is killed when dropped.
 pub struct Terminal {
     command: String,
     child: Child,
@@ -51,25 +51,25 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// Starts a program at a new terminal.
+    /// Starts a program on a new terminal.
     #[track_caller]
     pub fn start(program: &Command) -> Terminal {
         let shown = format!("{program:?}");
         let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
         let ours = openpt(flags).expect("the system has pseudo-terminals");
-        grantpt(&ours).expect("a terminal of ours");
-        unlockpt(&ours).expect("a terminal of ours");
+        grantpt(&ours).expect("a usable pseudo-terminal");
+        unlockpt(&ours).expect("a usable pseudo-terminal");
         let size = Winsize { ws_row: ROWS, ws_col: COLUMNS, ws_xpixel: 0, ws_ypixel: 0 };
-        tcsetwinsize(&ours, size).expect("a terminal of ours");
-        let name = ptsname(&ours, Vec::new()).expect("a terminal of ours");
+        tcsetwinsize(&ours, size).expect("a usable pseudo-terminal");
+        let name = ptsname(&ours, Vec::new()).expect("a usable pseudo-terminal");
         use std::os::unix::fs::OpenOptionsExt;
         let theirs = OpenOptions::new()
             .read(true)
             .write(true)
             .custom_flags(OpenptFlags::NOCTTY.bits().cast_signed())
             .open(OsStr::from_bytes(name.as_bytes()))
-            .expect("a terminal of ours");
-        // It becomes the program itself, so the child is the program.
+            .expect("a usable pseudo-terminal");
+        // `setsid` execs the program, so the child's PID is that of the program.
         let mut command = Command::new("setsid");
         command.arg("--ctty").arg(program.get_program()).args(program.get_args());
         command.env_clear();
@@ -82,57 +82,57 @@ impl Terminal {
         if let Some(dir) = program.get_current_dir() {
             command.current_dir(dir);
         }
-        let end = || theirs.try_clone().expect("a descriptor is left");
+        let end = || theirs.try_clone().expect("a free file descriptor");
         command.stdin(end()).stdout(end()).stderr(end());
         let child = command.spawn().unwrap_or_else(|error| panic!("{shown}: {error}"));
         let keyboard = File::from(ours);
-        let mut from = keyboard.try_clone().expect("a descriptor is left");
+        let mut from = keyboard.try_clone().expect("a free file descriptor");
         let seen = Arc::new(Mutex::new(Seen::default()));
         let shared = Arc::clone(&seen);
-        // Ends when the program has.
+        // The thread exits when the program does.
         std::thread::spawn(move || {
             let mut bytes = [0; 4096];
             while let Ok(n @ 1..) = from.read(&mut bytes) {
-                shared.lock().expect("no reader panics").more(&bytes[..n]);
+                shared.lock().expect("an unpoisoned lock").more(&bytes[..n]);
             }
         });
         Terminal { command: shown, child, keyboard, seen }
     }
 
-    /// Presses keys.
+    /// Sends keystrokes.
     pub fn keys(&mut self, keys: impl AsRef<[u8]>) {
-        self.keyboard.write_all(keys.as_ref()).expect("a terminal takes a line");
+        self.keyboard.write_all(keys.as_ref()).expect("write to the terminal");
     }
 
-    /// All that was written, with its escape sequences.
+    /// Returns all output, including escape sequences.
     pub fn raw(&self) -> String {
-        String::from_utf8_lossy(&self.seen.lock().expect("no reader panics").raw).into_owned()
+        String::from_utf8_lossy(&self.seen.lock().expect("an unpoisoned lock").raw).into_owned()
     }
 
     pub fn rows(&self) -> Vec<String> {
-        self.seen.lock().expect("no reader panics").screen.rows()
+        self.seen.lock().expect("an unpoisoned lock").screen.rows()
     }
 
-    /// How many rows contain that.
+    /// Counts the rows that contain `text`.
     pub fn count(&self, text: &str) -> usize {
         self.rows().iter().filter(|row| row.contains(text)).count()
     }
 
     fn cursor_row(&self) -> String {
-        self.seen.lock().expect("no reader panics").screen.cursor_row()
+        self.seen.lock().expect("an unpoisoned lock").screen.cursor_row()
     }
 
-    /// Waits until something holds.
+    /// Waits until a condition holds.
     #[track_caller]
     pub fn until(&self, what: &str, holds: impl Fn(&Terminal) -> bool) {
         let deadline = Instant::now() + PATIENCE;
         while !holds(self) {
-            assert!(Instant::now() < deadline, "waited in vain until {what}: {self:?}");
+            assert!(Instant::now() < deadline, "timed out waiting until {what}: {self:?}");
             std::thread::sleep(Duration::from_millis(10));
         }
     }
 
-    /// Waits until a row contains that; gives the last such row.
+    /// Waits until a row contains `text`, and returns the last such row.
     #[track_caller]
     pub fn sees(&self, text: &str) -> String {
         self.until(&format!("{text:?} is shown"), |at| at.count(text) > 0);
@@ -140,19 +140,19 @@ impl Terminal {
         rows.into_iter().rfind(|row| row.contains(text)).unwrap_or_default()
     }
 
-    /// Waits until the prompt holds just that.
+    /// Waits until the input line is exactly `text`.
     #[track_caller]
     pub fn prompts(&self, text: &str) {
         let row = format!("{PROMPT} {text}");
         self.until(&format!("{row:?} is the prompt"), |at| at.cursor_row() == row.trim_end());
     }
 
-    /// Types at the prompt, which may hold something already, without Enter; waits until it is shown.
+    /// Appends to the input line without pressing Enter, and waits for the echo.
     #[track_caller]
     pub fn types(&mut self, text: &str) {
-        self.until("the prompt is there", |at| at.cursor_row().starts_with(PROMPT));
+        self.until("the prompt appears", |at| at.cursor_row().starts_with(PROMPT));
         self.keys(text);
-        self.until(&format!("{text:?} stands at the prompt"), |at| at.cursor_row().ends_with(text.trim_end()));
+        self.until(&format!("{text:?} appears at the prompt"), |at| at.cursor_row().ends_with(text.trim_end()));
     }
 
     /// Types a line at an empty prompt, and waits for the next prompt.
@@ -162,7 +162,7 @@ impl Terminal {
         self.prompts("");
     }
 
-    /// Types a line at an empty prompt, after which there is no other.
+    /// Types a line at an empty prompt, without waiting for another prompt.
     #[track_caller]
     pub fn enters_last(&mut self, line: &str) {
         self.prompts("");
@@ -170,15 +170,15 @@ impl Terminal {
         self.keys("\r");
     }
 
-    /// Waits for its end; gives the exit code.
+    /// Waits for the program to exit, and returns its exit code.
     #[track_caller]
     pub fn ends(&mut self) -> Option<i32> {
         let deadline = Instant::now() + PATIENCE;
         loop {
-            if let Some(status) = self.child.try_wait().expect("a child of ours") {
+            if let Some(status) = self.child.try_wait().expect("a valid child process") {
                 return status.code();
             }
-            assert!(Instant::now() < deadline, "it doesn't end: {self:?}");
+            assert!(Instant::now() < deadline, "the program did not exit: {self:?}");
             std::thread::sleep(Duration::from_millis(10));
         }
     }

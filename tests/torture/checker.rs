@@ -1,4 +1,4 @@
-//! Compares what was acknowledged with what is there, at every server and every reader.
+//! Compares the acknowledged messages with what every server and reader has.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ fn parse(line: &str) -> Result<Value, String> {
     serde_json::from_str(line).map_err(|error| format!("{error}: {line}"))
 }
 
-/// The first place where two lists differ, in words.
+/// Describes the first difference between two lists.
 fn difference(expected: &[String], found: &[String]) -> Option<String> {
     if expected == found {
         return None;
@@ -27,7 +27,7 @@ fn difference(expected: &[String], found: &[String]) -> Option<String> {
     ))
 }
 
-/// What is wrong with the history of a room: `histories` is what each server has of it, as `syncnet tail --json` prints it.
+/// Returns the violations in a room's history. `histories` returns each server's output of `syncnet tail --json`.
 pub fn check(load: &mut Load, histories: impl FnOnce() -> Vec<(String, Vec<String>)>) -> Vec<String> {
     let said = load.finish();
     let histories = histories();
@@ -57,10 +57,10 @@ pub fn check(load: &mut Load, histories: impl FnOnce() -> Vec<(String, Vec<Strin
     complaints
 }
 
-/// What is wrong with one history, told from what writers said and were told.
+/// Checks one history against the lines that the writers sent and the acknowledgments that they received.
 fn judge(history: &[String], writers: &[(&[String], &[String])]) -> Result<Vec<String>, String> {
     let mut complaints = Vec::new();
-    // What each of them said, in the order of the room, with the numbers.
+    // Each writer's messages in room order, with their sequence numbers.
     let mut found: BTreeMap<String, Vec<(u64, String)>> = BTreeMap::new();
     for (at, line) in history.iter().enumerate() {
         let message = parse(line)?;
@@ -77,13 +77,13 @@ fn judge(history: &[String], writers: &[(&[String], &[String])]) -> Result<Vec<S
         let there = found.remove(who).unwrap_or_default();
         let in_room: Vec<String> = there.iter().map(|(_, text)| text.clone()).collect();
         if let Some(difference) = difference(texts, &in_room) {
-            complaints.push(format!("{who} said and the room has {difference}"));
+            complaints.push(format!("the input of {who} and the room have {difference}"));
         }
         for (at, line) in acknowledged.iter().enumerate() {
             let answer = parse(line)?;
             let (said, seq) = (number(&answer, "line"), number(&answer, "seq"));
             if said != at as u64 + 1 {
-                complaints.push(format!("acknowledgement {} of {who} is of line {said}", at + 1));
+                complaints.push(format!("acknowledgment {} of {who} is for line {said}", at + 1));
             }
             let expected = there.get(at).map(|(seq, _)| *seq);
             if expected != Some(seq) {
@@ -92,19 +92,18 @@ fn judge(history: &[String], writers: &[(&[String], &[String])]) -> Result<Vec<S
             }
         }
         if !acknowledged.is_empty() && acknowledged.len() != texts.len() {
-            complaints.push(format!("{who} said {} lines, {} were acknowledged", texts.len(), acknowledged.len()));
+            complaints.push(format!("{who} sent {} lines, but {} were acknowledged", texts.len(), acknowledged.len()));
         }
     }
     for (who, said) in found {
-        complaints.push(format!("nobody here is {who:?}, who said {:?}", said[0].1));
+        complaints.push(format!("unknown writer {who:?} posted {:?}", said[0].1));
     }
     complaints.truncate(10);
     Ok(complaints)
 }
 
-/// Each broken promise is noticed, and a kept one isn't complained of.
 #[test]
-fn the_checker_notices_what_is_lost_doubled_reordered_and_misnumbered() {
+fn the_checker_detects_lost_duplicated_reordered_and_misnumbered_messages() {
     let lines = |texts: &[&str]| -> Vec<String> {
         let line = |(at, text): (usize, &&str)| format!("{{\"seq\":{},\"text\":\"{text}\"}}", at + 1);
         texts.iter().enumerate().map(line).collect()
@@ -114,17 +113,16 @@ fn the_checker_notices_what_is_lost_doubled_reordered_and_misnumbered() {
         let ack = |(at, seq): (usize, u64)| format!("{{\"line\":{},\"seq\":{seq}}}", at + 1);
         seqs.into_iter().enumerate().map(ack).collect::<Vec<_>>()
     };
-    let complaints = |history: &[&str], seqs: [u64; 2]| {
-        judge(&lines(history), &[(&said, &acks(seqs))]).expect("it can be read").len()
-    };
+    let complaints =
+        |history: &[&str], seqs: [u64; 2]| judge(&lines(history), &[(&said, &acks(seqs))]).expect("valid JSON").len();
     assert_eq!(complaints(&["a 1", "a 2"], [1, 2]), 0);
     assert!(complaints(&["a 1"], [1, 2]) > 0, "a lost message");
-    assert!(complaints(&["a 1", "a 2", "a 2"], [1, 2]) > 0, "a doubled message");
-    assert!(complaints(&["a 2", "a 1"], [1, 2]) > 0, "another order");
-    assert!(complaints(&["a 1", "a 2"], [1, 3]) > 0, "another number");
-    assert!(complaints(&["a 1", "a 2", "b 1"], [1, 2]) > 0, "a stranger");
+    assert!(complaints(&["a 1", "a 2", "a 2"], [1, 2]) > 0, "a duplicate message");
+    assert!(complaints(&["a 2", "a 1"], [1, 2]) > 0, "wrong order");
+    assert!(complaints(&["a 1", "a 2"], [1, 3]) > 0, "wrong sequence number");
+    assert!(complaints(&["a 1", "a 2", "b 1"], [1, 2]) > 0, "an unknown writer");
     let short = acks([1, 2])[..1].to_vec();
-    let told = judge(&lines(&["a 1", "a 2"]), &[(&said, &short)]).expect("it can be read");
-    assert_eq!(told.len(), 1, "an acknowledgement that never came: {told:?}");
+    let told = judge(&lines(&["a 1", "a 2"]), &[(&said, &short)]).expect("valid JSON");
+    assert_eq!(told.len(), 1, "a missing acknowledgment: {told:?}");
     assert!(difference(&said, &said[..1]).is_some());
 }

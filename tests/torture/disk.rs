@@ -1,4 +1,4 @@
-//! A disk for each server: a small file system of its own, which can be filled up, and frozen for as long as a disk hangs.
+//! Gives each server a small file system that can be filled up, or frozen to simulate a hung disk.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -6,18 +6,18 @@ use std::path::{Path, PathBuf};
 
 use super::rig::{can, sh};
 
-/// How large a disk is: room for the data of a trial, and soon filled up.
+/// Disk size: enough for a trial's data, but quick to fill.
 const BYTES: u64 = 128 << 20;
 
-/// The disks of a cluster, mounted below a rig's directory, which removes them.
+/// A cluster's disks. They are mounted in the rig's directory, and the rig removes them.
 pub struct Disks {
     dir: PathBuf,
-    /// Whether they can be frozen: one in memory can't.
+    /// False for tmpfs, which cannot be frozen.
     pub can_freeze: bool,
 }
 
 impl Disks {
-    /// Mounts a disk for each server: ext4 in a file, or memory where loop devices are missing.
+    /// Mounts a disk for each server: ext4 on a loop device, or tmpfs if that is unavailable.
     pub fn mount(dir: &Path, servers: &[String]) -> Disks {
         fs::create_dir_all(dir).expect("a writable directory");
         let on_loop = |id: &String| -> Result<(), String> {
@@ -27,7 +27,7 @@ impl Disks {
             let made = File::create(&image).and_then(|file| file.set_len(BYTES));
             made.map_err(|error| error.to_string())?;
             let (image, at) = (image.to_string_lossy(), at.to_string_lossy());
-            // Without blocks for root: servers run as root here, and a full disk shall be full.
+            // Reserve no blocks for root: the servers run as root here and must see a full disk.
             can("mkfs.ext4", &["-q", "-m", "0", &image])?;
             can("mount", &["-o", "loop", &image, &at])
         };
@@ -38,7 +38,7 @@ impl Disks {
         });
         let can_freeze = frozen.is_ok();
         if let Err(error) = frozen {
-            say(&format!("the disks are in memory and can't be slow: {error}"));
+            say(&format!("using tmpfs, so slow disks cannot be simulated: {error}"));
             for id in servers {
                 let at = dir.join(id);
                 let _ = can("umount", &["--lazy", &at.to_string_lossy()]);
@@ -54,7 +54,7 @@ impl Disks {
         disks
     }
 
-    /// The data directory of a server.
+    /// Returns a server's data directory.
     pub fn data(&self, id: &str) -> PathBuf {
         self.dir.join(id).join("data")
     }
@@ -63,7 +63,7 @@ impl Disks {
         self.dir.join(id).join("ballast")
     }
 
-    /// Fills a disk up to its last byte.
+    /// Fills a disk completely.
     pub fn fill(&self, id: &str) {
         let mut file = File::create(self.ballast(id)).expect("a disk that isn't full");
         for size in [1 << 20, 4096, 1] {
@@ -71,23 +71,23 @@ impl Disks {
         }
     }
 
-    /// Makes room again.
+    /// Frees the space taken by `fill`.
     pub fn empty(&self, id: &str) {
-        fs::remove_file(self.ballast(id)).expect("a file of ours");
+        fs::remove_file(self.ballast(id)).expect("a writable file");
     }
 
-    /// Whoever writes or syncs waits, until `thaw`.
+    /// Blocks all writes and syncs until `thaw`.
     pub fn freeze(&self, id: &str) {
         sh("fsfreeze", &["--freeze", &self.dir.join(id).to_string_lossy()], "");
     }
 
-    /// The disk works again.
+    /// Unfreezes the disk.
     pub fn thaw(&self, id: &str) {
         sh("fsfreeze", &["--unfreeze", &self.dir.join(id).to_string_lossy()], "");
     }
 }
 
-/// Says something that the test harness doesn't hide.
+/// Prints a line, bypassing the test harness's output capture.
 pub fn say(text: &str) {
     let _ = writeln!(std::io::stderr(), "{text}");
 }

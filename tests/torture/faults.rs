@@ -1,4 +1,4 @@
-//! The kinds of faults: what is done to the cluster, what must still work meanwhile, and how it is undone.
+//! The kinds of faults: how each is injected, what must keep working, and how it is reverted.
 
 use std::fs;
 use std::net::TcpStream;
@@ -44,7 +44,7 @@ pub enum Kind {
     ClientKilled,
 }
 
-/// All kinds, with what the table calls them. Those with a star leave no majority that works together until they end.
+/// All kinds with their display names. A star marks faults during which no majority can make progress.
 pub const ALL: [(Kind, &str); 24] = [
     (Kind::KillLeader, "leader killed (SIGKILL)"),
     (Kind::KillFollowers, "a minority of followers killed"),
@@ -54,16 +54,16 @@ pub const ALL: [(Kind, &str); 24] = [
     (Kind::RollingRestart, "all stopped and started, one by one"),
     (Kind::Split, "partition, minority and majority"),
     (Kind::LeaderAlone, "leader cut off from the servers"),
-    (Kind::LeaderUnplugged, "leader cut off from everybody"),
-    (Kind::LeaderUnheard, "one way: nobody hears the leader"),
-    (Kind::LeaderDeaf, "one way: the leader hears nobody"),
+    (Kind::LeaderUnplugged, "leader cut off from servers and clients"),
+    (Kind::LeaderUnheard, "one way: the leader cannot send"),
+    (Kind::LeaderDeaf, "one way: the leader cannot receive"),
     (Kind::PairCut, "two servers cut, all others see both"),
     (Kind::LeaderPortCut, "the leader's peer port cut"),
     (Kind::DatagramsCut, "datagrams cut, TCP works"),
     (Kind::TcpCut, "* TCP between servers cut, datagrams work"),
-    (Kind::Loss, "5 to 20 of 100 packets lost"),
-    (Kind::SlowNetwork, "delayed, repeated, reordered"),
-    (Kind::TornEnd, "killed, the log's end torn"),
+    (Kind::Loss, "5 to 20% packet loss"),
+    (Kind::SlowNetwork, "packets delayed, duplicated, reordered"),
+    (Kind::TornEnd, "killed, with a torn write in the log"),
     (Kind::FlippedBit, "killed, a bit of the log flipped"),
     (Kind::FullDisk, "leader's disk full"),
     (Kind::SlowDisk, "a minority of slow disks"),
@@ -73,17 +73,17 @@ pub const ALL: [(Kind, &str); 24] = [
 ];
 
 impl Kind {
-    /// What the table calls it.
+    /// Returns the display name.
     pub fn name(self) -> &'static str {
         ALL.iter().find(|(kind, _)| *kind == self).map_or("", |(_, name)| name)
     }
 
-    /// Whether it needs a disk that can be frozen.
+    /// Checks whether the fault needs a disk that can be frozen.
     pub fn needs_freezing(self) -> bool {
         matches!(self, Kind::SlowDisk | Kind::HungDisk)
     }
 
-    /// Does it to a cluster that is well, demands meanwhile what must hold, and undoes it.
+    /// Injects the fault into a healthy cluster, checks what must hold meanwhile, and reverts it.
     pub fn happen(self, trial: &mut Trial, rng: &mut Rng) {
         let all = trial.ids();
         let leader = trial.leader();
@@ -135,7 +135,7 @@ impl Kind {
                 works_with(trial, &rules);
             }
             Kind::PairCut => {
-                // With the leader or without it.
+                // The pair may include the leader.
                 let mut pair: Vec<usize> = (1..=all.len()).collect();
                 rng.shuffle(&mut pair);
                 pair.truncate(2);
@@ -170,9 +170,10 @@ impl Kind {
             Kind::SlowDisk => slow_disks(trial, &minority(rng, &all), rng),
             Kind::HungDisk => {
                 trial.disks.freeze(&leader);
-                // Also when it doesn't: a process that waits for a frozen disk can't even be killed.
+                // Thaw even if the check panics: a process blocked on a frozen disk cannot be killed.
                 let id = leader.clone();
-                let worked = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| trial.works("its disk hangs")));
+                let worked =
+                    std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| trial.works("the leader's disk hangs")));
                 trial.disks.thaw(&id);
                 worked.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
             }
@@ -182,14 +183,15 @@ impl Kind {
     }
 }
 
-/// Messages are acknowledged while packets are dropped by these rules.
+/// Checks that messages are acknowledged while these rules drop packets.
 fn works_with(trial: &mut Trial, rules: &Rules) {
     trial.rig.set(rules);
     trial.works("some packets are dropped");
     heal(trial);
 }
 
-/// Ends a cut, which must have been one: what works meanwhile may be over before anybody has sent anything that is dropped.
+/// Heals the network once a packet has been dropped. The progress check can finish before the rules have had any
+/// effect.
 fn heal(trial: &Trial) {
     wait_until("a packet is dropped", || trial.rig.dropped() > 0);
     trial.rig.heal();
@@ -200,7 +202,7 @@ fn killed(trial: &mut Trial, ids: &[String]) {
         trial.note(id);
         trial.cluster.kill(id);
     }
-    trial.works("some are killed");
+    trial.works("some servers are killed");
     for id in ids {
         trial.cluster.launch(id);
     }
@@ -211,7 +213,7 @@ fn hung(trial: &mut Trial, ids: &[String]) {
         trial.note(id);
         trial.cluster.signal(id, Signal::STOP);
     }
-    trial.works("some are hung");
+    trial.works("some servers are hung");
     for id in ids {
         trial.cluster.signal(id, Signal::CONT);
     }
@@ -220,8 +222,8 @@ fn hung(trial: &mut Trial, ids: &[String]) {
 fn rolling_restart(trial: &mut Trial, all: &[String]) {
     for id in all {
         let (status, _) = trial.cluster.stop(id);
-        assert_eq!(status.code(), Some(0), "{id}, asked to stop");
-        trial.works("one is being restarted");
+        assert_eq!(status.code(), Some(0), "{id} after SIGTERM");
+        trial.works("a server is restarting");
         trial.cluster.launch(id);
         trial.await_healthy();
     }
@@ -237,19 +239,19 @@ fn slow_network(trial: &mut Trial, rng: &mut Rng) {
     let relay = Relay::start(&trial.rig, &trial.cluster, trial.unicast, slowness, rng);
     trial.works("the network is slow");
     let (pieces, datagrams) = relay.carried();
-    assert!(pieces > 0 && datagrams > 0, "{pieces} pieces and {datagrams} datagrams went through the relay");
+    assert!(pieces > 0 && datagrams > 0, "{pieces} TCP chunks and {datagrams} datagrams went through the relay");
 }
 
-/// A server is killed, something happens to its data, and it starts again.
+/// Kills a server, modifies its data and restarts it.
 fn changed_between_runs(trial: &mut Trial, id: &str, change: impl FnOnce(&Path)) {
     trial.note(id);
     trial.cluster.kill(id);
     change(&trial.disks.data(id));
     trial.cluster.launch(id);
-    trial.works("one comes back with damage");
+    trial.works("a server restarts with corrupt data");
 }
 
-/// Flips a bit of a record, anywhere in it.
+/// Flips a random bit of a random record.
 fn flip_somewhere(data: &Path, rng: &mut Rng) {
     let records: Vec<_> = data::segments(data).iter().flat_map(|segment| data::records(segment)).collect();
     let place = rng.pick(&records).expect("a log has records");
@@ -260,7 +262,7 @@ fn flip_somewhere(data: &Path, rng: &mut Rng) {
 
 fn full_disk(trial: &mut Trial, leader: &str) {
     trial.disks.fill(leader);
-    // More than fits into what the log had made ahead of itself.
+    // Write more than the log has preallocated.
     trial.write_much();
     trial.works("the leader's disk is full");
     trial.disks.empty(leader);
@@ -268,7 +270,7 @@ fn full_disk(trial: &mut Trial, leader: &str) {
     assert!(ended.is_none(), "{leader}, with a full disk: {ended:?}");
 }
 
-/// Disks that stand still most of the time, for a while.
+/// Freezes the disks for most of a two-second period.
 fn slow_disks(trial: &mut Trial, ids: &[String], rng: &mut Rng) {
     ids.iter().for_each(|id| trial.note(id));
     let mark = trial.load.mark();
@@ -282,7 +284,7 @@ fn slow_disks(trial: &mut Trial, ids: &[String], rng: &mut Rng) {
     trial.load.await_progress(&mark, "disks are slow");
 }
 
-/// The leader may open no more descriptors than it has, and somebody connects and connects.
+/// Lowers the leader's descriptor limit to its current usage, then opens many connections to it.
 fn out_of_descriptors(trial: &mut Trial, leader: &str, at: usize) {
     let pid = trial.cluster.pid(leader);
     let number = pid.map_or(0, |pid| pid.as_raw_nonzero().get());
@@ -292,7 +294,7 @@ fn out_of_descriptors(trial: &mut Trial, leader: &str, at: usize) {
         let usual = rustix::process::getrlimit(Resource::Nofile);
         prlimit(pid, Resource::Nofile, few(open, usual.maximum))
     });
-    let before = before.unwrap_or_else(|error| panic!("the limit of {leader}: {error}"));
+    let before = before.unwrap_or_else(|error| panic!("cannot set the descriptor limit of {leader}: {error}"));
     let address = trial.cluster.address(&format!("server{at}"));
     let host = trial.rig.clients();
     let (done, wait) = channel::<()>();
@@ -300,17 +302,18 @@ fn out_of_descriptors(trial: &mut Trial, leader: &str, at: usize) {
         move_to(&host);
         let connect = |_| TcpStream::connect(&address).ok();
         let crowd: Vec<TcpStream> = (0..100).filter_map(connect).collect();
-        // Until the others have seen what there was to see.
+        // Hold the connections until the fault is over.
         let _ = wait.recv();
         crowd.len()
     });
-    // Not for ever: that would be no better than a disk that can't be written.
+    // Keep it short: permanent exhaustion would be equivalent to an unwritable disk.
     thread::sleep(Duration::from_millis(1500));
-    prlimit(pid, Resource::Nofile, before).unwrap_or_else(|error| panic!("the limit of {leader}: {error}"));
+    prlimit(pid, Resource::Nofile, before)
+        .unwrap_or_else(|error| panic!("cannot restore the descriptor limit of {leader}: {error}"));
     drop(done);
-    let connected = crowd.join().expect("the crowd doesn't panic");
-    assert!(connected > 0, "nobody could connect to {leader}");
+    let connected = crowd.join().expect("the connecting thread does not panic");
+    assert!(connected > 0, "no connection to {leader} succeeded");
     if let Some(status) = trial.cluster.ended(leader) {
-        panic!("{leader} has ended because it had no descriptors left: {status}");
+        panic!("{leader} exited when it ran out of descriptors: {status}");
     }
 }

@@ -1,4 +1,4 @@
-//! People who write and read all the time, through `syncnet` alone, and what they were told.
+//! Background writers and readers that use only `syncnet`, and the output that they received.
 
 use std::io::Write;
 use std::sync::Arc;
@@ -12,14 +12,14 @@ use crate::support::cluster::Cluster;
 use crate::support::run::Running;
 use crate::support::wait_until;
 
-/// The room in which everything happens.
+/// The room that all clients use.
 pub const ROOM: &str = "ops";
-/// What runs for a writer.
+/// The arguments of a writer.
 const SEND: [&str; 5] = ["send", "--json", "--timeout", "0", ROOM];
-/// Between two lines of a writer.
+/// The interval between a writer's lines.
 const PACE: Duration = Duration::from_millis(20);
 
-/// One who writes a numbered line every so often.
+/// Posts numbered lines at a fixed interval.
 struct Writer {
     client: Running,
     fed: Arc<AtomicU64>,
@@ -27,7 +27,7 @@ struct Writer {
     feeder: Option<JoinHandle<()>>,
 }
 
-/// What a writer's line says.
+/// Returns the text of a writer's line.
 fn line_of(writer: &str, number: u64) -> String {
     format!("{writer} {number}")
 }
@@ -35,7 +35,7 @@ fn line_of(writer: &str, number: u64) -> String {
 impl Writer {
     fn start(cluster: &Cluster, name: &str) -> Writer {
         let mut client = cluster.spawn_syncnet(&SEND);
-        let mut stdin = client.stdin.take().expect("it is piped");
+        let mut stdin = client.stdin.take().expect("a piped stream");
         let (fed, stop) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicBool::new(false)));
         let (shared, stopped, name) = (Arc::clone(&fed), Arc::clone(&stop), name.to_string());
         let feeder = thread::spawn(move || {
@@ -58,27 +58,27 @@ impl Drop for Writer {
     }
 }
 
-/// What one writer said, and what it was told.
+/// A writer's input and output.
 pub struct Said {
-    /// Its lines, in their order.
+    /// The lines sent, in order.
     pub texts: Vec<String>,
-    /// The acknowledgements, as they were printed.
+    /// The acknowledgments as printed.
     pub acknowledged: Vec<String>,
 }
 
-/// Where a reader stands that counts acknowledgements: how many each writer had said by then.
+/// A point in time, expressed as the number of lines that each writer had sent.
 pub struct Mark(Vec<u64>);
 
 /// All writers and readers of a trial.
 pub struct Load {
     writers: Vec<Writer>,
     readers: Vec<Running>,
-    /// What others said, who came and went.
+    /// The lines of one-off writers.
     passers_by: Vec<Vec<String>>,
 }
 
 impl Load {
-    /// Sends people to a cluster.
+    /// Starts the writers and readers.
     pub fn start(cluster: &Cluster, writers: usize, readers: usize) -> Load {
         let read = |_| cluster.spawn_syncnet(&["tail", "--json", "--wait", "--after", "0", ROOM]);
         Load {
@@ -88,12 +88,12 @@ impl Load {
         }
     }
 
-    /// Now.
+    /// Returns the writers' current positions.
     pub fn mark(&self) -> Mark {
         Mark(self.writers.iter().map(|w| w.fed.load(Ordering::Relaxed)).collect())
     }
 
-    /// Waits until of each writer some lines are acknowledged which it said after the mark.
+    /// Waits until every writer has acknowledgments for a few lines sent after the mark.
     pub fn await_progress(&self, since: &Mark, what: &str) {
         wait_until(&format!("messages are acknowledged again: {what}"), || {
             let mut pairs = self.writers.iter().zip(&since.0);
@@ -101,7 +101,7 @@ impl Load {
         });
     }
 
-    /// The longest that any writer waited between two acknowledgements, of which the second came since then.
+    /// Returns the longest interval between two acknowledgments of any writer that ended after `since`.
     pub fn longest_gap(&self, since: Instant) -> Duration {
         let of = |writer: &Writer| {
             let times = writer.client.times();
@@ -111,27 +111,27 @@ impl Load {
         self.writers.iter().map(of).max().unwrap_or_default()
     }
 
-    /// Somebody sends lines under a key, is killed in the middle, and sends them all again.
+    /// Sends lines with an idempotency key, kills the sender midway, and resends all lines.
     pub fn pass_by(&mut self, cluster: &Cluster, key: &str, count: u64) {
         let texts: Vec<String> = (1..=count).map(|n| line_of(key, n)).collect();
         let (args, lines) = ([&SEND[..], &["--id", key]].concat(), texts.join("\n") + "\n");
         let mut killed = cluster.spawn_syncnet(&args);
         killed.say(&lines);
-        wait_until("some lines of a passer-by are acknowledged", || !killed.times().is_empty());
+        wait_until("the one-off writer has some acknowledgments", || !killed.times().is_empty());
         drop(killed);
         let again = cluster.syncnet(&args, &lines).code(0);
-        assert_eq!(again.lines().len() as u64, count, "acknowledgements of a passer-by who sends again");
+        assert_eq!(again.lines().len() as u64, count, "acknowledgments after resending");
         self.passers_by.push(texts);
     }
 
-    /// Somebody sends so many lines of so many bytes.
+    /// Sends `count` lines, each padded with `bytes` bytes.
     pub fn write(&mut self, cluster: &Cluster, who: &str, count: u64, bytes: usize) {
         let texts: Vec<String> = (1..=count).map(|n| format!("{} {}", line_of(who, n), "x".repeat(bytes))).collect();
         cluster.syncnet(&SEND, &(texts.join("\n") + "\n")).code(0);
         self.passers_by.push(texts);
     }
 
-    /// Everybody finishes: writers when all is acknowledged. Gives what was said.
+    /// Stops the writers once all lines are acknowledged, and returns their input and output.
     pub fn finish(&mut self) -> Vec<Said> {
         let mut said = Vec::new();
         for writer in &self.writers {
@@ -152,12 +152,12 @@ impl Load {
         said
     }
 
-    /// What those said who were killed and came again.
+    /// Returns the lines of the one-off writers.
     pub fn passers_by(&self) -> &[Vec<String>] {
         &self.passers_by
     }
 
-    /// What each reader has printed, once all have printed so many lines.
+    /// Waits until every reader has printed `count` lines, and returns their output.
     pub fn read(&self, count: usize) -> Vec<Vec<String>> {
         wait_until(&format!("all readers have {count} messages"), || {
             self.readers.iter().all(|reader| reader.times().len() >= count)
@@ -166,7 +166,7 @@ impl Load {
     }
 }
 
-/// A number of an object.
+/// Returns a numeric field of a JSON object.
 pub fn number(value: &Value, field: &str) -> u64 {
-    value[field].as_u64().unwrap_or_else(|| panic!("no number {field} in {value}"))
+    value[field].as_u64().unwrap_or_else(|| panic!("no numeric field {field} in {value}"))
 }

@@ -1,5 +1,5 @@
-//! What a slow network does, in user space: everything that servers send to one another goes through a relay that delays it, and
-//! repeats and reorders datagrams. The kernel's own means (`netem`) aren't everywhere.
+//! Simulates a slow network in user space, because `netem` is not always available. A relay delays all traffic between
+//! servers, and duplicates and reorders datagrams.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -17,12 +17,12 @@ use syncnet::rng::Rng;
 use super::rig::{Rig, Rules, move_to};
 use crate::support::cluster::Cluster;
 
-/// How long packets take, at least and at most.
+/// The range of packet delays.
 #[derive(Clone, Copy)]
 pub struct Slowness {
     pub least: Duration,
     pub most: Duration,
-    /// Datagrams of a hundred that arrive twice.
+    /// Percentage of datagrams that are duplicated.
     pub repeated: u64,
 }
 
@@ -33,18 +33,18 @@ impl Slowness {
     }
 }
 
-/// Carries all that is said between servers; ends when it is dropped, and then everything goes its own way again.
+/// Relays all traffic between servers. Dropping it restores direct routing.
 pub struct Relay<'a> {
     rig: &'a Rig,
     shared: Arc<Shared>,
     threads: Vec<JoinHandle<()>>,
 }
 
-/// What its threads share.
+/// State shared by the relay's threads.
 #[derive(Default)]
 struct Shared {
     stop: AtomicBool,
-    /// Pieces of connections that were carried.
+    /// Number of TCP chunks relayed.
     pieces: AtomicU64,
     datagrams: AtomicU64,
 }
@@ -55,7 +55,7 @@ impl Shared {
     }
 }
 
-/// How often those that wait look whether they shall stop.
+/// How often waiting threads check the stop flag.
 const GLANCE: Duration = Duration::from_millis(20);
 
 impl<'a> Relay<'a> {
@@ -69,7 +69,7 @@ impl<'a> Relay<'a> {
             let (to, mut draws) = (target(server.peer_port), rng.child());
             let port = relay.spawn(move |shared, port| {
                 let listener = TcpListener::bind(("0.0.0.0", 0)).expect("a port");
-                port.send(listener.local_addr().expect("it is bound").port()).expect("it is awaited");
+                port.send(listener.local_addr().expect("a bound socket").port()).expect("a live receiver");
                 accept(&listener, to, slowness, &mut draws, &shared);
             });
             ways.push(("tcp", host.address.clone(), server.peer_port, here.clone(), port));
@@ -77,7 +77,7 @@ impl<'a> Relay<'a> {
                 let (to, mut draws) = (target(server.heartbeat_port), rng.child());
                 let port = relay.spawn(move |shared, port| {
                     let socket = UdpSocket::bind(("0.0.0.0", 0)).expect("a port");
-                    port.send(socket.local_addr().expect("it is bound").port()).expect("it is awaited");
+                    port.send(socket.local_addr().expect("a bound socket").port()).expect("a live receiver");
                     datagrams(&socket, &socket, to, slowness, &mut draws, &shared);
                 });
                 ways.push(("udp", host.address.clone(), server.heartbeat_port, here.clone(), port));
@@ -88,25 +88,25 @@ impl<'a> Relay<'a> {
             relay.spawn(move |shared, port| {
                 let from = member_of(group, interface);
                 let to = UdpSocket::bind((interface, 0)).expect("a port");
-                // Or it would hear itself.
-                to.set_multicast_loop_v4(false).expect("a socket of ours");
-                port.send(group.port()).expect("it is awaited");
+                // Otherwise the relay would receive its own datagrams.
+                to.set_multicast_loop_v4(false).expect("a socket option");
+                port.send(group.port()).expect("a live receiver");
                 datagrams(&from, &to, SocketAddr::V4(group), slowness, &mut draws, &shared);
             });
         }
-        // What isn't redirected, the multicast, would arrive as well.
+        // Multicast is not redirected, so drop the originals.
         rig.set(&Rules::default().datagrams());
         rig.redirect(&ways);
         relay
     }
 
-    /// How much went through it until now: pieces of connections, and datagrams.
+    /// Returns the number of TCP chunks and datagrams relayed so far.
     pub fn carried(&self) -> (u64, u64) {
         let count = |of: &AtomicU64| of.load(Ordering::Relaxed);
         (count(&self.shared.pieces), count(&self.shared.datagrams))
     }
 
-    /// Starts a thread on the clients' host; gives the port that it says.
+    /// Starts a thread on the clients' host, and returns the port that it reports.
     fn spawn(&mut self, run: impl FnOnce(Arc<Shared>, &Sender<u16>) + Send + 'static) -> u16 {
         let (shared, host) = (Arc::clone(&self.shared), self.rig.clients());
         let (port, said) = channel();
@@ -120,7 +120,7 @@ impl<'a> Relay<'a> {
 
 impl Drop for Relay<'_> {
     fn drop(&mut self) {
-        // Connections end first: once they aren't redirected any more, nobody would hear their ends.
+        // Close the connections first: without the redirect, the servers would not see them close.
         self.shared.stop.store(true, Ordering::Relaxed);
         for thread in self.threads.drain(..) {
             let _ = thread.join();
@@ -137,7 +137,7 @@ fn address(text: &str) -> Ipv4Addr {
     text.parse().expect("an address of the rig")
 }
 
-/// A socket that hears what is sent to a group.
+/// Returns a socket that has joined a multicast group.
 fn member_of(group: SocketAddrV4, interface: Ipv4Addr) -> UdpSocket {
     let make = || -> std::io::Result<UdpSocket> {
         let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
@@ -149,9 +149,9 @@ fn member_of(group: SocketAddrV4, interface: Ipv4Addr) -> UdpSocket {
     make().unwrap_or_else(|error| panic!("{group}: {error}"))
 }
 
-/// Carries connections until it shall stop.
+/// Accepts and relays connections until stopped.
 fn accept(listener: &TcpListener, to: SocketAddr, slowness: Slowness, rng: &mut Rng, shared: &Arc<Shared>) {
-    listener.set_nonblocking(true).expect("a socket of ours");
+    listener.set_nonblocking(true).expect("a socket option");
     let mut open: Vec<TcpStream> = Vec::new();
     let mut pumps = Vec::new();
     while !shared.stops() {
@@ -159,7 +159,7 @@ fn accept(listener: &TcpListener, to: SocketAddr, slowness: Slowness, rng: &mut 
             thread::sleep(GLANCE);
             continue;
         };
-        // One whose other end doesn't answer ends, as the connection would have.
+        // If the target does not respond, drop the connection, as a direct one would have failed too.
         let Ok(far) = TcpStream::connect_timeout(&to, Duration::from_secs(1)) else {
             continue;
         };
@@ -182,7 +182,7 @@ fn accept(listener: &TcpListener, to: SocketAddr, slowness: Slowness, rng: &mut 
     }
 }
 
-/// Carries one direction of a connection: everything arrives later, in its order.
+/// Relays one direction of a connection, with delays but in order.
 fn pump(mut from: TcpStream, mut to: TcpStream, slowness: Slowness, mut rng: Rng, shared: &Shared) {
     let (later, due) = channel::<(Instant, Vec<u8>)>();
     let writer = thread::spawn(move || {
@@ -207,7 +207,7 @@ fn pump(mut from: TcpStream, mut to: TcpStream, slowness: Slowness, mut rng: Rng
     let _ = from.shutdown(Shutdown::Both);
 }
 
-/// Carries datagrams until it shall stop: each arrives later, some twice, and one that is quicker overtakes others.
+/// Relays datagrams until stopped. Random delays reorder them, and some are duplicated.
 fn datagrams(
     from: &UdpSocket,
     to: &UdpSocket,
@@ -222,13 +222,13 @@ fn datagrams(
         let now = Instant::now();
         while waiting.peek().is_some_and(|Reverse((at, _))| *at <= now) {
             if let Some(Reverse((_, bytes))) = waiting.pop() {
-                // One that can't be sent is one that got lost.
+                // A send error counts as packet loss.
                 let _ = to.send_to(&bytes, target);
             }
         }
         let next = waiting.peek().map_or(GLANCE, |Reverse((at, _))| at.saturating_duration_since(now));
         let wait = next.clamp(Duration::from_millis(1), GLANCE);
-        from.set_read_timeout(Some(wait)).expect("a socket of ours");
+        from.set_read_timeout(Some(wait)).expect("a socket option");
         if let Ok(n) = from.recv(&mut bytes) {
             shared.datagrams.fetch_add(1, Ordering::Relaxed);
             for _ in 0..if rng.chance(slowness.repeated) { 2 } else { 1 } {

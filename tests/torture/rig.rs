@@ -1,7 +1,8 @@
-//! Hosts of a cluster's own: a network namespace for each server and one for the clients, joined by a bridge in another. Nothing of it
-//! is in the namespace of this machine. Packets are cut and lost on the bridge, by `nft`.
+//! A virtual network: one namespace for each server and one for the clients, joined by a bridge in another. The host's
+//! namespace is untouched. `nft` rules on the bridge drop packets.
 //!
-//! Everything is called `syncnet-rig-PID-N…`, so that what a killed run left behind can be told from what still has an owner.
+//! All resources are named `syncnet-rig-PID-N…`, so that leftovers of a killed run can be told from those of a live
+//! one.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -16,19 +17,19 @@ use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use crate::support::cluster::Host;
 
-/// What the names begin with.
+/// The prefix of all resource names.
 const PREFIX: &str = "syncnet-rig-";
-/// The network of every rig: each is a world of its own.
+/// The subnet. Rigs are isolated, so all use the same one.
 const NETWORK: &str = "10.83.78";
-/// The clients' part of the address, and the relay's.
+/// The last octet of the address of the clients and the relay.
 const CLIENTS: u8 = 100;
 
-/// What to do about packets on the bridge: rules of its chain, in their order.
+/// The ordered `nft` rules for the bridge's forward chain.
 #[derive(Clone, Default)]
 pub struct Rules(String);
 
 impl Rules {
-    /// What `nft` is to do.
+    /// Returns the `nft` script.
     fn text(&self) -> String {
         format!(
             "add table bridge rig\ndelete table bridge rig\nadd table bridge rig\n\
@@ -41,74 +42,74 @@ impl Rules {
         let _ = writeln!(self.0, "add rule bridge rig forward {rule}");
     }
 
-    /// Nothing from one server reaches another.
+    /// Drops all packets from one server to another.
     pub fn one_way(mut self, from: usize, to: usize) -> Rules {
         self.add(&format!("iifname s{from} oifname s{to} counter drop"));
         self
     }
 
-    /// Two servers don't reach each other.
+    /// Drops all packets between two servers.
     pub fn between(self, a: usize, b: usize) -> Rules {
         self.one_way(a, b).one_way(b, a)
     }
 
-    /// A server and the clients don't reach each other.
+    /// Drops all packets between a server and the clients.
     pub fn without_clients(mut self, server: usize) -> Rules {
         self.add(&format!("iifname s{server} oifname c counter drop"));
         self.add(&format!("iifname c oifname s{server} counter drop"));
         self
     }
 
-    /// What servers send to one another over TCP to one port, and the answers, get lost.
+    /// Drops TCP traffic between servers to and from one port.
     pub fn tcp_port(mut self, port: u16) -> Rules {
         self.add(&format!("iifname \"s*\" oifname \"s*\" tcp dport {port} counter drop"));
         self.add(&format!("iifname \"s*\" oifname \"s*\" tcp sport {port} counter drop"));
         self
     }
 
-    /// All datagrams between servers get lost.
+    /// Drops all datagrams between servers.
     pub fn datagrams(mut self) -> Rules {
         self.add("iifname \"s*\" oifname \"s*\" ip protocol udp counter drop");
         self
     }
 
-    /// So many of a hundred packets get lost, the clients' too.
+    /// Drops a percentage of all packets, including those of clients.
     pub fn loss(mut self, percent: u64) -> Rules {
         self.add(&format!("numgen random mod 100 < {percent} counter drop"));
         self
     }
 }
 
-/// Runs a program of the system to its end.
+/// Runs a system program to completion.
 fn run(program: &str, args: &[&str], stdin: &str) -> Result<Output, String> {
     let shown = format!("{program} {}", args.join(" "));
     let child =
         Command::new(program).args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
     let mut child = child.map_err(|error| format!("{shown}: {error}"))?;
     if let Some(mut input) = child.stdin.take() {
-        // One that has ended already says why.
+        // If the program has already exited, its error output explains why.
         let _ = input.write_all(stdin.as_bytes());
     }
     let output = child.wait_with_output().map_err(|error| format!("{shown}: {error}"))?;
     if output.status.success() {
         return Ok(output);
     }
-    // What comes after the first line repeats what was asked.
+    // Later lines only echo the input.
     let said = String::from_utf8_lossy(&output.stderr);
     Err(format!("{shown}: {}", said.lines().next().unwrap_or_default()))
 }
 
-/// Runs a program that changes something of ours.
+/// Runs a system program, and panics if it fails.
 pub fn sh(program: &str, args: &[&str], stdin: &str) {
     run(program, args, stdin).unwrap_or_else(|error| panic!("{error}"));
 }
 
-/// Whether a program of the system did what it was asked.
+/// Runs a system program, and returns its error if it fails.
 pub fn can(program: &str, args: &[&str]) -> Result<(), String> {
     run(program, args, "").map(|_| ())
 }
 
-/// Why there can be no rig here, if so; found out once.
+/// Returns the reason why no rig can be created here, if there is one. The result is cached.
 pub fn missing() -> Option<&'static str> {
     static MISSING: OnceLock<Option<String>> = OnceLock::new();
     let find = || {
@@ -119,14 +120,14 @@ pub fn missing() -> Option<&'static str> {
     MISSING.get_or_init(find).as_deref()
 }
 
-/// A network with servers 1 to N, and with clients. It goes when this is dropped.
+/// A network with servers 1 to N and the clients. Dropping it removes it.
 pub struct Rig {
     name: String,
     servers: usize,
 }
 
 impl Rig {
-    /// Makes namespaces, links and the bridge.
+    /// Creates the namespaces, links and bridge.
     pub fn new(servers: usize) -> Rig {
         Rig::make(servers).unwrap_or_else(|error| panic!("{error}"))
     }
@@ -141,7 +142,7 @@ impl Rig {
             let _ = writeln!(commands, "netns add {namespace}");
         }
         run("ip", &["-batch", "-"], &commands)?;
-        // Without snooping every port gets what is sent to a group.
+        // Without snooping, multicast reaches every port.
         let mut commands = "link add bridge type bridge mcast_snooping 0\nlink set bridge up\n".to_string();
         for (port, _) in rig.ports() {
             let _ = writeln!(commands, "link add {port} type veth peer name eth0 netns {}", rig.namespace(&port));
@@ -161,7 +162,7 @@ impl Rig {
         format!("{}-{port}", self.name)
     }
 
-    /// Ports of the bridge with the addresses behind them.
+    /// Returns the bridge's ports and their hosts' addresses.
     fn ports(&self) -> Vec<(String, String)> {
         let servers = (1..=self.servers).map(|n| (format!("s{n}"), format!("{NETWORK}.{n}")));
         let clients = ("c".to_string(), format!("{NETWORK}.{CLIENTS}"));
@@ -173,14 +174,14 @@ impl Rig {
         ports.chain([self.namespace("hub")]).collect()
     }
 
-    /// Where servers run, in their order.
+    /// Returns the servers' hosts, in order.
     pub fn servers(&self) -> Vec<Host> {
         let mut hosts = self.hosts();
         hosts.pop();
         hosts
     }
 
-    /// Where clients run.
+    /// Returns the clients' host.
     pub fn clients(&self) -> Host {
         self.hosts().pop().expect("the clients come last")
     }
@@ -190,25 +191,26 @@ impl Rig {
         self.ports().into_iter().map(host).collect()
     }
 
-    /// A directory for what belongs to it; removed with it.
+    /// Returns a directory that is removed with the rig.
     pub fn dir(&self) -> PathBuf {
         std::env::temp_dir().join(&self.name)
     }
 
-    /// From now on packets are dropped by these rules, and by no others.
+    /// Replaces the packet filter rules.
     pub fn set(&self, rules: &Rules) {
         self.nft("hub", &rules.text()).unwrap_or_else(|error| panic!("{error}"));
     }
 
-    /// Everything arrives.
+    /// Removes all packet filter rules.
     pub fn heal(&self) {
         self.set(&Rules::default());
     }
 
-    /// Sends what servers send to some addresses to others: `(protocol, address, port, to, port)`; without any, everything goes its own way.
+    /// Redirects the servers' outgoing traffic. Each entry is `(protocol, address, port, to, to_port)`, and an empty
+    /// list restores direct routing.
     ///
-    /// Each packet is rewritten by itself, there and back. The kernel's address translation would go by what it remembers of a
-    /// connection, and leave those alone that were there before.
+    /// Packets are rewritten statelessly in both directions. Kernel NAT uses connection tracking, and would skip
+    /// existing connections.
     pub fn redirect(&self, ways: &[(&str, String, u16, String, u16)]) {
         let mut ruleset = "add table ip relay\ndelete table ip relay\n".to_string();
         if !ways.is_empty() {
@@ -234,7 +236,7 @@ impl Rig {
         Ok(String::from_utf8_lossy(&ran.stdout).into_owned())
     }
 
-    /// How many packets the rules in force have dropped.
+    /// Returns the number of packets that the current rules have dropped.
     pub fn dropped(&self) -> u64 {
         let listed = self.nft("hub", "list table bridge rig\n");
         let listed = listed.unwrap_or_else(|error| panic!("{error}"));
@@ -243,7 +245,7 @@ impl Rig {
     }
 }
 
-/// Takes the calling thread to a host: the sockets that it makes from then on are there.
+/// Moves the calling thread into a host's namespace, where its new sockets are then created.
 pub fn move_to(host: &Host) {
     let Some(namespace) = &host.namespace else { return };
     let path = Path::new("/run/netns").join(namespace);
@@ -259,7 +261,7 @@ impl Drop for Rig {
     }
 }
 
-/// Removes what stands under a name: processes, mounts, namespaces, files.
+/// Removes a rig's processes, mounts, namespaces and files.
 fn remove(name: &str, namespaces: &[String]) {
     for namespace in namespaces {
         let Ok(pids) = run("ip", &["netns", "pids", namespace], "") else {
@@ -267,7 +269,7 @@ fn remove(name: &str, namespaces: &[String]) {
         };
         let own = std::process::id().to_string();
         for pid in String::from_utf8_lossy(&pids.stdout).split_whitespace() {
-            // A thread of ours that is still there shows as this process.
+            // One of our own threads in the namespace is listed as this process.
             if pid != own {
                 let _ = run("kill", &["-KILL", pid], "");
             }
@@ -277,7 +279,7 @@ fn remove(name: &str, namespaces: &[String]) {
     let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
     for at in mounts.lines().filter_map(|line| line.split(' ').nth(1)) {
         if Path::new(at).starts_with(&dir) {
-            // A frozen one can't be unmounted; most aren't.
+            // A frozen file system cannot be unmounted. Most are not frozen, so ignore errors.
             let _ = run("fsfreeze", &["--unfreeze", at], "");
             let _ = run("umount", &["--lazy", at], "");
         }
@@ -288,7 +290,7 @@ fn remove(name: &str, namespaces: &[String]) {
     }
 }
 
-/// Removes what runs have left behind that were killed.
+/// Removes the leftovers of killed runs.
 fn sweep() {
     let names = |dir: &Path| -> Vec<String> {
         let entries = fs::read_dir(dir).into_iter().flatten().flatten();
@@ -296,7 +298,7 @@ fn sweep() {
     };
     let mut all = names(Path::new("/run/netns"));
     all.extend(names(&std::env::temp_dir()));
-    // `PID-N` behind the prefix, and the port of a namespace.
+    // A name is the prefix, `PID-N` and, for a namespace, the port.
     let rig = |name: &String| -> Option<String> {
         let mut parts = name.strip_prefix(PREFIX)?.splitn(3, '-');
         let (pid, number) = (parts.next()?.parse::<u32>().ok()?, parts.next()?.parse::<u32>().ok()?);
@@ -308,7 +310,7 @@ fn sweep() {
     for name in dead {
         let mine = |namespace: &&String| rig(namespace).as_ref() == Some(&name);
         let namespaces: Vec<String> = all.iter().filter(mine).filter(|n| **n != name).cloned().collect();
-        eprintln!("removing what is left of {name}, whose process is gone");
+        eprintln!("removing leftovers of {name}, whose process has exited");
         remove(&name, &namespaces);
     }
 }

@@ -1,4 +1,5 @@
-//! The way of `conf/README.md` to a secured cluster on three machines, what a stranger on their network finds out, and what one client may write.
+//! Secures a three-machine cluster as `conf/README.md` describes, and tests what unauthenticated clients learn, rate
+//! limits and bans.
 
 use std::process::Command;
 use std::thread;
@@ -12,7 +13,7 @@ use crate::support::wait_until;
 const SECURED: &str =
     "[chat]\nauth = \"closed\"\n[tls]\ncertificate_file = \"tls/server.crt\"\nkey_file = \"tls/server.key\"";
 
-/// A program on one of the machines, with a home of its own there.
+/// Returns a command that runs on one of the hosts, with its own home directory.
 fn at(cluster: &Cluster, host: &Host, home: &str, program: &str, args: &[&str]) -> Command {
     let mut command = host.command(&cluster.programs.join(program));
     let home = cluster.path(home);
@@ -21,11 +22,11 @@ fn at(cluster: &Cluster, host: &Host, home: &str, program: &str, args: &[&str]) 
     command
 }
 
-/// Machines of the test's own, if there can be any.
+/// Creates the virtual hosts, or prints a skip message and returns `None`.
 fn rig(servers: usize) -> Option<Rig> {
     if let Some(why) = missing() {
         let name = thread::current().name().unwrap_or("a test").to_string();
-        say(&format!("SKIPPED {name}: no network namespaces can be made and used here: {why}"));
+        say(&format!("SKIPPED {name}: network namespaces are unavailable: {why}"));
         return None;
     }
     let rig = Rig::new(servers);
@@ -34,7 +35,7 @@ fn rig(servers: usize) -> Option<Rig> {
 }
 
 #[test]
-fn who_writes_too_fast_waits_and_loses_nothing() {
+fn a_rate_limited_writer_is_delayed_and_loses_nothing() {
     let Some(rig) = rig(1) else { return };
     let options =
         Options { cluster: "[chat]\nmessages_per_second = 200", secret: true, alone: true, ..Options::default() };
@@ -49,7 +50,7 @@ fn who_writes_too_fast_waits_and_loses_nothing() {
 }
 
 #[test]
-fn from_a_banned_network_nobody_comes_in() {
+fn a_banned_network_cannot_connect() {
     let Some(rig) = rig(1) else { return };
     let mut cluster = Cluster::configured_on(
         Options { secret: true, alone: true, ..Options::default() },
@@ -71,7 +72,7 @@ fn from_a_banned_network_nobody_comes_in() {
     };
     send("one").code(0);
     let reader = spawn(at(&cluster, &elsewhere, "ann", "syncnet", &["tail", "ops", "-s", &cluster.address("server1")]));
-    wait_until("she reads", || reader.output().contains("one"));
+    wait_until("the reader receives the first message", || reader.output().contains("one"));
     ban(&["add", &format!("{}/24", elsewhere.address), "--days", "1"]);
     let refused = send("two").code(3);
     assert!(refused.stderr.contains("nobody may connect from your network"), "{refused:?}");
@@ -81,12 +82,12 @@ fn from_a_banned_network_nobody_comes_in() {
     send("three").code(3);
     ban(&["remove", &elsewhere.address]);
     send("four").code(0);
-    wait_until("she reads on", || reader.output().contains("four"));
+    wait_until("the reader resumes", || reader.output().contains("four"));
     assert!(!reader.output().contains("two"));
 }
 
 #[test]
-fn three_machines_are_secured_and_tell_strangers_nothing() {
+fn a_secured_cluster_reveals_nothing_to_unauthenticated_clients() {
     let Some(rig) = rig(3) else { return };
     let options = Options { cluster: SECURED, secret: true, ..Options::default() };
     let mut cluster = Cluster::configured_on(options, &rig.servers(), rig.clients(), &rig.dir());
@@ -96,12 +97,12 @@ fn three_machines_are_secured_and_tell_strangers_nothing() {
     };
     operator(&cluster, &machines[0], &["cert"]).code(0);
     cluster.launch_all();
-    wait_until("an administrator is there", || {
+    wait_until("the administrator is created", || {
         operator(&cluster, &machines[0], &["user", "add", "ann", "--admin"]).status.success()
     });
     let invitation = operator(&cluster, &machines[1], &["invite", "new"]).code(0).stdout;
 
-    // Two people, who know one server each.
+    // Two users, each configured with one server.
     let person = |cluster: &Cluster, name: &str, server: &str, args: &[&str]| -> Ran {
         let mut command = at(cluster, &elsewhere, name, "syncnet", args);
         command.env("SYNCNET_SERVERS", cluster.address(server)).env("SYNCNET_TLS", "tls/ca.crt");
@@ -116,12 +117,12 @@ fn three_machines_are_secured_and_tell_strangers_nothing() {
         let (name, other) = if server == "server1" { ("bob", "server2") } else { ("ann", "server1") };
         person(&cluster, name, other, &["send", "ops", &format!("without {server}")]).code(0);
         cluster.launch(server);
-        wait_until("all are there again", || cluster.status(&["--tls", "tls/ca.crt"]).status.success());
+        wait_until("all servers are back", || cluster.status(&["--tls", "tls/ca.crt"]).status.success());
     }
     let read = person(&cluster, "bob", "server2", &["tail", "--json", "--no-follow", "ops"]).code(0);
     assert_eq!(read.texts("user"), ["ann", "bob", "bob", "ann"]);
 
-    // Somebody who has no account learns that a cluster is there.
+    // A client without an account only learns that a cluster exists.
     let mut told = Vec::new();
     for args in [&["tail", "--no-follow", "ops"][..], &["send", "ops", "x"], &["login", "ann", "--new"]] {
         let refused = person(&cluster, "stranger", "server1", args);

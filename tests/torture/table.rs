@@ -1,4 +1,4 @@
-//! What each kind of fault has cost.
+//! Summarizes the downtime caused by each kind of fault.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -8,19 +8,19 @@ use super::trial::Mode;
 
 pub struct Episode {
     pub kind: Kind,
-    /// The servers it happened to, as far as they aren't the leader.
+    /// The affected servers, unless the fault always targets the leader.
     pub to: String,
-    /// The longest that any writer waited between two acknowledgements.
+    /// The longest interval between two acknowledgments of any writer.
     pub gap: Duration,
-    /// From when it was undone until the cluster was healthy.
+    /// The time from reverting the fault until the cluster was healthy.
     pub healed: Duration,
 }
 
-/// All that happened.
+/// The results of a run.
 #[derive(Default)]
 pub struct Table {
     pub episodes: Vec<Episode>,
-    /// The clusters, by how they were configured.
+    /// The configuration of each cluster.
     pub clusters: Vec<Mode>,
 }
 
@@ -29,7 +29,7 @@ fn ms(times: &[Duration], at: usize) -> String {
 }
 
 impl Table {
-    /// For people.
+    /// Formats the results as a table.
     pub fn text(&self) -> String {
         let mut text = format!(
             "{:<42} {:>5} {:>12} {:>12} {:>14}\n",
@@ -58,7 +58,7 @@ impl Table {
         text
     }
 
-    /// What never happened, of the kinds that can happen here.
+    /// Returns the faults and configurations that are possible here but never occurred.
     pub fn missing(&self, can_freeze: bool) -> Vec<&'static str> {
         let kinds = ALL.iter().filter(|(kind, _)| can_freeze || !kind.needs_freezing());
         let unseen = kinds.filter(|(kind, _)| !self.episodes.iter().any(|episode| episode.kind == *kind));
@@ -68,7 +68,7 @@ impl Table {
 }
 
 #[test]
-fn a_kind_of_fault_that_never_happened_is_noticed() {
+fn an_uncovered_fault_is_detected() {
     let mut table = Table::default();
     for (kind, _) in ALL {
         table.episodes.push(Episode {

@@ -1,4 +1,4 @@
-//! One cluster on hosts of its own, with people who talk and faults that happen.
+//! One cluster on a virtual network, under load and with injected faults.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -19,7 +19,7 @@ use super::watch::Watch;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::wait_until;
 
-/// How a cluster is configured: the name, the lines in its configuration, and whether heartbeats go by unicast.
+/// The cluster configuration under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mode {
     Usual,
@@ -39,10 +39,10 @@ macro_rules! configuration {
 impl Mode {
     pub const ALL: [Mode; 5] = [Mode::Usual, Mode::Ring, Mode::Redirect, Mode::Sticky, Mode::Unicast];
 
-    /// What the table calls it.
+    /// Returns the display name.
     pub fn name(self) -> &'static str {
         match self {
-            Mode::Usual => "as configured from the start",
+            Mode::Usual => "default configuration",
             Mode::Ring => "election = \"lcr\"",
             Mode::Redirect => "routing = \"redirect\"",
             Mode::Sticky => "leader = \"sticky\"",
@@ -65,7 +65,7 @@ impl Mode {
     }
 }
 
-/// A trial. What it made goes when this is dropped, in the order of the fields.
+/// A running trial. The field order is the required drop order.
 pub struct Trial {
     pub load: Load,
     pub watch: Watch,
@@ -73,18 +73,18 @@ pub struct Trial {
     pub disks: Disks,
     pub rig: Rig,
     pub unicast: bool,
-    /// The highest on the ring, if leadership goes back to it.
+    /// The highest server on the ring, unless leadership is sticky.
     preferred: Option<String>,
     notes: Vec<String>,
     passed_by: u32,
 }
 
 impl Trial {
-    /// A cluster that is well, and people in it; nothing, said aloud, where the rights for it are missing.
+    /// Starts a healthy cluster under load. Prints a skip message and returns `None` without the necessary privileges.
     pub fn begin(servers: usize, mode: Mode) -> Option<Trial> {
         if let Some(why) = missing() {
             let name = thread::current().name().unwrap_or("a test").to_string();
-            say(&format!("SKIPPED {name}: no network namespaces can be made and used here: {why}"));
+            say(&format!("SKIPPED {name}: network namespaces are unavailable: {why}"));
             return None;
         }
         let rig = Rig::new(servers);
@@ -114,7 +114,7 @@ impl Trial {
         Some(trial)
     }
 
-    /// The servers, in the order of the ring.
+    /// Returns the server ids in ring order.
     pub fn ids(&self) -> Vec<String> {
         self.cluster.servers.iter().map(|server| server.id.clone()).collect()
     }
@@ -127,7 +127,7 @@ impl Trial {
 
     pub fn leader(&self) -> String {
         let mut leader = String::new();
-        wait_until("somebody leads", || {
+        wait_until("there is a leader", || {
             let Some((true, report)) = self.report() else {
                 return false;
             };
@@ -137,7 +137,7 @@ impl Trial {
         leader
     }
 
-    /// Waits until all are well, and none repairs.
+    /// Waits until the cluster is healthy and no server is repairing.
     pub fn await_healthy(&self) {
         let mut last = String::new();
         let began = Instant::now();
@@ -151,39 +151,39 @@ impl Trial {
             }
             thread::sleep(Duration::from_millis(50));
         }
-        panic!("not healthy again: {last}");
+        panic!("the cluster did not recover: {last}");
     }
 
-    /// Messages are acknowledged that were written since this was asked, for a while.
+    /// Checks that new messages are acknowledged, both now and a little later.
     pub fn works(&self, what: &str) {
         let began = Instant::now();
         self.load.await_progress(&self.load.mark(), what);
-        // Long enough for what is only about to go wrong.
+        // Allow time for delayed failures.
         thread::sleep(Duration::from_millis(1500).saturating_sub(began.elapsed()));
         self.load.await_progress(&self.load.mark(), what);
     }
 
-    /// Names a server to which something happens.
+    /// Records a server as a target of the current fault.
     pub fn note(&mut self, id: &str) {
         self.notes.push(id.to_string());
     }
 
-    /// Somebody sends, is killed, and sends again.
+    /// Runs a one-off writer that is killed and resends its lines.
     pub fn pass_by(&mut self) {
         self.passed_by += 1;
         self.load.pass_by(&self.cluster, &format!("passer-by{}", self.passed_by), 300);
     }
 
-    /// Somebody writes several segments full, and all of it is acknowledged.
+    /// Writes several segments of messages, and waits for their acknowledgments.
     pub fn write_much(&mut self) {
         self.passed_by += 1;
         self.load.write(&self.cluster, &format!("author{}", self.passed_by), 100, 40_000);
     }
 
-    /// Lets a fault happen and waits until it is over.
+    /// Injects a fault and waits until the cluster has recovered.
     pub fn suffer(&mut self, kind: Kind, rng: &mut Rng) -> Option<Episode> {
         if kind.needs_freezing() && !self.disks.can_freeze {
-            say(&format!("SKIPPED {}: no disk here can be frozen", kind.name()));
+            say(&format!("SKIPPED {}: the disks cannot be frozen", kind.name()));
             return None;
         }
         self.await_healthy();
@@ -199,7 +199,7 @@ impl Trial {
         self.load.await_progress(&self.load.mark(), "the fault is over");
         for id in self.ids() {
             if let Some(status) = self.cluster.ended(&id) {
-                panic!("{id} has ended by itself: {status}");
+                panic!("{id} exited unexpectedly: {status}");
             }
         }
         let (complaints, _) = self.watch.judge();
@@ -207,7 +207,7 @@ impl Trial {
         Some(Episode { kind, to: self.notes.join(" "), gap: self.load.longest_gap(began), healed })
     }
 
-    /// Everybody finishes, and everything is compared.
+    /// Stops the load and checks the histories.
     pub fn end(mut self) {
         self.await_healthy();
         let (cluster, ids) = (&self.cluster, self.ids());
@@ -216,7 +216,7 @@ impl Trial {
         assert!(complaints.is_empty(), "{complaints:#?}");
         let (complaints, reports) = self.watch.judge();
         assert!(complaints.is_empty(), "{complaints:#?}");
-        assert!(reports > 0, "syncnetctl status never answered");
+        assert!(reports > 0, "syncnetctl status never responded");
         for id in &ids {
             let log = fs::read_to_string(self.cluster.path(&format!("{id}.log"))).unwrap_or_default();
             let bad = log.lines().find(|line| line.contains("panicked"));

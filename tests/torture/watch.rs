@@ -1,4 +1,4 @@
-//! What `syncnetctl status` says all the while: never two leaders in a term, and no server's term ever goes back.
+//! Polls `syncnetctl status` and checks that no term has two leaders and no server's term decreases.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,19 +12,19 @@ use super::load::number;
 use crate::support::cluster::Cluster;
 use crate::support::run::again;
 
-/// What was said so far.
+/// The observations so far.
 #[derive(Default)]
 struct History {
-    /// Who led in a term.
+    /// The leader of each term.
     leaders: BTreeMap<u64, String>,
-    /// The highest term that each server named.
+    /// The latest term that each server reported.
     terms: BTreeMap<String, u64>,
     complaints: Vec<String>,
     reports: u64,
 }
 
 impl History {
-    /// Takes a report of `syncnetctl status --json`.
+    /// Checks and records a report from `syncnetctl status --json`.
     fn take(&mut self, report: &Value) {
         self.reports += 1;
         for row in report["servers"].as_array().into_iter().flatten() {
@@ -47,7 +47,7 @@ impl History {
     }
 }
 
-/// Asks again and again, until it is dropped.
+/// Polls in the background until dropped.
 pub struct Watch {
     history: Arc<Mutex<History>>,
     stop: Arc<AtomicBool>,
@@ -76,12 +76,12 @@ impl Watch {
         Watch { history, stop, thread: Some(thread) }
     }
 
-    /// A server's disk is damaged: it may come back as one that knows of no term.
+    /// Forgets a server's term, because it may restart without one after disk corruption.
     pub fn forget(&self, id: &str) {
         held(&self.history).terms.remove(id);
     }
 
-    /// What was wrong so far; and how many reports there were.
+    /// Returns the violations so far and the number of reports.
     pub fn judge(&self) -> (Vec<String>, u64) {
         let history = held(&self.history);
         (history.complaints.clone(), history.reports)
@@ -98,7 +98,7 @@ impl Drop for Watch {
 }
 
 #[test]
-fn the_watch_notices_two_leaders_in_a_term_and_terms_that_go_back() {
+fn two_leaders_in_a_term_and_decreasing_terms_are_detected() {
     let row =
         |id: &str, role: &str, term: u64| serde_json::json!({"id": id, "status": "online", "role": role, "term": term});
     let mut history = History::default();

@@ -1,4 +1,4 @@
-//! Gives the decoder that SYNCNET_DECODER names whatever it is given:
+//! Fuzzes the decoder named by `SYNCNET_DECODER`:
 //!
 //! ```sh
 //! SYNCNET_DECODER=frames cargo +nightly fuzz run --fuzz-dir tests/fuzz decoder tests/fuzz/corpus/frames
@@ -10,7 +10,7 @@ use std::sync::LazyLock;
 use syncnet_fuzz::decoders::{Decoder, named};
 
 static DECODER: LazyLock<&Decoder> = LazyLock::new(|| {
-    let name = std::env::var("SYNCNET_DECODER").expect("SYNCNET_DECODER names a decoder: a folder of tests/fuzz/corpus");
+    let name = std::env::var("SYNCNET_DECODER").expect("set SYNCNET_DECODER to the name of a directory in tests/fuzz/corpus");
     named(&name)
 });
 

@@ -1,12 +1,12 @@
-//! A data directory as its manual page describes it, to be damaged in a chosen place.
+//! Parses a data directory as its man page describes it, so that tests can corrupt a chosen location.
 
-// Some test programs share this, and each uses a part.
+// Several test binaries share this module, and each uses only part of it.
 #![allow(dead_code)]
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What a record is, at byte 12 of its header.
+/// Record kinds, stored at byte 12 of the header.
 const HEAD: u8 = 1;
 pub const STATE: u8 = 2;
 pub const ENTRY: u8 = 3;
@@ -14,7 +14,7 @@ pub const SEAL: u8 = 4;
 const FILL: u8 = 5;
 const HEADER: usize = 64;
 
-/// Where a record stands.
+/// The location of a record.
 #[derive(Clone, Debug)]
 pub struct Place {
     pub segment: PathBuf,
@@ -24,12 +24,12 @@ pub struct Place {
 }
 
 impl Place {
-    /// All its bytes, without those that only fill up.
+    /// Returns the record's length without padding.
     pub fn length(&self) -> usize {
         HEADER + self.payload
     }
 
-    /// Flips one bit of the record, at that byte of it.
+    /// Flips one bit at the given offset in the record.
     pub fn flip(&self, byte: usize) {
         assert!(byte < self.length(), "beyond the end of {self:?}");
         flip(&self.segment, self.offset + byte);
@@ -40,12 +40,12 @@ impl Place {
         self.flip(HEADER + self.payload / 2);
     }
 
-    /// Flips one bit of the header: of the position, which nothing else tells.
+    /// Flips one bit in the header's log position, which is not stored anywhere else.
     pub fn flip_header(&self) {
         self.flip(17);
     }
 
-    /// As the programs name it.
+    /// Formats the location as the programs print it.
     pub fn name(&self) -> String {
         let name = self.segment.file_name().expect("a file").to_string_lossy().into_owned();
         format!("{name} at offset {}", self.offset)
@@ -63,25 +63,25 @@ fn read(file: &Path) -> Vec<u8> {
     fs::read(file).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
 }
 
-/// The files of a folder with that ending, in the order of their names; none without the folder.
+/// Lists the files with an extension, sorted by name. A missing directory has none.
 pub fn files(folder: &Path, ending: &str) -> Vec<PathBuf> {
     let Ok(entries) = fs::read_dir(folder) else {
         return Vec::new();
     };
     let mut found: Vec<PathBuf> = entries
-        .map(|entry| entry.expect("a readable folder").path())
+        .map(|entry| entry.expect("a readable directory").path())
         .filter(|path| path.extension().is_some_and(|e| e == ending))
         .collect();
     found.sort();
     found
 }
 
-/// The segments of a data directory, oldest first.
+/// Lists the segments of a data directory, oldest first.
 pub fn segments(data: &Path) -> Vec<PathBuf> {
     files(&data.join("log"), "seg")
 }
 
-/// The records of a segment, in their order, up to where its zeros begin: none in one that is only prepared.
+/// Lists the records of a segment, up to its zero-filled tail. A preallocated segment has none.
 pub fn records(segment: &Path) -> Vec<Place> {
     let bytes = read(segment);
     let mut found = Vec::new();
@@ -99,18 +99,18 @@ pub fn records(segment: &Path) -> Vec<Place> {
     found
 }
 
-/// The records of the whole log of one kind.
+/// Lists all records of one kind in the log.
 pub fn all(data: &Path, kind: u8) -> Vec<Place> {
     let all = segments(data).into_iter().flat_map(|segment| records(&segment));
     all.filter(|record| record.kind == kind).collect()
 }
 
-/// The last record of that kind in the newest segment that has any.
+/// Returns the last record of one kind.
 pub fn last(data: &Path, kind: u8) -> Place {
     all(data, kind).pop().unwrap_or_else(|| panic!("no record of kind {kind}"))
 }
 
-/// The entry record in whose payload a text stands.
+/// Returns the entry record whose payload contains `text`.
 pub fn entry_with(data: &Path, text: &str) -> Place {
     let text = text.as_bytes();
     let holds = |place: &Place| {
@@ -121,7 +121,7 @@ pub fn entry_with(data: &Path, text: &str) -> Place {
     all(data, ENTRY).into_iter().find(holds).expect("the message is in the log")
 }
 
-/// Writes behind the last record what a write that was cut short may leave: bytes that are no record.
+/// Simulates a torn write by putting garbage after the last record.
 pub fn tear(data: &Path) {
     let last = segments(data).iter().flat_map(|segment| records(segment)).next_back().expect("a record");
     let end = last.offset + HEADER + last.payload.next_multiple_of(8);
@@ -131,9 +131,9 @@ pub fn tear(data: &Path) {
     fs::write(&last.segment, bytes).expect("a writable file");
 }
 
-/// Removes all that a folder holds, and leaves the folder.
+/// Removes all files in a directory, but not the directory itself.
 pub fn empty(folder: &Path) {
-    for entry in fs::read_dir(folder).expect("a folder") {
-        fs::remove_file(entry.expect("a readable folder").path()).expect("a file of ours");
+    for entry in fs::read_dir(folder).expect("a directory") {
+        fs::remove_file(entry.expect("a readable directory").path()).expect("a writable file");
     }
 }
