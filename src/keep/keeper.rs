@@ -7,6 +7,7 @@ use std::io;
 use super::progress::{Build, ScrubProgress, Wording};
 use super::{Holdings, KeepJob, Kept};
 use crate::limits;
+use crate::log::CORRUPTION_PREFIX;
 use crate::log::checked_file::FileError;
 use crate::log::checkpoint::{CheckpointInfo, Checkpoints, file_name};
 use crate::log::disk::{Disk, Space, is_full};
@@ -223,7 +224,10 @@ impl<D: Disk> Keeper<D> {
             return Err(io::Error::new(error.kind(), format!("{file}: {error}")));
         }
         let place = self.checkpoints.set_aside(&file_name(info.id.at.index))?;
-        self.say(Kept::Said { level: Level::Error, text: format!("damaged: {error}; moved the file to {place}") });
+        self.say(Kept::Said {
+            level: Level::Error,
+            text: format!("{CORRUPTION_PREFIX} {error}; moved the file to {place}"),
+        });
         self.tell_holdings();
         Ok(())
     }

@@ -7,6 +7,7 @@ use super::keeper::Keeper;
 use super::replay::{Replay, load};
 use crate::chat::State;
 use crate::cluster::message::Recovered;
+use crate::log::CORRUPTION_PREFIX;
 use crate::log::checked_file::FileError;
 use crate::log::checkpoint::{CheckpointInfo, Checkpoints, FOLDER, file_name};
 use crate::log::disk::Disk;
@@ -45,7 +46,7 @@ impl<D: Disk> OpenedData<D> {
         let mut notes = Vec::new();
         for (file, offset, text) in checkpoints.bad().to_vec() {
             let place = checkpoints.set_aside(&file).map_err(failed)?;
-            notes.push(format!("damaged: {file} at offset {offset}: {text}; moved the file to {place}"));
+            notes.push(format!("{CORRUPTION_PREFIX} {file} at offset {offset}: {text}; moved the file to {place}"));
         }
         // Find the newest fully readable checkpoint.
         let mut newest = None;
@@ -164,7 +165,7 @@ fn set_aside<D: Disk>(
         return Err(error.into());
     }
     let place = checkpoints.set_aside(&file_name(info.id.at.index)).map_err(failed)?;
-    notes.push(format!("damaged: {error}; moved the file to {place}"));
+    notes.push(format!("{CORRUPTION_PREFIX} {error}; moved the file to {place}"));
     Ok(())
 }
 

@@ -9,6 +9,7 @@ use super::keeper::Keeper;
 use super::progress::ScrubRest;
 use crate::cluster::message::Hole;
 use crate::limits;
+use crate::log::CORRUPTION_PREFIX;
 use crate::log::checkpoint::CheckpointInfo;
 use crate::log::disk::Disk;
 use crate::log::index::entries::Lookup;
@@ -82,7 +83,10 @@ impl<D: Disk> Keeper<D> {
             let known = self.shared.read().has_segment(segment);
             if known {
                 self.shared.lost_index(segment);
-                self.say(Kept::Said { level: Level::Error, text: format!("damaged: {error}; rebuilding the file") });
+                self.say(Kept::Said {
+                    level: Level::Error,
+                    text: format!("{CORRUPTION_PREFIX} {error}; rebuilding the file"),
+                });
             }
         }
     }
@@ -103,7 +107,7 @@ impl<D: Disk> Keeper<D> {
         self.say(Kept::Damaged {
             group: GroupId::ROOT,
             holes: bad.into_iter().map(|index| Hole { index, term: None }).collect(),
-            what: format!("damaged: {} at offset {offset}: {what}", segment.file()),
+            what: format!("{CORRUPTION_PREFIX} {} at offset {offset}: {what}", segment.file()),
         });
     }
 

@@ -8,6 +8,7 @@ use super::keeper::Keeper;
 use super::progress::SegmentEntries;
 use crate::cluster::chain::chain;
 use crate::cluster::message::{Entry, Hole};
+use crate::log::CORRUPTION_PREFIX;
 use crate::log::HardState;
 use crate::log::disk::Disk;
 use crate::log::index::entries::{IndexedSegment, Lookup};
@@ -72,7 +73,7 @@ impl<D: Disk> Keeper<D> {
             return Ok(proved.map(|_| standing).ok_or(unknown));
         }
         let file = indexed.segment.file();
-        let what = format!("damaged: {file}: {} entries are missing", missing.len());
+        let what = format!("{CORRUPTION_PREFIX} {file}: {} entries are missing", missing.len());
         let mut index = self.shared.write();
         // Some entries may have been filled since the lookup.
         if let Lookup::InFile(_, now) = index.look(GroupId::ROOT, first, last, count) {

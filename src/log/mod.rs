@@ -43,6 +43,12 @@ use crate::cluster::message::{Entry, Hole};
 use crate::types::{AppendId, GroupId, Lamport, LogIndex, Part, Position, RoomId, Seq};
 use crate::wire::search::Sought;
 
+/// The code that starts every message about corrupt data on disk, followed by a space and the details.
+///
+/// Storage errors cross threads as plain strings, so the server picks its exit code by this prefix. Operators also
+/// search logs for it. The value must not change.
+pub(crate) const CORRUPTION_PREFIX: &str = "damaged:";
+
 /// The records that the node passes to the log writer in one iteration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Append {

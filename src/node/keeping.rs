@@ -8,6 +8,7 @@ use crate::chat::State;
 use crate::cluster::message::{CheckpointId, Entry, Hole};
 use crate::keep::{Holdings, KeepJob, Kept};
 use crate::limits;
+use crate::log::CORRUPTION_PREFIX;
 use crate::log::ReadRequest;
 use crate::log::disk::Space;
 use crate::types::{Blob, LogIndex, ServerId, Span, Tick};
@@ -229,10 +230,7 @@ impl Node {
 
     /// Reports corruption in the log. Entries that other servers have are fetched from them.
     pub(super) fn damaged(&mut self, holes: &[Hole], what: String) {
-        let what = match what.strip_prefix("damaged: ") {
-            Some(_) => what,
-            None => format!("damaged: {what}"),
-        };
+        let what = if what.starts_with(CORRUPTION_PREFIX) { what } else { format!("{CORRUPTION_PREFIX} {what}") };
         if self.keeping.reported.as_ref() != Some(&what) {
             self.event(Level::Error, what.clone());
             self.keeping.reported = Some(what);

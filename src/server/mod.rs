@@ -45,6 +45,7 @@ use std::fmt;
 use mio::Registry;
 
 use crate::cluster::message::SenderIdentity;
+use crate::log::CORRUPTION_PREFIX;
 use crate::types::{ConnId, Now, ServerId};
 use timers::Timers;
 
@@ -75,10 +76,10 @@ impl Failure {
         }
     }
 
-    /// Classifies a storage worker's error message. The prefix `damaged:` indicates corruption.
+    /// Classifies a storage worker's error message. `CORRUPTION_PREFIX` indicates corruption.
     #[must_use]
     pub fn of_disk(what: String) -> Failure {
-        if what.starts_with("damaged:") { Failure::Damaged(what) } else { Failure::Failed(what) }
+        if what.starts_with(CORRUPTION_PREFIX) { Failure::Damaged(what) } else { Failure::Failed(what) }
     }
 }
 

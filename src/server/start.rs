@@ -30,6 +30,7 @@ use crate::doors::web;
 use crate::keep::open::OpenedData;
 use crate::keep::thread as keeper_thread;
 use crate::limits;
+use crate::log::CORRUPTION_PREFIX;
 use crate::log::data_directory::{DataDir, DirError};
 use crate::log::disk::{RealDisk, has_unreadable, is_full};
 use crate::log::recovery::{LogOptions, OpenError};
@@ -248,7 +249,7 @@ fn open_data(
             Ok(opened) => {
                 opened.notes.iter().for_each(|note| log::error!("{note}"));
                 for (file, offset, text) in &opened.report.damaged {
-                    let text = format!("damaged: {file} at offset {offset}: {text}");
+                    let text = format!("{CORRUPTION_PREFIX} {file} at offset {offset}: {text}");
                     if is_alone {
                         // There is no other server to repair from.
                         let text = format!("{text} (in {})", data.display());

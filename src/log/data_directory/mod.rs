@@ -17,6 +17,7 @@ use rustix::fs::{FlockOperation, flock};
 
 use super::disk::{Disk, RealDisk, is_unreadable};
 use super::segment::{self, FOLDER};
+use crate::log::CORRUPTION_PREFIX;
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 use identity::{IDENTITY, read_file, replace_file};
 use quarantine::{go_on_setting_aside, set_aside};
@@ -86,9 +87,9 @@ impl fmt::Display for DirError {
                 path.display()
             ),
             DirError::Unreadable { path } => {
-                write!(f, "damaged: {} at offset 0: disk read error", path.display())
+                write!(f, "{CORRUPTION_PREFIX} {} at offset 0: disk read error", path.display())
             }
-            DirError::Damaged { path, text } => write!(f, "damaged: {} at offset 0: {text}", path.display()),
+            DirError::Damaged { path, text } => write!(f, "{CORRUPTION_PREFIX} {} at offset 0: {text}", path.display()),
         }
     }
 }

@@ -4,6 +4,7 @@
 use std::io;
 
 use super::identity::{DirectoryIdentity, IDENTITY, read_file, replace_file};
+use crate::log::CORRUPTION_PREFIX;
 use crate::log::disk::{Disk, is_unreadable};
 use crate::log::segment::FOLDER;
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
@@ -53,8 +54,9 @@ pub(super) fn go_on_setting_aside<D: Disk>(disk: &D) -> io::Result<()> {
     };
     let plan = String::from_utf8(bytes).ok();
     let Some((identity, number, why)) = plan.as_deref().and_then(parse_plan) else {
-        let text =
-            format!("damaged: {PLAN} at offset 0: invalid contents; inspect {QUARANTINE}, then remove this file");
+        let text = format!(
+            "{CORRUPTION_PREFIX} {PLAN} at offset 0: invalid contents; inspect {QUARANTINE}, then remove this file"
+        );
         return Err(io::Error::new(io::ErrorKind::InvalidData, text));
     };
     let folder = format!("{QUARANTINE}/{number}");

@@ -4,6 +4,7 @@ use std::fmt;
 use std::io;
 
 use crate::limits::DAMAGED_PLACES_MAX;
+use crate::log::CORRUPTION_PREFIX;
 use crate::log::checked_file::FileError;
 use crate::log::disk::Disk;
 use crate::log::segment::{self, Segment};
@@ -63,7 +64,9 @@ pub enum OpenError {
 impl fmt::Display for OpenError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            OpenError::Untrusted { file, offset, text } => write!(f, "damaged: {file} at offset {offset}: {text}"),
+            OpenError::Untrusted { file, offset, text } => {
+                write!(f, "{CORRUPTION_PREFIX} {file} at offset {offset}: {text}")
+            }
             OpenError::Newer { file, offset } => {
                 write!(f, "{file} at offset {offset}: written by a newer version of this program; upgrade to read it")
             }
