@@ -35,21 +35,21 @@ impl Unfit {
     }
 }
 
-/// These texts are part of the output of `syncnet send --json`.
+/// Describes the problem and how to fix it.
 impl fmt::Display for Unfit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Unfit::TooLong => Code::TextTooLong.fmt(f),
             Unfit::NotUtf8 => {
-                f.write_str("the text isn't UTF-8; convert it, from Latin-1 with: iconv -f LATIN1 -t UTF-8")
+                f.write_str("the text is not valid UTF-8; if it is Latin-1, convert it with: iconv -f LATIN1 -t UTF-8")
             }
             Unfit::Utf16 => {
-                f.write_str("the text has zero bytes, as UTF-16 has; convert it with: iconv -f UTF-16 -t UTF-8")
+                f.write_str("the text contains NUL bytes and may be UTF-16; convert it with: iconv -f UTF-16 -t UTF-8")
             }
             Unfit::CarriageReturn => f.write_str(
-                "the text has carriage returns, as progress bars have; make lines of them with: tr '\\r' '\\n'",
+                "the text contains carriage returns, possibly from a progress bar; convert them to newlines with: tr '\\r' '\\n'",
             ),
-            Unfit::Control(c) => write!(f, "the text has the control character U+{:04X}; take it out", u32::from(*c)),
+            Unfit::Control(c) => write!(f, "the text contains the control character U+{:04X}; remove it", u32::from(*c)),
         }
     }
 }

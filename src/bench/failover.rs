@@ -211,9 +211,9 @@ impl Writing {
                     record.pauses.push((now, gap));
                 }
             }
-            Event::Done { outcome, .. } => record.wrong.push(format!("a message was refused: {outcome:?}")),
-            Event::OpenRefused { text, .. } => record.wrong.push(format!("refused: {text}")),
-            Event::Unknown { .. } => record.wrong.push("nobody knows what became of a message".to_string()),
+            Event::Done { outcome, .. } => record.wrong.push(format!("a message was rejected: {outcome:?}")),
+            Event::OpenRefused { text, .. } => record.wrong.push(format!("request rejected: {text}")),
+            Event::Unknown { .. } => record.wrong.push("the result of a message is unknown".to_string()),
             _ => {}
         }
     }
@@ -257,7 +257,7 @@ pub fn run(setup: Setup<'_>, asked: &Failover, json: bool) -> Result<Report, Tro
     let held_back = sum(|record| record.held_back);
     if held_back > 0 {
         report.warning(format!(
-            "{held_back} messages were not sent, because as many as may be waited for their acknowledgements"
+            "{held_back} messages were not sent, because the limit of unacknowledged messages was reached"
         ));
     }
     Ok(report)
@@ -278,9 +278,9 @@ fn harm(setup: &Setup<'_>, asked: &Failover, interrupts: &Receiver<()>) -> Resul
     setup.progress.end();
     let mut report = Report::bare("failover", "bench");
     let how = if asked.hang { "stopped" } else { "killed" };
-    let at = if asked.at_leader { "that server" } else { "another server" };
+    let at = if asked.at_leader { "the leader" } else { "a follower" };
     report.setup(&format!(
-        "{} runs, the leader of 3 servers is {how}, {} messages a second by a client of {at}",
+        "{} runs, 3 servers, leader {how}, {} messages per second from a client connected to {at}",
         records.len(),
         asked.rate
     ));
@@ -347,7 +347,7 @@ fn watch(
     }
     let record = writer.finish();
     let mut report = Report::bare("failover", "");
-    report.setup(&format!("{} messages a second", asked.rate));
+    report.setup(&format!("{} messages per second", asked.rate));
     let pauses: Vec<u64> = record.pauses.iter().map(|(_, gap)| *gap).collect();
     report.gaps(&pauses);
     if record.gaps.count() == 0 {

@@ -178,7 +178,7 @@ pub fn run(mut setup: Setup<'_>, asked: &Fanout) -> Result<Report, Trouble> {
     setup.progress.end();
     let spent = meter.stop();
     let how = match asked.rate {
-        Some(rate) => format!("{rate} messages a second"),
+        Some(rate) => format!("{rate} messages per second"),
         None => format!("{} messages outstanding", asked.outstanding),
     };
     let mut report = Report::new("fanout", &cluster, spent);
@@ -199,7 +199,7 @@ pub fn run(mut setup: Setup<'_>, asked: &Fanout) -> Result<Report, Trouble> {
     let wanted = posts * asked.readers as u64;
     if load.deliveries != wanted || load.writers.acknowledged != posts {
         report.problem(format!(
-            "{} of {wanted} deliveries and {} of {posts} acknowledgements came",
+            "{} of {wanted} deliveries and {} of {posts} acknowledgments received",
             load.deliveries, load.writers.acknowledged
         ));
         return Ok(report);

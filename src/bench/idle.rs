@@ -70,7 +70,7 @@ pub fn run(mut setup: Setup<'_>, asked: &Idle) -> Result<Report, Trouble> {
     let spent = meter.stop();
     setup.progress.end();
     let mut report = Report::new("idle", &cluster, spent);
-    report.setup(&format!("{} connections with a session in {ROOM}, following it", asked.connections));
+    report.setup(&format!("{} connections, each with a session and subscribed to {ROOM}", asked.connections));
     report.idle(asked.connections, &cluster.targets, elapsed);
     // Unsubscribe before closing the sessions, for the same reason.
     unsubscribe(&mut net, &links, room)?;

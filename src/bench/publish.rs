@@ -92,7 +92,7 @@ pub fn run(mut setup: Setup<'_>, asked: &Publish) -> Result<Report, Trouble> {
     let writers = load.writers;
     let mut report = Report::new("publish", &cluster, spent);
     let how = match asked.rate {
-        Some(rate) => format!("{rate} a second"),
+        Some(rate) => format!("{rate} per second"),
         None => format!("{} in flight", asked.in_flight),
     };
     let (size, rooms) = (asked.size, asked.rooms);

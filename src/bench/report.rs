@@ -156,7 +156,7 @@ impl Report {
         report.generator_busy = Some(three(busy));
         if busy > BUSY_MAX {
             report.warnings.push(format!(
-                "the load generator used {:.0} % of a processor: it was the limit, not the servers",
+                "the load generator used {:.0}% of a CPU: it was the bottleneck, not the servers",
                 busy * 100.0
             ));
         }
@@ -165,7 +165,7 @@ impl Report {
         if !silent.is_empty() {
             let silent = silent.join(", ");
             report.warnings.push(format!(
-                "{silent}: doesn't say what it used; it is gone, was restarted, or is of an older version"
+                "{silent}: resource usage not reported; the server is down, was restarted, or runs an older version"
             ));
         }
         let all = || bill.servers.iter().filter_map(|(.., spent)| spent.as_ref());
@@ -258,7 +258,7 @@ impl Report {
         self.late_ms = late.summary();
         if let Some(late) = self.late_ms.filter(|late| late.p99 > LATE_MS_MAX) {
             self.warnings.push(format!(
-                "the load generator itself posted 1 % of the messages {} ms late or later, which their latency contains",
+                "the load generator sent 1% of the messages at least {} ms late; their latency includes this delay",
                 late.p99
             ));
         }
@@ -292,7 +292,7 @@ impl Report {
     pub fn repeated(&mut self, count: u64) {
         if count > 0 {
             self.warning(format!(
-                "{count} messages were posted again, because a server had lost them: another one leads, or a link between servers broke"
+                "{count} messages were resent because a server lost them: the leader changed or a peer link failed"
             ));
         }
     }
@@ -300,7 +300,7 @@ impl Report {
     /// Warns that messages were due but not yet posted when Ctrl-C ended the run.
     pub fn unposted(&mut self, count: u64) {
         if count > 0 {
-            self.warning(format!("{count} messages were late already, and not posted when it was interrupted"));
+            self.warning(format!("{count} messages were overdue and still unsent when the benchmark was interrupted"));
         }
     }
 

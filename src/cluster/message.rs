@@ -161,7 +161,7 @@ pub enum ClusterMessage {
     /// The first frame on a link, sent again once the sender has joined a cluster. Bootstrap waits until every server
     /// has reported an empty log, and must not depend on datagrams.
     Hello {
-        /// The sender's cluster id, or 0 if it has no membership entry yet.
+        /// The sender's cluster id, or 0 if the checkpoint has no membershiphip entry yet.
         cluster: ClusterId,
         /// A digest of the ids and ring positions in the sender's configuration.
         members: u64,

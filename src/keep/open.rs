@@ -66,13 +66,14 @@ impl<D: Disk> OpenedData<D> {
             None => None,
             // The process died between installing the checkpoint and restarting the log.
             Some((info, replay)) if opened.behind && info.begins => {
-                let members = replay.members.clone().ok_or_else(|| untrusted(&info, "it has no members"))?;
+                let members =
+                    replay.members.clone().ok_or_else(|| untrusted(&info, "the checkpoint has no membership"))?;
                 opened.begin_anew(GroupId::ROOT, info.id.at, info.id.chain, &members).map_err(failed)?;
                 remove_others(&mut checkpoints, info.id.at.index)?;
                 Some(replay)
             }
             Some((info, _)) if opened.behind => {
-                return Err(untrusted(&info, "the log doesn't hold what this checkpoint covers"));
+                return Err(untrusted(&info, "the log does not contain the entries that this checkpoint covers"));
             }
             Some((info, replay)) => {
                 let base = base_of(&opened.groups);
@@ -90,7 +91,7 @@ impl<D: Disk> OpenedData<D> {
                 return Err(OpenError::Untrusted {
                     file: FOLDER.to_owned(),
                     offset: 0,
-                    text: format!("the log begins behind entry {base}, and no checkpoint can be read"),
+                    text: format!("the log starts after entry {base}, and no checkpoint is readable"),
                 });
             }
         };

@@ -131,7 +131,7 @@ pub(super) fn assemble<F: DiskFile>(stream: CheckpointStream<F>, index: LogIndex
     }
     let (head, state) = assembly.finish().map_err(|error| damaged(&error))?;
     if head.at.index != index || state.applied() != index || state.digest() != head.digest {
-        return Err(damaged(&"what is in it isn't what its head says"));
+        return Err(damaged(&"the contents do not match the header"));
     }
     Ok((head, state))
 }

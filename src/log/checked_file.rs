@@ -39,7 +39,7 @@ impl FileError {
         let file = file.to_owned();
         move |error| match error.kind() {
             io::ErrorKind::UnexpectedEof => FileError::damaged(&file, offset, "the file is too short"),
-            _ if is_unreadable(&error) => FileError::damaged(&file, offset, format!("the disk can't read it: {error}")),
+            _ if is_unreadable(&error) => FileError::damaged(&file, offset, format!("disk read error: {error}")),
             _ => FileError::Io { file, error },
         }
     }
@@ -55,7 +55,7 @@ impl fmt::Display for FileError {
         match self {
             FileError::Damaged { file, offset, text } => write!(f, "{file} at offset {offset}: {text}"),
             FileError::Newer { file } => {
-                write!(f, "{file} at offset 0: written by a later version of this program")
+                write!(f, "{file} at offset 0: written by a newer version of this program")
             }
             FileError::Io { file, error } => write!(f, "{file}: {error}"),
         }

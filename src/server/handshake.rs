@@ -366,7 +366,7 @@ mod tests {
         Ok(true)
     }
 
-    const NOT_AUTHENTIC: &str = "the proof of the cluster secret is wrong or missing";
+    const NOT_AUTHENTIC: &str = "authentication failed: invalid or missing proof of the cluster secret";
 
     #[test]
     fn link_is_encrypted_when_both_sides_have_the_secret_and_support_it() {

@@ -274,7 +274,7 @@ fn start(address: &str, timeout: Span, asker: &Asker, asked: &mut Vec<String>, s
         let _ = thread_sender.send((thread_address, result));
     });
     if let Err(e) = started {
-        let result = Err(AskError::Unreachable(format!("no thread to ask with: {e}")));
+        let result = Err(AskError::Unreachable(format!("cannot spawn thread: {e}")));
         let _ = sender.send((address.to_string(), result));
     }
 }

@@ -64,7 +64,7 @@ impl fmt::Display for Error {
             Error::Upgrade { what, version } => {
                 write!(f, "unsupported {what} version {version}; upgrade this program")
             }
-            Error::NotAuthentic => f.write_str("the proof of the cluster secret is wrong or missing"),
+            Error::NotAuthentic => f.write_str("authentication failed: invalid or missing proof of the cluster secret"),
         }
     }
 }

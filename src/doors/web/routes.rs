@@ -22,7 +22,7 @@ curl HOST:PORT/ROOM/json                      subscribe to a room (also /sse, /r
 curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   fetch the messages of the last ten minutes
 /hooks/alertmanager/ROOM                      webhooks (also grafana, github, gitlab, slack)
 /livez /readyz /healthz /metrics              health checks and metrics
-/api/v1/chat                                  WebSocket protocol for bots: man 7 syncnet-protocol
+/api/v1/chat                                  WebSocket protocol for bots: see docs/websocket-api.md
 /api/openapi.json                             OpenAPI description of all endpoints";
 
 /// The endpoint that a request addresses.

@@ -152,7 +152,7 @@ fn record(segment: Segment, offset: u64, header: &Header, payload: &[u8]) -> Fie
         RecordKind::State => payload::decode_state(payload).map(|state| hard_state(Fields::new(), &state)),
         RecordKind::Entry | RecordKind::Fill => Some(entry(header.entry_kind, payload)),
     };
-    let unknown = || Fields::new().text("error", "the payload makes no sense, though its check is right");
+    let unknown = || Fields::new().text("error", "cannot decode the payload, although its checksum is valid");
     fields.and(said.unwrap_or_else(unknown))
 }
 
@@ -194,7 +194,7 @@ fn entry(kind: EntryKind, payload: &[u8]) -> Fields {
                         .hex("cluster", &members.cluster.0.to_be_bytes())
                         .with("members", FieldValue::Rows(rows.collect()))
                 }
-                None => fields.text("error", "the members can't be read"),
+                None => fields.text("error", "cannot decode the membership"),
             }
         }
         EntryKind::Command => {

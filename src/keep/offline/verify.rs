@@ -338,7 +338,7 @@ impl Findings {
     }
 }
 
-const NEWER: &str = "written by a later version of this program: look at it with that one";
+const NEWER: &str = "written by a newer version of this program; use that version to inspect it";
 
 /// Verifies everything and passes each finding to `tell`. Findings come in file order, and those about the log as a
 /// whole follow those about its invalid ranges.
@@ -437,7 +437,7 @@ fn verify_log<D: Disk>(
         if identity.log_end > Lsn(0) || newest.is_some() {
             found.add(Weight::Damage, file_name(Lsn(0)), 0, "the segment is missing");
         } else {
-            found.add(Weight::Note, FOLDER, 0, "there is no log yet");
+            found.add(Weight::Note, FOLDER, 0, "no log exists yet");
         }
         return None;
     }
@@ -462,8 +462,9 @@ fn verify_log<D: Disk>(
             }
             if let Some((file, offset)) = &examined.report.cut_at {
                 let bytes = examined.report.cut_bytes;
-                let text =
-                    format!("{bytes} bytes of a write that was cut short; a start cuts them off, and it is no damage");
+                let text = format!(
+                    "{bytes} bytes of a torn write; this is not corruption, and they are discarded at the next startup"
+                );
                 found.add(Weight::Torn, file, *offset, text);
             }
             if let Some(info) = newest {
@@ -472,7 +473,7 @@ fn verify_log<D: Disk>(
             Some(examined)
         }
         Err(error) => {
-            let consequence = "; the log can't be trusted: a server of several sets the directory aside and begins anew from the others";
+            let consequence = "; the log cannot be trusted: in a multi-server cluster, the server quarantines the directory and resyncs from its peers";
             found.open(&error, consequence);
             None
         }
@@ -484,28 +485,28 @@ fn meaning(found: &Findings, place: &RecordPlace, begin: Lsn, end: Lsn, walked: 
     let bytes = place.bytes;
     let what = match &place.header {
         Some(header) if matches!(header.kind, RecordKind::Entry | RecordKind::Fill) => {
-            format!("the payload of entry {} (term {}) doesn't match its check", header.index, header.term)
+            format!("payload checksum mismatch in entry {} (term {})", header.index, header.term)
         }
-        Some(_) => "the payload of a record doesn't match its check".to_owned(),
+        Some(_) => "record payload checksum mismatch".to_owned(),
         None => match place.hidden {
             Some((from, to)) if from < to => {
-                format!("{bytes} bytes hold no record; entries {from} to {to} stood there")
+                format!("{bytes} bytes contain no valid record; they held entries {from} to {to}")
             }
-            Some((from, to)) if from == to => format!("{bytes} bytes hold no record; entry {from} stood there"),
-            _ => format!("{bytes} bytes hold no record"),
+            Some((from, to)) if from == to => format!("{bytes} bytes contain no valid record; they held entry {from}"),
+            _ => format!("{bytes} bytes contain no valid record"),
         },
     };
     if place.lsn() < begin {
-        let text = format!("{what}; the log begins behind it, and nobody needs it any more");
+        let text = format!("{what}; this is before the start of the log and no longer needed");
         return (Some(Weight::Note), text);
     }
     if place.lsn() >= end {
         // The dry run reports everything past the end as a single finding.
-        let text = format!("{what}; it may never have been whole");
+        let text = format!("{what}; this may be a torn write");
         return ((!walked).then_some(Weight::Torn), text);
     }
     if walked && found.is_filled(place) {
-        return (Some(Weight::Note), format!("{what}; that was repaired: it stands elsewhere in the log"));
+        return (Some(Weight::Note), format!("{what}; already repaired: a valid copy exists elsewhere in the log"));
     }
     (Some(Weight::Damage), what)
 }
@@ -515,10 +516,10 @@ fn verify_mark(info: &CheckpointInfo, examined: &DryRun, found: &mut Findings) {
     let (file, index) = (checkpoint::file_name(info.id.at.index), info.id.at.index);
     if examined.behind {
         let (weight, text) = if info.begins {
-            let text = "it came from another server; the next start begins the log anew behind it";
+            let text = "received from another server; the log restarts after this checkpoint at the next startup";
             (Weight::Note, text.to_owned())
         } else {
-            (Weight::Damage, format!("the log doesn't hold entry {index}, with which this checkpoint ends"))
+            (Weight::Damage, format!("the log does not contain entry {index}, the last entry of this checkpoint"))
         };
         found.add(weight, file, 0, text);
         return;
@@ -528,7 +529,7 @@ fn verify_mark(info: &CheckpointInfo, examined: &DryRun, found: &mut Findings) {
     };
     let in_log = examined.groups.iter().any(|(group, tail)| *group == GroupId::ROOT && tail.base.index < index);
     if in_log && chain != 0 && info.id.chain != 0 && (term, chain) != (info.id.at.term, info.id.chain) {
-        let text = format!("entry {index} of the log isn't the one with which this checkpoint ends");
+        let text = format!("entry {index} in the log does not match the last entry of this checkpoint");
         found.add(Weight::Damage, file, 32, text);
     }
 }
@@ -546,7 +547,7 @@ fn verify_indexes<D: Disk>(offline: &Offline<D>, segments: &[Segment], found: &m
     let mut good = 0;
     for base in names.iter().filter_map(|name| file::base_of(name)) {
         let Some(segment) = segments.iter().find(|segment| segment.base == base) else {
-            let text = "its segment isn't there; nobody reads it";
+            let text = "unused file: its segment no longer exists";
             found.add(Weight::Note, file::file_name(base), 0, text);
             continue;
         };

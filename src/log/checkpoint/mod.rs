@@ -125,12 +125,12 @@ impl CheckpointHead {
         let name = file_name(index);
         let bad = |offset, text: &str| Err(FileError::damaged(&name, offset, text));
         if bytes[..8] != MAGIC[..] {
-            return bad(0, "this is no checkpoint");
+            return bad(0, "not a checkpoint file");
         }
         let mut blank = *bytes;
         checked_file::put_u32(&mut blank, 12, 0);
         if checked_file::check(directory, index.0, 0, &blank) != u32_at(bytes, 12) {
-            return bad(0, "the head can't be read");
+            return bad(0, "invalid header");
         }
         let version = u32_at(bytes, 8);
         if !(ONE_COMMAND..=VERSION).contains(&version) {
@@ -154,12 +154,12 @@ impl CheckpointHead {
             version,
         };
         if head.info.id.at.index != index {
-            return bad(24, "it belongs to another entry");
+            return bad(24, "the checkpoint is for a different log index");
         }
         // Each field of an event takes at least one byte.
         let numbers = if version == ONE_COMMAND { 5 } else { 6 };
         if head.pending > head.pending_bytes / numbers || head.size() != Some(size) {
-            return bad(size, "the file has another length than its head says");
+            return bad(size, "the file length does not match the header");
         }
         Ok(head)
     }
@@ -305,7 +305,7 @@ impl<D: Disk> Checkpoints<D> {
             items.push(item);
         }
         if !rest.is_empty() || items.len() as u64 != head.pending {
-            let text = "the pending items make no sense";
+            let text = "invalid pending events";
             return Err(FileError::damaged(&contents.name, contents.place(first).0, text));
         }
         Ok(items)
@@ -397,7 +397,7 @@ impl<F: DiskFile> Contents<F> {
         read.map_err(FileError::io(&self.name, offset))?;
         let check = checked_file::check(self.directory, self.head.info.id.at.index.0, number + 1, &bytes[4..]);
         if check != u32_at(&bytes, 0) || u64::from(u32_at(&bytes, 4)) != length {
-            return Err(FileError::damaged(&self.name, offset, "the block can't be read"));
+            return Err(FileError::damaged(&self.name, offset, "block checksum mismatch"));
         }
         Ok(bytes.split_off(BLOCK_HEAD))
     }
@@ -450,7 +450,7 @@ impl<F: DiskFile> Iterator for CheckpointStream<F> {
                     StreamSource::Blocks(contents) => &contents.name,
                     StreamSource::Bare(_, name) => name,
                 };
-                return Some(Err(FileError::damaged(name, 0, "the whole isn't what its name says")));
+                return Some(Err(FileError::damaged(name, 0, "whole-file checksum mismatch")));
             }
         }
         Some(block)

@@ -232,12 +232,12 @@ pub fn look_at_identity<D: Disk>(disk: &D, path: &Path) -> Result<Option<Directo
     match read_file(disk, IDENTITY) {
         Ok(bytes) => {
             let identity = std::str::from_utf8(&bytes).ok().and_then(DirectoryIdentity::parse);
-            identity.map(Some).ok_or_else(|| damaged("the identity can't be read"))
+            identity.map(Some).ok_or_else(|| damaged("invalid identity file"))
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             let files = disk.list(FOLDER).unwrap_or_default();
             if files.iter().any(|file| segment::base_of(file).is_some()) {
-                return Err(damaged("the identity is missing, but there is a log"));
+                return Err(damaged("the identity file is missing, but a log exists"));
             }
             Ok(None)
         }
@@ -254,13 +254,13 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
         Ok(bytes) => {
             let text = String::from_utf8(bytes).ok();
             let identity = text.as_deref().and_then(DirectoryIdentity::parse);
-            identity.ok_or_else(|| damaged("the identity can't be read"))?
+            identity.ok_or_else(|| damaged("invalid identity file"))?
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             // With a new id, all records would look torn and recovery would truncate them.
             let files = disk.list(FOLDER).unwrap_or_default();
             if files.iter().any(|file| segment::base_of(file).is_some()) {
-                return Err(damaged("the identity is missing, but there is a log"));
+                return Err(damaged("the identity file is missing, but a log exists"));
             }
             DirectoryIdentity {
                 server,

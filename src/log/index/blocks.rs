@@ -65,7 +65,7 @@ impl<F: DiskFile> Blocks<F> {
                 let read = self.file.read_at(&mut bytes, offset);
                 read.map_err(FileError::io(&self.name, offset))?;
                 if checked_file::check(self.directory, self.of.0, number, &bytes[4..]) != u32_at(&bytes, 0) {
-                    return Err(self.wrong(number, "the block can't be read"));
+                    return Err(self.wrong(number, "block checksum mismatch"));
                 }
                 if self.kept.len() >= INDEX_BLOCKS_KEPT {
                     self.kept.remove(0);

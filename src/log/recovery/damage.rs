@@ -48,7 +48,7 @@ impl<D: Disk> LogWalk<'_, D> {
         header: &Header,
         size: usize,
     ) -> Result<(), OpenError> {
-        let text = "the payload of a record doesn't match its check";
+        let text = "record payload checksum mismatch";
         match header.kind {
             // A head record says where groups start and repeats their state, so treat it as entirely hidden.
             RecordKind::Head => self.lost_range(segment, offset, offset + size as u64, text),
@@ -115,7 +115,7 @@ impl<D: Disk> LogWalk<'_, D> {
             return Ok(());
         }
         if tail.last == last || !in_doubt {
-            return wrong("it tells of another last entry than the records before it");
+            return wrong("the recorded last entry does not match the preceding records");
         }
         self.lose_up_to(segment, offset, group, last.index)?;
         let tail = self.tails.entry(group).or_default();
@@ -123,7 +123,7 @@ impl<D: Disk> LogWalk<'_, D> {
         match tail.holes.get(&last.index) {
             Some(None) if last.term >= placed => tail.unreadable(last, chain),
             _ if last.term == placed => (tail.last, tail.chain) = (last, chain),
-            _ => return wrong("it tells of a last entry of another term than the records before it"),
+            _ => return wrong("the recorded term of the last entry does not match the preceding records"),
         }
         self.entries_settled(group);
         Ok(())
@@ -143,7 +143,7 @@ impl<D: Disk> LogWalk<'_, D> {
         let tail = self.tails.entry(group).or_default();
         if at.index <= self.starts.get(&group).map_or(LogIndex(0), |(last, _)| last.index) {
             self.voids_beginning = true;
-            return wrong("it makes void what is in a checkpoint");
+            return wrong("the record overwrites entries covered by a checkpoint");
         }
         if at.index > tail.last.index.next() && !in_doubt {
             return wrong("an entry is missing before this one");
@@ -157,21 +157,21 @@ impl<D: Disk> LogWalk<'_, D> {
             }
             let known = self.tails.get(&group).and_then(|tail| tail.term_of(at.index.previous()));
             if known.is_some_and(|term| at.term < term) {
-                return wrong("the entry's term is before that of an entry before it");
+                return wrong("the entry's term is lower than that of an earlier entry");
             }
             self.entries_settled(group);
         } else {
             match before {
                 Some((term, _)) if at.term < term => {
-                    return wrong("the entry's term is before that of the entry before it");
+                    return wrong("the entry's term is lower than that of the previous entry");
                 }
                 None if !self.is_hole(group, at.index.previous()) => {
-                    return wrong("the entry before this one isn't in the log");
+                    return wrong("the previous entry is not in the log");
                 }
                 _ => {}
             }
             if header.chain != 0 && computed.is_some_and(|computed| computed != header.chain) {
-                return wrong("the entry isn't the one that followed the entry before it");
+                return wrong("running checksum does not chain from the previous entry");
             }
         }
         // A node that truncated its log to an index it no longer has in memory writes entries with checksum 0 until a
@@ -217,7 +217,7 @@ impl<D: Disk> LogWalk<'_, D> {
         }
         let last = tail.last.index;
         if at.index > last && !in_doubt {
-            return wrong("the entry that this one fills isn't in the log");
+            return wrong("the entry that this fill replaces is not in the log");
         }
         if self.damage.get(&group).is_some_and(|damage| damage.hides_entries && at.index > damage.commit) {
             // The fill is valid but proves nothing about earlier entries. If the doubtful ones were kept, the next
@@ -227,7 +227,7 @@ impl<D: Disk> LogWalk<'_, D> {
         let before = self.before(group, at.index)?;
         let computed = self.check(before, header, payload);
         if !in_doubt && header.chain != 0 && computed.is_some_and(|computed| computed != header.chain) {
-            return wrong("the entry isn't the one that followed the entry before it");
+            return wrong("running checksum does not chain from the previous entry");
         }
         // For entries before the start of the walk, only their positions are known.
         let walked = at.index > self.starts.get(&group).map_or(LogIndex(0), |(last, _)| last.index);
@@ -235,7 +235,7 @@ impl<D: Disk> LogWalk<'_, D> {
         match payload {
             Some(payload) => {
                 if walked && !tail.fill(at, header.entry_kind, payload, header.chain) {
-                    return wrong("the entry's term isn't between those of its neighbours");
+                    return wrong("the entry's term is not between those of its neighbors");
                 }
                 self.index.fill(group, at.index, header.lsn);
             }
@@ -254,12 +254,16 @@ impl<D: Disk> LogWalk<'_, D> {
             return Ok(());
         };
         if to < damage.commit {
-            return Err(untrusted(segment, offset, "it makes void what was committed before"));
+            return Err(untrusted(segment, offset, "the record overwrites committed entries"));
         }
         // The corrupt range is too small to hold that many entries. A corrupt head record must have restarted the
         // group, and only that record knew at which index.
         if to.0.saturating_sub(tail.last.index.0) > damage.bytes / record::size(0) as u64 {
-            return Err(untrusted(segment, offset, "more entries are missing than the damage before can hide"));
+            return Err(untrusted(
+                segment,
+                offset,
+                "more entries are missing than the preceding corruption can account for",
+            ));
         }
         let from = damage.commit.next();
         if from <= to {
@@ -279,8 +283,8 @@ impl<D: Disk> LogWalk<'_, D> {
     pub(super) fn check_damage(&self) -> Result<(), OpenError> {
         let damage = self.damage.values().find_map(|damage| {
             let what = match damage {
-                GroupDamage { hides_entries: true, .. } => "nothing after it tells where the log ends",
-                GroupDamage { hides_state: true, .. } => "nothing after it tells for whom this server voted",
+                GroupDamage { hides_entries: true, .. } => "no later record shows where the log ends",
+                GroupDamage { hides_state: true, .. } => "no later record shows this server's vote",
                 _ => return None,
             };
             Some((damage, what))
@@ -301,7 +305,7 @@ impl<D: Disk> LogWalk<'_, D> {
             // Without the membership, it is not even known which cluster the log belongs to.
             let first = self.report.damaged.first().cloned();
             let (file, offset, text) = first.unwrap_or_else(|| (FOLDER.to_owned(), 0, String::new()));
-            let text = format!("{text}, and the members of group {group} stand nowhere else for certain");
+            let text = format!("{text}, and no other reliable copy of the membership of group {group} exists");
             return Err(OpenError::Untrusted { file, offset, text });
         }
         Ok(())

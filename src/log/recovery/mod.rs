@@ -205,7 +205,7 @@ fn make_durable<D: Disk>(
         let mut bytes = vec![0; (stop.offset - offset).min(READ_STEP) as usize];
         if let Some(gap) = segment::read(&file, &mut bytes, offset, true).map_err(in_file(&name))?.first() {
             // These bytes cannot be rewritten, and the next startup might mistake them for a torn write.
-            return Err(untrusted(segment, gap.start, "the disk can't read what must be written anew"));
+            return Err(untrusted(segment, gap.start, "disk read error in data that must be rewritten"));
         }
         file.write_at(&bytes, offset).map_err(in_file(&name))?;
         offset += bytes.len() as u64;

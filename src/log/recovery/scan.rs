@@ -55,7 +55,7 @@ pub(super) fn segments_of<D: Disk>(disk: &D, names: &[String]) -> Result<Vec<Seg
         let segment = Segment { base, size };
         let after = segments.last().map_or(Lsn(0), |before| before.end());
         if base < after || base.0.checked_add(size).is_none() {
-            return Err(untrusted(segment, 0, "it overlaps another segment"));
+            return Err(untrusted(segment, 0, "the segment overlaps another segment"));
         }
         segments.push(segment);
     }
@@ -98,12 +98,12 @@ pub(super) fn scan<D: Disk>(
     if stop == (LogEnd { at: from.1, offset: 0 }) {
         // A segment is renamed only after its head record is durable, so this is not a torn write. Truncating here
         // would wipe the whole log, for example when the directory id is wrong.
-        return Err(untrusted(segment, 0, "the log's first record can't be read"));
+        return Err(untrusted(segment, 0, "the log's first record is unreadable"));
     }
     let rest = walk.rest(&stop)?;
     let end = Lsn(segment.base.0 + stop.offset);
     if end < reached {
-        let text = format!("the log ends at position {end}, and has been at {reached} before");
+        let text = format!("the log ends at position {end}, but previously reached {reached}");
         return Err(untrusted(segment, stop.offset, text));
     }
     let (batch, last_kind, mut report, index) = walk.finish();

@@ -40,7 +40,7 @@ fn read_head<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Res
                 let head = payload::decode_head(payload);
                 if let Some(head) = head.as_ref().filter(|head| head.segment_size != segment.size) {
                     let (is, was) = (segment.size, head.segment_size);
-                    let text = format!("the file has {is} bytes, it was made with {was}");
+                    let text = format!("the file has {is} bytes, but was created with {was}");
                     return Err(untrusted(segment, 0, text));
                 }
                 Ok(head)
@@ -90,10 +90,10 @@ pub(super) fn walk_from(
     match heads.get(first).and_then(Option::as_ref) {
         // The very first segment starts with an empty log, so its head record is not needed.
         None if segment.base == Lsn(0) => {}
-        None => return Err(untrusted(*segment, 0, "the log's first head can't be read")),
+        None => return Err(untrusted(*segment, 0, "the log's first segment head record is unreadable")),
         Some(head) if last_of(head) > covered => {
             let text =
-                format!("the log begins behind entry {}, and what was before is in no checkpoint", last_of(head));
+                format!("the log starts after entry {}, and no checkpoint covers the earlier entries", last_of(head));
             return Err(untrusted(*segment, 0, text));
         }
         Some(_) => {}

@@ -172,16 +172,16 @@ impl<'s, D: Disk> LogWalk<'s, D> {
                     continue;
                 }
                 ParsedRecord::Nothing if self.next_begins(at) == Some(lsn) => return Ok(SegmentEnd::Next),
-                ParsedRecord::Nothing => "nothing is here, but there are records after it",
-                ParsedRecord::Short(_) => "the record is longer than its segment",
-                ParsedRecord::BadHeader => "the header of a record doesn't match its check",
+                ParsedRecord::Nothing => "empty space followed by more records",
+                ParsedRecord::Short(_) => "the record extends past the end of its segment",
+                ParsedRecord::BadHeader => "record header checksum mismatch",
             };
             // Unreadable bytes are never truncated, even without proof that they were synced. They may come from a torn
             // write, but a batch starts mid-block, and the same block may hold acknowledged records.
             let readable = window.is_readable(offset, RECORD_HEADER_BYTES);
             let text = match readable {
                 true => text,
-                false => "the disk can't read what is here",
+                false => "disk read error",
             };
             let stop = LogEnd { at, offset };
             if readable && !self.was_synced(lsn, &stop)? {
@@ -204,7 +204,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
             None => Err(untrusted(segment, offset, text)),
             Some(next) if next.base != segment.end() => Err(missing(segment.end())),
             Some(_) if self.next_begins(at).is_some_and(|end| end.0 < segment.base.0 + offset) => {
-                let text = "the next segment's head says that this one ends before";
+                let text = "data found past the end given by the next segment's head record";
                 Err(untrusted(segment, offset, text))
             }
             Some(_) => {
@@ -213,7 +213,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
                     // Possibly only that head record is corrupt, but nothing else says where this segment's records
                     // end.
                     None => {
-                        "where the records of the segment end can't be told, since the head of the next one can't be read"
+                        "cannot determine where the segment ends, because the next segment's head record is unreadable"
                     }
                 };
                 self.lost_range(segment, offset, segment.size, text);
@@ -244,20 +244,20 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         let segment = self.segments[at];
         let wrong = |text: &str| Err(untrusted(segment, offset, text));
         if (offset == 0) != (header.kind == RecordKind::Head) {
-            return wrong("a segment has its head at its beginning and nowhere else");
+            return wrong("missing or misplaced segment head record");
         }
         match header.kind {
             RecordKind::Head => match payload::decode_head(payload) {
                 Some(head) if at == self.start => self.first_head(&head),
                 Some(head) => self.head(segment, &head)?,
-                None => return wrong("the segment's head can't be read"),
+                None => return wrong("invalid segment head record"),
             },
             RecordKind::State => match payload::decode_state(payload) {
                 Some(state) => {
                     self.last_entry(segment, offset, header.group, header.position(), header.chain)?;
                     self.state(header.group, &state);
                 }
-                None => return wrong("the hard state can't be read"),
+                None => return wrong("invalid hard state record"),
             },
             RecordKind::Seal => match payload::decode_seal(payload) {
                 Some(groups) => {
@@ -266,7 +266,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
                         self.state(group.group, &group.state);
                     }
                 }
-                None => return wrong("the seal can't be read"),
+                None => return wrong("invalid seal record"),
             },
             RecordKind::Entry => self.entry(segment, offset, header, Some(payload))?,
             RecordKind::Fill => self.fill(segment, offset, header, Some(payload))?,

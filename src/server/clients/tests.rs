@@ -309,7 +309,7 @@ fn plaintext_client_gets_a_tls_error_in_its_own_protocol() {
 
     let mut client = side.connect_as(native(), elsewhere);
     client.stream.write_all(b"\x0a\0\0\0\0\xfcSYNC\x01\x01\x01x").unwrap();
-    assert!(last_words(&mut side, client).contains("in TLS only: add --tls"));
+    assert!(last_words(&mut side, client).contains("requires TLS for remote clients: add --tls"));
     let mut client = side.connect_as(web(elsewhere), elsewhere);
     client.stream.write_all(request).unwrap();
     let told = last_words(&mut side, client);

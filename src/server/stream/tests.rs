@@ -206,5 +206,5 @@ fn plaintext_is_rejected_before_any_input_is_consumed() {
     conn.bar();
     conn.send(ConnId(1), &mut Items(Vec::new(), 0), &mut usize::MAX.clone());
     let told: Vec<u8> = conn.stream.socket().outgoing.borrow().iter().copied().collect();
-    assert!(String::from_utf8_lossy(&told).contains("in TLS only"), "{told:?}");
+    assert!(String::from_utf8_lossy(&told).contains("requires TLS"), "{told:?}");
 }

@@ -131,10 +131,10 @@ impl IndexFileHead {
         let name = file_name(segment.base);
         let bad = |offset, text: &str| Err(FileError::damaged(&name, offset, text));
         if bytes.get(..8) != Some(MAGIC) {
-            return bad(0, "this is no index file");
+            return bad(0, "not an index file");
         }
         if head_check(directory, segment.base, bytes) != u32_at(bytes, 12) {
-            return bad(0, "the head can't be read");
+            return bad(0, "invalid header");
         }
         let version = u32_at(bytes, 8);
         if !(ONE_COMMAND..=VERSION).contains(&version) {
@@ -142,7 +142,7 @@ impl IndexFileHead {
         }
         let theirs = Segment { base: Lsn(u64_at(bytes, 16)), size: u64_at(bytes, 24) };
         if theirs != segment {
-            return bad(16, "it belongs to a segment of another size");
+            return bad(16, "the index file is for a segment of a different size");
         }
         let head = IndexFileHead {
             indexed: IndexedSegment {
@@ -161,14 +161,14 @@ impl IndexFileHead {
         let (first, last) = (head.indexed.first.0, head.indexed.last.0);
         let possible = segment.size / RECORD_HEADER_BYTES as u64;
         if first == 0 || last == u64::MAX || last + 1 < first || head.entries() > possible {
-            return bad(40, "it can't have these entries");
+            return bad(40, "invalid entry range");
         }
         // These bounds ensure that no later sum overflows.
         if head.elsewhere > head.entries() || head.rooms > size || head.items > u64::from(u32::MAX) {
-            return bad(72, "it can't have so many rows");
+            return bad(72, "row count out of range");
         }
         if head.starts()[4].checked_mul(BLOCK as u64) != Some(size) {
-            return bad(size, "the file has another length than its head says");
+            return bad(size, "the file length does not match the header");
         }
         Ok(head)
     }
@@ -211,7 +211,7 @@ impl<F: DiskFile> IndexFile<F> {
         for number in 0..self.head.rooms {
             let row = self.row(number)?;
             if before >= Some(row.room) || u64::from(row.start) != next {
-                return Err(self.wrong_row(number, "the rooms aren't in order"));
+                return Err(self.wrong_row(number, "rooms are out of order"));
             }
             (before, next) = (Some(row.room), next + u64::from(row.items));
             let mut at = 0;
@@ -221,7 +221,7 @@ impl<F: DiskFile> IndexFile<F> {
             }
         }
         if next != self.head.items {
-            return Err(self.wrong_row(0, "items belong to no room"));
+            return Err(self.wrong_row(0, "events do not belong to any room"));
         }
         Ok(())
     }
@@ -247,7 +247,7 @@ impl<F: DiskFile> IndexFile<F> {
                 place => {
                     let within = u64::from(place) * ALIGNMENT;
                     if within >= segment.size {
-                        return Err(self.wrong(number, "a place is outside of the segment"));
+                        return Err(self.wrong(number, "an entry offset is outside the segment"));
                     }
                     Lsn(segment.base.0 + within)
                 }
@@ -271,7 +271,7 @@ impl<F: DiskFile> IndexFile<F> {
                 std::cmp::Ordering::Equal => return Ok(Lsn(u64_at(block, at + 8))),
             }
         }
-        Err(self.wrong(start, "the place of an entry is missing"))
+        Err(self.wrong(start, "an entry's location is missing"))
     }
 
     /// Returns a room's row, or `None` if the room had no events by the end of the segment.
@@ -307,7 +307,7 @@ impl<F: DiskFile> IndexFile<F> {
         let items = u64::from(row.start) + u64::from(row.items);
         let end = row.position.0.checked_add(u64::from(row.items));
         if items > self.head.items || end.is_none() || row.messages.0 > row.position.0 {
-            return Err(self.wrong_row(number, "a room can't have these items"));
+            return Err(self.wrong_row(number, "invalid event range for a room"));
         }
         Ok(row)
     }
@@ -357,7 +357,7 @@ impl<F: DiskFile> IndexFile<F> {
             _ => unpack(place),
         };
         if within >= self.head.entries() {
-            return Err(self.wrong(number, "an item is of an entry that isn't here"));
+            return Err(self.wrong(number, "an event refers to an entry outside this segment"));
         }
         Ok(IndexFileItem { index: LogIndex(self.head.indexed.first.0 + within), part, message: value & 1 == 1 })
     }
