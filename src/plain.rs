@@ -47,9 +47,12 @@ impl fmt::Display for Unfit {
                 f.write_str("the text contains NUL bytes and may be UTF-16; convert it with: iconv -f UTF-16 -t UTF-8")
             }
             Unfit::CarriageReturn => f.write_str(
-                "the text contains carriage returns, possibly from a progress bar; convert them to newlines with: tr '\\r' '\\n'",
+                "the text contains carriage returns, possibly from a progress bar; convert them to newlines \
+                 with: tr '\\r' '\\n'",
             ),
-            Unfit::Control(c) => write!(f, "the text contains the control character U+{:04X}; remove it", u32::from(*c)),
+            Unfit::Control(c) => {
+                write!(f, "the text contains the control character U+{:04X}; remove it", u32::from(*c))
+            }
         }
     }
 }

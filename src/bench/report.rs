@@ -175,8 +175,8 @@ impl Report {
         let apart = all().all(|spent| spent.processors.iter().all(|n| !bill.generator.processors.contains(n)));
         if local > 0 && !apart {
             report.warnings.push(format!(
-                "the load generator and {local} servers share {processors} processors of this machine: a latency may be the \
-                 scheduler's (see --pin)"
+                "the load generator and {local} servers share {processors} CPUs on this machine: latencies may \
+                 include scheduling delays (see --pin)"
             ));
         }
         report.servers = bill
@@ -517,9 +517,9 @@ total server CPU      2.000 s
     fn warns_about_conditions_that_distort_results() {
         let warned = |report: &Report, what: &str| report.warnings.iter().any(|text| text.contains(what));
         let busy = report("192.0.2.1:1", &[0], 2.1, Some(spent(&[1])));
-        assert!(warned(&busy, "it was the limit"), "{:?}", busy.warnings);
+        assert!(warned(&busy, "it was the bottleneck"), "{:?}", busy.warnings);
         let shared = report("127.0.0.1:1", &[0, 1], 10.0, Some(spent(&[0, 1])));
-        assert!(warned(&shared, "share 2 processors"), "{:?}", shared.warnings);
+        assert!(warned(&shared, "share 2 CPUs"), "{:?}", shared.warnings);
         assert!(is_local("0.0.0.0:1") && is_local("localhost:1") && !is_local("192.0.2.1:1"));
         let apart = report("127.0.0.1:1", &[0], 10.0, Some(spent(&[1])));
         assert_eq!(apart.warnings, Vec::<String>::new());

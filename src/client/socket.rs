@@ -246,8 +246,8 @@ impl Socket {
                 Split::Incomplete => return self.ended.take().map_or(Ok(None), Err),
                 Split::TooLong(length) => return Err(format!("the server sent an oversized frame ({length} bytes)")),
             };
-            let decoded = decode_answer(self.version, body)
-                .map_err(|error| format!("invalid response from the server: {error}"))?;
+            let decoded =
+                decode_answer(self.version, body).map_err(|error| format!("invalid server response: {error}"))?;
             self.used += consumed;
             match decoded {
                 Decoded::Welcome(version, answer) => {

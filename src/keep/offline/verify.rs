@@ -473,7 +473,8 @@ fn verify_log<D: Disk>(
             Some(examined)
         }
         Err(error) => {
-            let consequence = "; the log cannot be trusted: in a multi-server cluster, the server quarantines the directory and resyncs from its peers";
+            let consequence = "; the log cannot be trusted: in a multi-server cluster, the server quarantines \
+                               the directory and resyncs from its peers";
             found.open(&error, consequence);
             None
         }
