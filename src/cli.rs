@@ -10,8 +10,8 @@ pub mod syncnetd;
 use lexopt::{Arg, Parser};
 use std::ffi::{OsStr, OsString};
 use std::fmt;
-use std::net::Ipv6Addr;
 
+use crate::client::settings::host_port;
 use crate::config::distance;
 use crate::tls::trust::Verify;
 use crate::types::Span;
@@ -396,34 +396,6 @@ impl Table {
 
 /// Ten years. A longer duration is a typo and could overflow time arithmetic.
 const SECONDS_MAX: f64 = 315_360_000.0;
-
-/// Validates and splits `host:port`. An IPv6 address must be in brackets.
-///
-/// # Errors
-/// Returns a message that quotes the input and shows the expected form.
-pub fn host_port(text: &str) -> Result<(&str, u16), String> {
-    let form = || {
-        let advice = match text.rsplit_once(':') {
-            _ if text.contains("://") => "; omit the scheme and path",
-            _ if text.contains([',', ' ']) => "; specify each address separately",
-            Some((host, _)) if host.parse::<Ipv6Addr>().is_ok() => "; put the IPv6 address in brackets",
-            _ => "",
-        };
-        format!("{text:?} is not HOST:PORT, such as 127.0.0.1:8000{advice}")
-    };
-    let (host, port) = text.rsplit_once(':').ok_or_else(form)?;
-    let bracketed = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
-    let host = match bracketed {
-        Some(host) => host,
-        None if host.contains(':') => return Err(form()),
-        None => host,
-    };
-    let clean = !host.is_empty() && !host.chars().any(|c| c.is_whitespace() || c.is_control());
-    match port.parse() {
-        Ok(port) if port != 0 && clean => Ok((host, port)),
-        _ => Err(form()),
-    }
-}
 
 #[cfg(test)]
 mod tests {

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use super::accounts::{self, Own};
 use super::{CLIENT_NOTES, CLIENT_OPTIONS, Found, Line, Misuse, Opt, Table};
-use crate::tls::trust::Verify;
-use crate::types::{Seq, Span};
+use crate::client::settings::Common;
+use crate::types::Seq;
 
 /// `syncnet` without a subcommand: the chat.
 pub static CHAT: Table = Table {
@@ -96,25 +96,6 @@ pub struct Args {
     pub common: Common,
     /// The subcommand and its arguments.
     pub command: Command,
-}
-
-/// Options shared by all subcommands.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Common {
-    /// `host:port` of servers to try first.
-    pub servers: Vec<String>,
-    /// Do not use discovered servers.
-    pub only: bool,
-    /// User name from `--user`.
-    pub user: Option<String>,
-    /// Whether to print JSON.
-    pub json: bool,
-    /// Value of `--timeout`; 0 means no timeout.
-    pub timeout: Option<Span>,
-    /// Server verification mode from `--tls`.
-    pub tls: Option<Verify>,
-    /// Client config file from `--config`.
-    pub config: Option<PathBuf>,
 }
 
 /// A `syncnet` subcommand.
@@ -291,6 +272,8 @@ fn tail(table: &Table, found: &Found) -> Result<Command, Misuse> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tls::trust::Verify;
+    use crate::types::Span;
 
     fn run(line: &str) -> Args {
         match parse(line.split_whitespace().map(OsString::from)) {

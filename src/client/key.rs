@@ -7,6 +7,9 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use rustix::fs::{CWD, RenameFlags, renameat_with};
+use sha2::{Digest, Sha256};
+
+use crate::talk::DedupKey;
 
 /// A client key.
 pub type Key = [u8; 32];
@@ -155,10 +158,32 @@ fn fill(bytes: &mut [u8]) {
     assert!(filled.is_ok(), "cannot generate random bytes: {filled:?}");
 }
 
+/// Derives a line's idempotency key from `--id` and the line number. The zero byte separates the two.
+#[must_use]
+pub fn dedup_key(id: &str, line: u64) -> DedupKey {
+    let digest = Sha256::new()
+        .chain_update(id.as_bytes())
+        .chain_update([0])
+        .chain_update(line.to_string().as_bytes())
+        .finalize();
+    let mut key = [0; 16];
+    for (byte, from) in key.iter_mut().zip(digest) {
+        *byte = from;
+    }
+    DedupKey(key)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use std::os::unix::fs::PermissionsExt;
+
+    #[test]
+    fn idempotency_key_is_unique_per_id_and_line() {
+        assert_eq!(dedup_key("a", 1), dedup_key("a", 1));
+        assert_ne!(dedup_key("a", 1), dedup_key("a", 2));
+        assert_ne!(dedup_key("a1", 1), dedup_key("a", 11));
+    }
 
     #[test]
     fn concurrent_clients_get_the_same_key() {

@@ -4,16 +4,35 @@
 
 use serde::Deserialize;
 use std::fmt;
+use std::net::Ipv6Addr;
 use std::path::{Path, PathBuf};
 
-use crate::cli::host_port;
-use crate::cli::syncnet::Common;
 use crate::config::{text_of, unreadable};
 use crate::talk::{Hidden, KeySecret};
 use crate::tls::trust::{Trust, Verify};
+use crate::types::Span;
 
 /// The servers of `conf/cluster.toml`, used by default so that a freshly started local cluster just works.
 pub const LOCAL_SERVERS: [&str; 3] = ["127.0.0.1:8000", "127.0.0.1:8001", "127.0.0.1:8002"];
+
+/// Settings that were given explicitly: the options that all `syncnet` subcommands share.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Common {
+    /// `host:port` of servers to try first.
+    pub servers: Vec<String>,
+    /// Do not use discovered servers.
+    pub only: bool,
+    /// User name from `--user`.
+    pub user: Option<String>,
+    /// Whether to print JSON.
+    pub json: bool,
+    /// Value of `--timeout`; 0 means no timeout.
+    pub timeout: Option<Span>,
+    /// Server verification mode from `--tls`.
+    pub tls: Option<Verify>,
+    /// Client config file from `--config`.
+    pub config: Option<PathBuf>,
+}
 
 /// The resolved settings of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -224,6 +243,34 @@ impl Settings {
                 .or_else(|| state.map(|home| home.join("syncnet/key"))),
             tls: given.tls.clone().or(tls).or(written_tls).unwrap_or_default(),
         })
+    }
+}
+
+/// Validates and splits `host:port`. An IPv6 address must be in brackets.
+///
+/// # Errors
+/// Returns a message that quotes the input and shows the expected form.
+pub fn host_port(text: &str) -> Result<(&str, u16), String> {
+    let form = || {
+        let advice = match text.rsplit_once(':') {
+            _ if text.contains("://") => "; omit the scheme and path",
+            _ if text.contains([',', ' ']) => "; specify each address separately",
+            Some((host, _)) if host.parse::<Ipv6Addr>().is_ok() => "; put the IPv6 address in brackets",
+            _ => "",
+        };
+        format!("{text:?} is not HOST:PORT, such as 127.0.0.1:8000{advice}")
+    };
+    let (host, port) = text.rsplit_once(':').ok_or_else(form)?;
+    let bracketed = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
+    let host = match bracketed {
+        Some(host) => host,
+        None if host.contains(':') => return Err(form()),
+        None => host,
+    };
+    let clean = !host.is_empty() && !host.chars().any(|c| c.is_whitespace() || c.is_control());
+    match port.parse() {
+        Ok(port) if port != 0 && clean => Ok((host, port)),
+        _ => Err(form()),
     }
 }
 

@@ -63,3 +63,5 @@ pub const CLIENT_LINES_AHEAD_MAX: usize = 256;
 pub const CLIENT_HELD_TEXTS_MAX: usize = CLIENT_CALLS_MAX;
 /// Maximum lines in the interactive client's input history.
 pub const CLIENT_HISTORY_LINES_MAX: usize = 1000;
+/// Delays before a rejected token is verified again: a new token may not have replicated to this server yet.
+pub(crate) const CLIENT_TOKEN_RETRIES: [Span; 2] = [Span::from_ms(300); 2];

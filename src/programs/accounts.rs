@@ -20,6 +20,7 @@ use super::time::{now_ms, rfc3339};
 use crate::agent::calls::{Event, Options, Question, user_name};
 use crate::cli::accounts::{Admin, Own, Password};
 use crate::client::key;
+use crate::limits;
 use crate::talk::{
     AccountAsk, AccountChange, AccountInfo, AccountTold, AdminAsk, BanInfo, Hidden, InvitationInfo, KeyInfo, KeyOffer,
     KeySecret, Reach,
@@ -27,8 +28,6 @@ use crate::talk::{
 use crate::tls::trust::Trust;
 
 const DAY_MS: u64 = 24 * 3_600_000;
-/// Time allowed for a new token to replicate to the server that is being queried.
-const LAG: Duration = Duration::from_millis(300);
 
 /// Sends one account request, failing over to other servers if necessary.
 ///
@@ -48,9 +47,9 @@ pub fn ask(options: Options, trust: Trust, ask: AccountAsk, timeout: Option<Dura
 /// Returns the exit code and message if the token is invalid or cannot be checked.
 pub fn check_token(options: &Options, trust: &Trust, timeout: Option<Duration>) -> Result<(), Failed> {
     let options = Options { name: String::new(), is_guess: true, shows_key: true, ..options.clone() };
-    for rest in [Some(LAG), Some(LAG), None] {
+    for rest in limits::CLIENT_TOKEN_RETRIES.map(Some).into_iter().chain([None]) {
         match (ask(options.clone(), trust.clone(), AccountAsk::Whoami, timeout), rest) {
-            (Err((super::NAME, _)), Some(rest)) => std::thread::sleep(rest),
+            (Err((super::NAME, _)), Some(rest)) => std::thread::sleep(Duration::from_micros(rest.0)),
             (Err((super::NAME, _)), None) => break,
             (other, _) => return other.map(|_| ()),
         }

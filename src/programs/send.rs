@@ -6,17 +6,17 @@ use std::io;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, after, never, select};
-use sha2::{Digest, Sha256};
 
 use super::json;
 use super::lines::{self, Line};
 use super::render;
 use crate::agent::calls::{Event, Fate, Options, Question, Ticket, room_name, user_name};
+use crate::client::key::dedup_key;
 use crate::client::link::{Client, Ended};
 use crate::limits;
 use crate::plain::{Plain, SEQUENCES_REMOVED, Unfit};
 use crate::programs::{self, Condition, Out, Stop, complain};
-use crate::talk::{Act, Code, DedupKey, Notice, Outcome};
+use crate::talk::{Act, Code, Notice, Outcome};
 use crate::tls::trust::Trust;
 use crate::types::RoomId;
 
@@ -453,31 +453,9 @@ fn ended(ended: Ended) -> u8 {
     programs::REFUSED
 }
 
-/// Derives a line's idempotency key from `--id` and the line number. The zero byte separates the two.
-#[must_use]
-pub fn dedup_key(id: &str, line: u64) -> DedupKey {
-    let digest = Sha256::new()
-        .chain_update(id.as_bytes())
-        .chain_update([0])
-        .chain_update(line.to_string().as_bytes())
-        .finalize();
-    let mut key = [0; 16];
-    for (byte, from) in key.iter_mut().zip(digest) {
-        *byte = from;
-    }
-    DedupKey(key)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn idempotency_key_is_unique_per_id_and_line() {
-        assert_eq!(dedup_key("a", 1), dedup_key("a", 1));
-        assert_ne!(dedup_key("a", 1), dedup_key("a", 2));
-        assert_ne!(dedup_key("a1", 1), dedup_key("a", 11));
-    }
 
     /// Runs `send` on `input` with no servers and returns its exit code.
     fn end_of(input: Vec<io::Result<Line>>) -> Result<u8, u8> {

@@ -385,7 +385,7 @@ pub fn secret(bytes: &[u8]) -> bool {
 /// Parses a client configuration file, and a server list from the environment.
 pub fn client_file(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
-    let (given, mut environment) = (cli::syncnet::Common::default(), Environment::default());
+    let (given, mut environment) = (syncnet::client::settings::Common::default(), Environment::default());
     let read = Settings::combine(&given, &environment, Some((Path::new("client.toml"), &text))).is_ok();
     environment.servers = Some(text.into_owned());
     Settings::combine(&given, &environment, None).is_ok() || read
