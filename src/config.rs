@@ -21,7 +21,7 @@ use crate::types::{GroupId, RingPosition, ServerId, Span};
 pub use http::HttpTrust;
 use quantity::show_duration;
 pub(crate) use secret::load as load_secret;
-pub use secret::{hex, secrets as decode_secrets};
+pub use secret::secrets as decode_secrets;
 pub use tls::{PlainFrom, TlsConfig, TlsFiles};
 pub use written::{ParsedConfig, parse};
 pub(crate) use written::{distance, text_of, unreadable};

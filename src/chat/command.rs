@@ -37,7 +37,7 @@ impl KeyId {
     /// Returns the short form shown to users.
     #[must_use]
     pub fn short(&self) -> String {
-        self.0.iter().take(4).map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(&self.0[..4])
     }
 }
 

@@ -74,7 +74,8 @@ fn decode(text: &str) -> Result<Secret, String> {
     // Some editors write a byte-order mark.
     let text = text.trim_start().trim_start_matches('\u{FEFF}');
     let digits: Vec<u8> = text.bytes().filter(|b| !b.is_ascii_whitespace()).collect();
-    let bytes = hex(&digits)
+    let bytes = hex::decode(&digits)
+        .ok()
         .or_else(|| base64(&digits))
         .ok_or_else(|| format!("the secret is neither hex nor base64; {HOW_TO_MAKE}"))?;
     if bytes.len() < limits::SECRET_BYTES_MIN {
@@ -107,18 +108,6 @@ pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
         tokens.push(Secret(token.into()));
     }
     Ok(tokens)
-}
-
-/// The bytes that hex digits stand for, two each.
-pub fn hex(digits: &[u8]) -> Option<Vec<u8>> {
-    let value = |digit: u8| char::from(digit).to_digit(16).map(|v| v as u8);
-    digits
-        .chunks(2)
-        .map(|pair| match pair {
-            [high, low] => Some(value(*high)? << 4 | value(*low)?),
-            _ => None,
-        })
-        .collect()
 }
 
 /// Decodes the standard or URL-safe alphabet (RFC 4648), with or without padding.
@@ -154,7 +143,7 @@ mod tests {
     #[test]
     fn decodes_hex_and_base64() {
         let bytes: Vec<u8> = (0..32).map(|n| n * 7).collect();
-        let hex: String = bytes.iter().map(|b| format!("{b:02x}")).collect();
+        let hex = hex::encode(&bytes);
         for text in [format!("{hex}\n"), format!("\u{FEFF}{hex}\r\n")] {
             assert_eq!(decode(&text), Ok(Secret(bytes.clone())));
         }

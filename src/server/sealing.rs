@@ -235,7 +235,6 @@ mod tests {
     /// Pins the bytes that different releases must agree on.
     #[test]
     fn golden_bytes() {
-        let hex = |bytes: &[u8]| bytes.iter().map(|b| format!("{b:02x}")).collect::<String>();
         let key = link_key(&secret(7));
         let state = |own: &[u8], is_caller: bool| {
             let builder = Builder::new(PATTERN.parse().unwrap()).psk(0, &key).unwrap().prologue(b"hellos").unwrap();
@@ -249,7 +248,7 @@ mod tests {
         caller.read_message(&answer, &mut []).unwrap();
         let record = seal_all(&mut Seal::new(caller).unwrap(), b"abc");
         assert_eq!(
-            [hex(&key), hex(&offer), hex(&answer), hex(&record)],
+            [hex::encode(key), hex::encode(&offer), hex::encode(&answer), hex::encode(&record)],
             [
                 "360cd083e341829c3c15c791ff9e6c66dc80ec742c10d9f41efae13b12581f44",
                 "a4e09292b651c278b9772c569f5fa9bb13d906b46ab68c9df9dc2b4409f8a209f5e667afb75a01144edd84580a7bb012",

@@ -6,8 +6,6 @@ use rustls::pki_types::CertificateDer;
 use rustls::server::ParsedCertificate;
 use sha2::{Digest, Sha256};
 
-use crate::config::hex;
-
 const PREFIX: &str = "sha256:";
 
 /// The SHA-256 fingerprint of a public key's `SubjectPublicKeyInfo`. It does not change when the certificate is renewed
@@ -39,7 +37,7 @@ impl Pin {
         let is_ours = text.get(..PREFIX.len()).is_some_and(|start| start.eq_ignore_ascii_case(PREFIX));
         let digits = text.get(PREFIX.len()..).filter(|_| is_ours)?;
         let digits: Vec<u8> = digits.bytes().filter(|byte| !matches!(byte, b':' | b'-' | b' ')).collect();
-        let pin = hex(&digits).and_then(|bytes| bytes.try_into().ok()).map(Pin);
+        let pin = hex::decode(&digits).ok().and_then(|bytes| bytes.try_into().ok()).map(Pin);
         Some(pin.ok_or_else(|| {
             format!("{text:?} must have 64 hex digits after {PREFIX} (found {} characters)", digits.len())
         }))
@@ -49,7 +47,7 @@ impl Pin {
 impl fmt::Display for Pin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(PREFIX)?;
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        f.write_str(&hex::encode(self.0))
     }
 }
 

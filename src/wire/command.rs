@@ -425,10 +425,6 @@ mod tests {
         ]
     }
 
-    fn hex(bytes: &[u8]) -> String {
-        bytes.iter().map(|b| format!("{b:02x}")).collect()
-    }
-
     #[test]
     fn every_command_round_trips() {
         for command in all() {
@@ -479,7 +475,7 @@ mod tests {
         ];
         assert_eq!(golden.len(), all().len());
         for (command, golden) in all().iter().zip(golden) {
-            assert_eq!(hex(&encode(command)), golden, "{command:?}");
+            assert_eq!(hex::encode(&*encode(command)), golden, "{command:?}");
         }
     }
 

@@ -163,7 +163,7 @@ mod tests {
             sequence: 7,
             datagram: Datagram::Token { to: id("server2"), group: GroupId::ROOT, token },
         };
-        let hex: String = seal(&sealed, None).iter().map(|b| format!("{b:02x}")).collect();
+        let hex = hex::encode(seal(&sealed, None));
         assert_eq!(hex, "53594e440101030407736572766572310506070107736572766572320007736572766572330201010201");
     }
 }

@@ -138,10 +138,7 @@ mod tests {
     fn payload_is_a_stamp_followed_by_a_command() {
         let stamp = Stamp { lamport: Lamport(1), time_ms: 2, age_ms: 3 };
         let bytes = payload(&stamp, &encode(&Command::Leader(LeaderCommand::ForgetKeys)));
-        assert_eq!(
-            bytes.iter().map(|b| format!("{b:02x}")).collect::<String>(),
-            "0100000000000000020000000000000003000000000000002300010000000000"
-        );
+        assert_eq!(hex::encode(&*bytes), "0100000000000000020000000000000003000000000000002300010000000000");
         let opened: Vec<_> = open(&bytes).unwrap().collect();
         assert_eq!(opened, [Ok((stamp, Command::Leader(LeaderCommand::ForgetKeys)))]);
         assert!(open(&bytes[..20]).is_err());

@@ -171,7 +171,7 @@ mod tests {
         });
         let mut out = Vec::new();
         encode_message(&append, &mut out);
-        let hex: String = out.iter().map(|b| format!("{b:02x}")).collect();
+        let hex = hex::encode(&out);
         assert_eq!(hex, "1700000000050002010 1fc0403020101fb2c01010202020361 6263".replace(' ', ""));
         assert_eq!(decode_message(&out[frame::LENGTH_BYTES..]), Ok(append));
     }
@@ -204,7 +204,7 @@ mod tests {
             let message = PeerMessage::Cluster(message);
             encode_message(&message, &mut out);
             let body = &out[frame::LENGTH_BYTES..];
-            let hex: String = body.iter().map(|b| format!("{b:02x}")).collect();
+            let hex = hex::encode(body);
             assert_eq!(hex, golden, "{message:?}");
             assert_eq!(decode_message(body), Ok(message));
         }
@@ -246,7 +246,7 @@ mod tests {
         let mut out = Vec::new();
         encode_message(&heartbeat, &mut out);
         let body = &out[frame::LENGTH_BYTES..];
-        let hex: String = body.iter().map(|b| format!("{b:02x}")).collect();
+        let hex = hex::encode(body);
         assert_eq!(hex, "030101000107736572766572330100020107736572766572330209080706");
         assert_eq!(decode_message(body), Ok(heartbeat));
     }

@@ -11,7 +11,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
-use syncnet::config::{Secret, hex};
+use syncnet::config::Secret;
 use syncnet::talk::KeySecret;
 use syncnet::wire::auth::operator_key;
 use tempfile::TempDir;
@@ -178,7 +178,7 @@ impl Cluster {
             servers.push(server);
         }
         fs::write(dir.path().join("cluster.toml"), toml).expect("a writable directory");
-        let secret = options.secret.then(|| Secret(hex(SECRET.as_bytes()).expect("valid hex")));
+        let secret = options.secret.then(|| Secret(hex::decode(SECRET).expect("valid hex")));
         let token =
             options.cluster.contains("auth = ").then(|| KeySecret(operator_key("test", secret.as_ref())).token());
         let descriptors = options.descriptors;

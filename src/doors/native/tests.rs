@@ -117,7 +117,7 @@ fn version_1_responses_match_the_golden_bytes() {
     for (answer, golden) in answers() {
         let golden = golden.replace(' ', "");
         let body = body(1, &answer);
-        assert_eq!(body.iter().map(|b| format!("{b:02x}")).collect::<String>(), golden, "{answer:?}");
+        assert_eq!(hex::encode(&body), golden, "{answer:?}");
         assert_eq!(decode_answer(1, &body), Ok(Decoded::Answer(answer)));
         let longer = [&body[..], &[0]].concat();
         assert!(decode_answer(1, &longer).is_err(), "{golden}");
@@ -150,7 +150,7 @@ fn version_1_receives_notices_as_plain_text() {
     let bytes = |version| body(version, &said);
     let golden =
         "0c01fb2c010304fd006c50c4a0010000070803616e6e06".to_string() + "0466756c6c046469736b016c03612c62016b05";
-    assert_eq!(bytes(2).iter().map(|b| format!("{b:02x}")).collect::<String>(), golden);
+    assert_eq!(hex::encode(bytes(2)), golden);
     assert_eq!(decode_answer(2, &bytes(2)), Ok(Decoded::Answer(said.clone())));
     let plain = item(What::Message("disk: full l".into()));
     assert_eq!(decode_answer(1, &bytes(1)), Ok(Decoded::Answer(plain)));
@@ -252,7 +252,7 @@ fn requests_match_the_golden_bytes() {
         let mut out = Vec::new();
         encode_ask(&ask, &mut out);
         let body = &out[LENGTH_BYTES..];
-        assert_eq!(body.iter().map(|b| format!("{b:02x}")).collect::<String>(), golden, "{ask:?}");
+        assert_eq!(hex::encode(body), golden, "{ask:?}");
         assert_eq!(decode_ask(1, body), Ok(Frame::Ask(ask.clone())));
         assert_eq!(decode_ask(2, body), Ok(Frame::Ask(ask)));
     }
@@ -277,7 +277,7 @@ fn cluster_history_and_leadership_transfer_need_version_2() {
         (Answer::Done { id: 5 }, "1605"),
     ] {
         let body = body(2, &answer);
-        assert_eq!(body.iter().map(|b| format!("{b:02x}")).collect::<String>(), golden.replace(' ', ""));
+        assert_eq!(hex::encode(&body), golden.replace(' ', ""));
         assert_eq!(decode_answer(2, &body), Ok(Decoded::Answer(answer)));
     }
     for ask in [Ask::Past { id: 5, since_ms: 300 }, Ask::HandOver { id: 5, to: id }] {

@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 
 use super::refusal::Refusal;
 use super::request::Request;
-use crate::config::{Secret, hex};
+use crate::config::Secret;
 use crate::talk::KeySecret;
 use crate::types::Origin;
 
@@ -111,7 +111,7 @@ fn shown(request: &Request) -> Vec<String> {
 /// Returns true if the body has a GitHub-style webhook signature made with `token`.
 fn has_signed(token: &Secret, request: &Request) -> bool {
     let signature = request.header("X-Hub-Signature-256").unwrap_or_default();
-    let bytes = signature.strip_prefix("sha256=").and_then(|digits| hex(digits.as_bytes()));
+    let bytes = signature.strip_prefix("sha256=").and_then(|digits| hex::decode(digits).ok());
     let mac = Hmac::<Sha256>::new_from_slice(&token.0).ok();
     let checked = mac.zip(bytes).map(|(mac, bytes)| mac.chain_update(&request.body).verify_slice(&bytes));
     matches!(checked, Some(Ok(())))
@@ -164,7 +164,7 @@ mod tests {
     #[test]
     fn accepts_a_signed_body() {
         let mac = Hmac::<Sha256>::new_from_slice(TOKEN.as_bytes()).unwrap().chain_update(b"hello").finalize();
-        let digits: String = mac.into_bytes().iter().map(|byte| format!("{byte:02x}")).collect();
+        let digits = hex::encode(mac.into_bytes());
         assert_eq!(check(&[("X-Hub-Signature-256", &format!("sha256={digits}"))], &[]), Ok(()));
     }
 }

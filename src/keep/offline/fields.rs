@@ -1,7 +1,5 @@
 //! An ordered list of named values, formatted as a line of text or as JSON.
 
-use std::fmt::Write;
-
 use serde::{Serialize, Serializer};
 
 /// The value of a field.
@@ -42,12 +40,7 @@ impl Fields {
     /// Appends a checksum or digest in hexadecimal, since JSON parsers might round it as a number.
     #[must_use]
     pub fn hex(self, name: &'static str, bytes: &[u8]) -> Fields {
-        let mut text = String::new();
-        for byte in bytes {
-            // Writing to a `String` cannot fail.
-            let _ = write!(text, "{byte:02x}");
-        }
-        self.text(name, text)
+        self.text(name, hex::encode(bytes))
     }
 
     /// Appends a value of any type.

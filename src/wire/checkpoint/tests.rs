@@ -66,10 +66,6 @@ fn assemble(bytes: &[u8]) -> Result<(Head, State), Error> {
     assembly.finish()
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|b| format!("{b:02x}")).collect()
-}
-
 #[test]
 fn round_trips_with_any_chunk_size() {
     let state = state();
@@ -256,7 +252,7 @@ fn golden_bytes() {
     let mut end = Vec::new();
     encode_end(7, &mut end);
     written.push(end);
-    let written: Vec<String> = written.iter().map(|bytes| hex(bytes)).collect();
+    let written: Vec<String> = written.iter().map(hex::encode).collect();
     let golden = [
         "01001c000000000200fc04030201fd0807060504030201010101076d656d62657273",
         "1400000000fb2c0105010203fd0807060504030201040607",

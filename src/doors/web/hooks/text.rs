@@ -106,7 +106,7 @@ pub fn key(names: &[&str]) -> String {
         // 0xFF never occurs in UTF-8, so "a", "bc" differs from "ab", "c".
         hash.update([0xFF]);
     }
-    let hex: String = hash.finalize().iter().take(16).map(|byte| format!("{byte:02x}")).collect();
+    let hex = hex::encode(&hash.finalize()[..16]);
     format!("hook-{hex}")
 }
 

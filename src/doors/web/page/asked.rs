@@ -5,7 +5,6 @@ use std::borrow::Cow;
 use serde::Deserialize;
 
 use super::Speaker;
-use crate::config::hex;
 use crate::doors::Said;
 use crate::doors::web::json::{Document, nodes_at_most};
 use crate::limits;
@@ -267,7 +266,7 @@ pub fn read(bytes: &[u8], speaker: &Speaker) -> Result<Said<'static>, String> {
 
 /// Decodes exactly `N` bytes from hexadecimal.
 fn digits<const N: usize>(text: &str) -> Result<[u8; N], String> {
-    let bytes = hex(text.as_bytes()).and_then(|bytes| bytes.try_into().ok());
+    let bytes = hex::decode(text).ok().and_then(|bytes| bytes.try_into().ok());
     bytes.ok_or_else(|| format!("a key or secret must have {} hexadecimal digits", 2 * N))
 }
 

@@ -37,10 +37,6 @@ fn small(disk: &SimDisk) -> IndexedSegment {
     writer.finish(disk, DIRECTORY, 0xD1_6E57, 77).unwrap()
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|b| format!("{b:02x}")).collect()
-}
-
 #[test]
 fn file_format_matches_golden_bytes() {
     let disk = disk();
@@ -66,7 +62,7 @@ fn file_format_matches_golden_bytes() {
     assert_eq!(bytes.len(), golden.len() * BLOCK);
     for (block, golden) in bytes.chunks(BLOCK).zip(golden) {
         let (head, rest) = block.split_at(golden.len() / 2);
-        assert_eq!(hex(head), golden);
+        assert_eq!(hex::encode(head), golden);
         assert!(rest.iter().all(|&b| b == 0));
     }
 }
