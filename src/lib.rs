@@ -77,3 +77,5 @@ pub mod tick;
 pub mod tls;
 pub mod types;
 pub mod wire;
+
+pub use client::api::{Client, ClientBuilder, Error, Event, Message, Post, Receipt, Start, Subscription};

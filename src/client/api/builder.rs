@@ -1,0 +1,126 @@
+//! Configures and connects a [`Client`].
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use super::client::Client;
+use super::connection::Connector;
+use super::error::Error;
+use crate::agent::calls::Options;
+use crate::client::key;
+use crate::client::settings::{Common, Environment, Settings, host_port};
+use crate::talk::{Hidden, KeySecret};
+use crate::tls::trust::Verify;
+
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Settings for a [`Client`].
+///
+/// Anything that is not set here is taken from where `syncnet` takes it: the `SYNCNET_*` environment variables, then
+/// `~/.config/syncnet/client.toml`. Without any settings, the client connects to the local cluster of the quick start
+/// as the current user.
+#[derive(Clone, Debug, Default)]
+#[must_use]
+pub struct ClientBuilder {
+    servers: Vec<String>,
+    name: Option<String>,
+    token: Option<Hidden>,
+    key_file: Option<PathBuf>,
+    tls: Option<String>,
+    timeout: Option<Duration>,
+}
+
+impl Client {
+    /// Returns a builder with the default settings.
+    pub fn builder() -> ClientBuilder {
+        ClientBuilder::default()
+    }
+}
+
+impl ClientBuilder {
+    /// Adds a server as `host:port`. The client discovers the others once it is connected, but list all of them so
+    /// that it can start while one is down.
+    pub fn server(mut self, address: impl Into<String>) -> Self {
+        self.servers.push(address.into());
+        self
+    }
+
+    /// Sets the name to post under. The default is the name of the account, or for a guest the login name.
+    pub fn name(mut self, name: impl Into<String>) -> Self {
+        self.name = Some(name.into());
+        self
+    }
+
+    /// Authenticates with a token from `syncnet token new` instead of the key file.
+    pub fn token(mut self, token: impl Into<String>) -> Self {
+        self.token = Some(Hidden(token.into()));
+        self
+    }
+
+    /// Sets the file with the key that identifies this client. The file is created if it does not exist.
+    pub fn key_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.key_file = Some(path.into());
+        self
+    }
+
+    /// Sets how servers are verified, as `syncnet --tls` does: `system`, the path of a CA certificate, a
+    /// `sha256:HEX` pin, or `off`.
+    pub fn tls(mut self, trust: impl Into<String>) -> Self {
+        self.tls = Some(trust.into());
+        self
+    }
+
+    /// Sets how long a call may take, including failover. The default is 60 seconds.
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        self.timeout = Some(timeout);
+        self
+    }
+
+    /// Connects to a server and, if there is a token, verifies it.
+    ///
+    /// # Errors
+    /// [`Error::Config`] for an invalid setting, [`Error::Unreachable`] if no trusted server responds in time, and
+    /// [`Error::Rejected`] for an unknown, expired or revoked token.
+    pub fn connect(self) -> Result<Client, Error> {
+        let timeout = self.timeout.unwrap_or(DEFAULT_TIMEOUT);
+        let settings = self.settings()?;
+        let trust = settings.trust().map_err(|error| Error::Config(error.0))?;
+        let key = match settings.token {
+            Some(token) => token.0,
+            None => match key::load(settings.key_file.as_deref()) {
+                (key, None) => key,
+                // With a temporary key, idempotency keys would not survive a restart.
+                (_, Some(problem)) => return Err(Error::Config(format!("{problem}; set a key file or a token"))),
+            },
+        };
+        let options = Options {
+            servers: settings.servers,
+            in_order: settings.explicit,
+            only: settings.only,
+            name: settings.user.unwrap_or_default(),
+            is_guess: settings.is_guess,
+            key,
+            shows_key: true,
+            secret: [0; 16],
+            agent: concat!("syncnet library ", env!("CARGO_PKG_VERSION")).to_string(),
+        };
+        Client::connect(Connector { options, trust, timeout }, settings.token.is_some())
+    }
+
+    fn settings(self) -> Result<Settings, Error> {
+        for server in &self.servers {
+            host_port(server).map_err(|error| Error::Config(format!("invalid server: {error}")))?;
+        }
+        if self.token.as_ref().is_some_and(|token| KeySecret::of_token(&token.0).is_none()) {
+            return Err(Error::Config("invalid token: create one with `syncnet token new`".to_string()));
+        }
+        let tls = self.tls.as_deref().map(Verify::read).transpose();
+        let tls = tls.map_err(|error| Error::Config(format!("invalid TLS setting: {error}")))?;
+        let mut environment = Environment::of_process();
+        if self.token.is_some() || self.key_file.is_some() {
+            (environment.token, environment.key_file) = (self.token, self.key_file);
+        }
+        let explicit = Common { servers: self.servers, user: self.name, tls, ..Common::default() };
+        Settings::gather(&explicit, &environment).map_err(|error| Error::Config(error.0))
+    }
+}

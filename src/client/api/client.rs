@@ -1,0 +1,138 @@
+//! The blocking client.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::{Duration, Instant};
+
+use super::connection::{Connection, Connector};
+use super::error::Error;
+use super::post::{Post, Receipt};
+use super::subscription::{Start, Subscription};
+use crate::agent::calls::{Question, room_name};
+use crate::limits;
+use crate::talk::{AccountAsk, Act, Code, Outcome};
+use crate::types::RoomId;
+
+/// A blocking client that fails over between the servers of a cluster.
+///
+/// Create one with [`Client::builder`]. Dropping it closes its session.
+pub struct Client {
+    connector: Connector,
+    /// `None` after a failed call. The next call opens a new connection.
+    connection: Option<Connection>,
+    /// The rooms that this client has posted to, by the name that the caller used.
+    rooms: BTreeMap<String, RoomId>,
+}
+
+impl Client {
+    pub(super) fn connect(connector: Connector, has_token: bool) -> Result<Client, Error> {
+        let deadline = connector.deadline();
+        let mut connection = connector.open()?;
+        connection.wait_until_connected(deadline)?;
+        if has_token {
+            verify_token(&mut connection, deadline)?;
+        }
+        Ok(Client { connector, connection: Some(connection), rooms: BTreeMap::new() })
+    }
+
+    /// Posts a message and waits until a majority of the servers has it on disk. Creates the room if it is missing.
+    ///
+    /// The message is stored exactly once, even if a server fails during the call. A client keeps posting to the same
+    /// room after that room is renamed.
+    ///
+    /// # Errors
+    /// After [`Error::Unacknowledged`] the message may be stored. After [`Error::Rejected`], [`Error::NoQuorum`] and
+    /// [`Error::Unreachable`] it is not.
+    pub fn send(&mut self, room: &str, post: impl Into<Post>) -> Result<Receipt, Error> {
+        let post = post.into().normalize()?;
+        let deadline = self.connector.deadline();
+        let id = match self.rooms.get(room) {
+            Some(id) => *id,
+            None => self.find_or_create(room, deadline)?,
+        };
+        match self.submit(post.into_operation(id), deadline)? {
+            Outcome::Posted { room: stored_in, seq, .. } if stored_in == id => Ok(Receipt { seq: seq.0 }),
+            Outcome::Posted { .. } => Err(Error::Rejected {
+                code: "posted_elsewhere",
+                message: "the idempotency key was already used in another room".to_string(),
+            }),
+            outcome => {
+                // The room may have been deleted, so resolve its name again next time.
+                self.rooms.remove(room);
+                Err(rejection(&outcome))
+            }
+        }
+    }
+
+    /// Creates a public room. Succeeds if the room already exists.
+    ///
+    /// # Errors
+    /// [`Error::Rejected`] if the name is invalid or the user may not create rooms, or a connection error.
+    pub fn create_room(&mut self, room: &str) -> Result<(), Error> {
+        self.find_or_create(room, self.connector.deadline()).map(drop)
+    }
+
+    /// Subscribes to an existing room. The subscription has its own connection, so the client stays usable.
+    ///
+    /// # Errors
+    /// [`Error::Rejected`] with the code `no_such_room` if the room does not exist or is private, or a connection error.
+    pub fn subscribe(&self, room: &str, start: Start) -> Result<Subscription, Error> {
+        check_room_name(room)?;
+        Subscription::open(&self.connector, room, start)
+    }
+
+    fn find_or_create(&mut self, name: &str, deadline: Option<Instant>) -> Result<RoomId, Error> {
+        check_room_name(name)?;
+        match self.submit(Act::Create { room: room_name(name), or_find: true }, deadline) {
+            Ok(Outcome::Room { room, .. }) => {
+                self.rooms.insert(name.to_string(), room);
+                Ok(room)
+            }
+            Ok(outcome) => Err(rejection(&outcome)),
+            // Only the room is in doubt; no message was sent.
+            Err(Error::Unacknowledged) => Err(Error::NoQuorum),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn submit(&mut self, act: Act<'static>, deadline: Option<Instant>) -> Result<Outcome, Error> {
+        let mut connection = self.connection.take().map_or_else(|| self.connector.open(), Ok)?;
+        // An error drops the connection and its outbox, so that a failed operation is not sent later.
+        let outcome = connection.submit(act, deadline)?;
+        self.connection = Some(connection);
+        Ok(outcome)
+    }
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        if let Some(connection) = self.connection.take() {
+            connection.close();
+        }
+    }
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Client").field("options", &self.connector.options).finish_non_exhaustive()
+    }
+}
+
+/// Rejects a token that the cluster does not know; an open cluster would otherwise accept it as a guest's key.
+fn verify_token(connection: &mut Connection, deadline: Option<Instant>) -> Result<(), Error> {
+    let mut delays = limits::CLIENT_TOKEN_RETRIES.iter();
+    loop {
+        match (connection.query(Question::Account(AccountAsk::Whoami), deadline), delays.next()) {
+            (Err(Error::Rejected { .. }), Some(delay)) => std::thread::sleep(Duration::from_micros(delay.0)),
+            (result, _) => return result.map(drop),
+        }
+    }
+}
+
+fn check_room_name(name: &str) -> Result<(), Error> {
+    crate::chat::admission::fold_room(name).map(drop).map_err(Error::rejected)
+}
+
+fn rejection(outcome: &Outcome) -> Error {
+    Error::rejected(if let Outcome::Refused(code) = outcome { *code } else { Code::Malformed })
+}

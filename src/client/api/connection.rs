@@ -1,0 +1,139 @@
+//! Turns the event stream of a [`link::Client`] into blocking calls.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::{Receiver, RecvTimeoutError};
+
+use super::error::Error;
+use crate::agent::calls::{Event, Fate, Options, Question};
+use crate::client::key;
+use crate::client::link::{self, Ended};
+use crate::talk::{Act, Begin, Outcome, Until};
+use crate::tls::trust::{Trust, WHY_TLS};
+use crate::types::RoomId;
+
+/// Everything that is needed to open a [`Connection`].
+#[derive(Debug)]
+pub(super) struct Connector {
+    pub options: Options,
+    pub trust: Trust,
+    pub timeout: Duration,
+}
+
+impl Connector {
+    /// Starts connecting in the background, with a new session secret.
+    pub fn open(&self) -> Result<Connection, Error> {
+        let options = Options { secret: key::session_secret(), ..self.options.clone() };
+        let (link, events) = link::Client::start(options, self.trust.clone()).map_err(Error::Io)?;
+        Ok(Connection { link, events, failure: None, untrusted: Some(BTreeSet::new()), is_connected: false })
+    }
+
+    pub fn deadline(&self) -> Option<Instant> {
+        Instant::now().checked_add(self.timeout)
+    }
+}
+
+/// A connection to the cluster that fails over by itself. A deadline of `None` waits forever.
+pub(super) struct Connection {
+    link: link::Client,
+    events: Receiver<Event>,
+    is_connected: bool,
+    /// Why the last connection attempt failed.
+    failure: Option<String>,
+    /// The servers whose certificate was rejected. `None` once any server has behaved differently.
+    untrusted: Option<BTreeSet<String>>,
+}
+
+impl Connection {
+    pub fn wait_until_connected(&mut self, deadline: Option<Instant>) -> Result<(), Error> {
+        while !self.is_connected {
+            self.next_event(deadline)?.ok_or_else(|| self.timeout_error())?;
+        }
+        Ok(())
+    }
+
+    /// Submits an operation and waits for its outcome.
+    pub fn submit(&mut self, act: Act<'static>, deadline: Option<Instant>) -> Result<Outcome, Error> {
+        let submitted = self.link.submit(act, deadline).map_err(Error::stopped)?;
+        loop {
+            // The client core enforces the deadline, because only it knows whether the operation was sent.
+            match self.next_event(None)? {
+                Some(Event::Done { ticket, outcome, .. }) if ticket == submitted => return Ok(outcome),
+                Some(Event::Unknown { ticket }) if ticket == submitted => return Err(Error::Unacknowledged),
+                Some(Event::TimedOut { ticket, fate }) if ticket == submitted => {
+                    return Err(match fate {
+                        Fate::Unreached => self.timeout_error(),
+                        Fate::NoQuorum => Error::NoQuorum,
+                        Fate::Unknown => Error::Unacknowledged,
+                    });
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Sends a room lookup or an account query and returns the event that responds to it.
+    pub fn query(&mut self, query: Question, deadline: Option<Instant>) -> Result<Event, Error> {
+        let sent = self.link.ask(query).map_err(Error::stopped)?;
+        loop {
+            let event = self.next_event(deadline)?.ok_or_else(|| self.timeout_error())?;
+            if matches!(event, Event::Room { ticket, .. } | Event::Account { ticket, .. } if ticket == sent) {
+                return Ok(event);
+            }
+        }
+    }
+
+    pub fn subscribe(&self, room: RoomId, from: Begin) -> Result<(), Error> {
+        self.link.subscribe(room, from, Until::Forever, false).map_err(Error::stopped)
+    }
+
+    /// Returns the next event, or `None` at the deadline. Rejections are errors.
+    pub fn next_event(&mut self, deadline: Option<Instant>) -> Result<Option<Event>, Error> {
+        let received = match deadline {
+            Some(deadline) => self.events.recv_deadline(deadline),
+            None => self.events.recv().map_err(RecvTimeoutError::from),
+        };
+        let event = match received {
+            Ok(event) => event,
+            Err(RecvTimeoutError::Timeout) => return Ok(None),
+            Err(RecvTimeoutError::Disconnected) => return Err(Error::stopped(Ended)),
+        };
+        match &event {
+            Event::Connected { .. } => (self.is_connected, self.untrusted) = (true, None),
+            Event::Disconnected { address, reason } | Event::Unreachable { address, reason } => {
+                self.record_failure(address, reason)?;
+            }
+            Event::OpenRefused { code, text }
+            | Event::AskRefused { code, text, .. }
+            | Event::SubscribeRefused { code, text, .. } => {
+                return Err(Error::Rejected { code: code.name(), message: text.clone() });
+            }
+            _ => {}
+        }
+        Ok(Some(event))
+    }
+
+    /// Fails once every server has presented an untrusted certificate, since waiting cannot fix that.
+    fn record_failure(&mut self, address: &str, reason: &str) -> Result<(), Error> {
+        self.is_connected = false;
+        self.failure = Some(format!("{address}: {reason}"));
+        if !reason.contains(WHY_TLS) {
+            self.untrusted = None;
+        }
+        let has_tried_all = self.untrusted.as_mut().is_some_and(|servers| !servers.insert(address.to_string()));
+        if has_tried_all { Err(self.timeout_error()) } else { Ok(()) }
+    }
+
+    fn timeout_error(&self) -> Error {
+        if self.is_connected {
+            return Error::NoQuorum;
+        }
+        Error::Unreachable(self.failure.clone().unwrap_or_else(|| "timed out".to_string()))
+    }
+
+    /// Closes the session, which releases the name at once.
+    pub fn close(self) {
+        self.link.close_and_wait(&self.events);
+    }
+}

@@ -1,0 +1,64 @@
+//! The error type of the public API.
+
+use std::{fmt, io};
+
+use crate::client::link::Ended;
+use crate::talk::Code;
+
+/// Why a call failed.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Error {
+    /// A setting is invalid, or a file that it names cannot be read.
+    Config(String),
+    /// No server could be reached, or none has a trusted certificate. Nothing was posted.
+    Unreachable(String),
+    /// The reachable servers had no quorum within the timeout. Nothing was posted.
+    NoQuorum,
+    /// The message was sent but not acknowledged in time, so it may or may not be stored. It is safe to send it again
+    /// if it has an [idempotency key](crate::Post::idempotency_key).
+    Unacknowledged,
+    /// The request was rejected.
+    #[non_exhaustive]
+    Rejected {
+        /// A stable error code, such as `no_such_room` or `login_needed`.
+        code: &'static str,
+        /// An explanation for people. Its wording may change.
+        message: String,
+    },
+    /// The connection thread could not be started, or has stopped.
+    Io(io::Error),
+}
+
+impl Error {
+    /// Returns the error code of a [rejection](Error::Rejected).
+    #[must_use]
+    pub fn code(&self) -> Option<&'static str> {
+        match self {
+            Error::Rejected { code, .. } => Some(code),
+            _ => None,
+        }
+    }
+
+    pub(super) fn rejected(code: Code) -> Error {
+        Error::Rejected { code: code.name(), message: code.to_string() }
+    }
+
+    pub(super) fn stopped(cause: Ended) -> Error {
+        Error::Io(io::Error::other(cause))
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Error::Config(message) | Error::Rejected { message, .. } => f.write_str(message),
+            Error::Unreachable(cause) => write!(f, "cannot reach any server: {cause}"),
+            Error::NoQuorum => f.write_str("the reachable servers have no quorum"),
+            Error::Unacknowledged => f.write_str("the message was not acknowledged in time; it may have been stored"),
+            Error::Io(cause) => write!(f, "cannot run the connection: {cause}"),
+        }
+    }
+}
+
+impl std::error::Error for Error {}

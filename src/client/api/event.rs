@@ -1,0 +1,90 @@
+//! What a subscription yields.
+
+use std::time::{Duration, SystemTime};
+
+use crate::talk::{Amendment, Item, Notice, What};
+
+/// A change to the messages of a room.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Event {
+    /// A message was posted.
+    Message(Message),
+    /// An earlier message was edited.
+    #[non_exhaustive]
+    Edited {
+        /// The number of the edited message.
+        seq: u64,
+        /// The new text.
+        text: String,
+    },
+    /// An earlier message was deleted.
+    #[non_exhaustive]
+    Deleted {
+        /// The number of the deleted message.
+        seq: u64,
+    },
+    /// Retention removed messages before they were read.
+    #[non_exhaustive]
+    Gap {
+        /// The number of the first missing message.
+        first: u64,
+        /// The number of the last missing message.
+        last: u64,
+    },
+}
+
+/// A stored message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Message {
+    /// The number of the message in its room. Pass it to [`Start::After`](crate::Start::After) to resume.
+    pub seq: u64,
+    /// When the leader accepted the message.
+    pub time: SystemTime,
+    /// The author's name.
+    pub user: String,
+    /// The text as it was posted; `(deleted)` if the message has been deleted since.
+    pub text: String,
+    /// The title, if any.
+    pub title: Option<String>,
+    /// From 1 (lowest) to 5 (urgent); 3 for an ordinary message.
+    pub priority: u8,
+    /// The attached URL, if any.
+    pub link: Option<String>,
+    /// The tags, in the sender's order.
+    pub tags: Vec<String>,
+    /// If set, this message replaces the author's previous message with the same key.
+    pub key: Option<String>,
+}
+
+impl Event {
+    /// Returns `None` for room events that the API does not expose, such as joins and reactions.
+    pub(super) fn from_room_event(event: Item<'static>) -> Option<Event> {
+        let notice = match event.what {
+            What::Message(text) => Notice { text, ..Notice::default() },
+            What::Notice(notice) => *notice,
+            What::Amended(seq, amendment) => {
+                return match *amendment {
+                    Amendment::Text(text) => Some(Event::Edited { seq: seq.0, text: text.into_owned() }),
+                    Amendment::Deleted => Some(Event::Deleted { seq: seq.0 }),
+                    _ => None,
+                };
+            }
+            _ => return None,
+        };
+        let optional = |text: &str| (!text.is_empty()).then(|| text.to_string());
+        let time = SystemTime::UNIX_EPOCH.checked_add(Duration::from_millis(event.time_ms));
+        Some(Event::Message(Message {
+            seq: event.seq.0,
+            time: time.unwrap_or(SystemTime::UNIX_EPOCH),
+            user: event.user.into_owned(),
+            title: optional(&notice.title),
+            priority: notice.priority,
+            link: optional(&notice.link),
+            tags: notice.tags.split(',').filter_map(optional).collect(),
+            key: optional(&notice.key),
+            text: notice.text.into_owned(),
+        }))
+    }
+}

@@ -1,0 +1,105 @@
+//! An outgoing message and its acknowledgement.
+
+use super::error::Error;
+use crate::chat::admission;
+use crate::client::key::dedup_key;
+use crate::limits;
+use crate::plain::Plain;
+use crate::talk::{Act, DedupKey, Notice};
+use crate::types::RoomId;
+
+/// A message to [send](crate::Client::send). A `&str` or `String` converts into one.
+///
+/// ```
+/// let alert = syncnet::Post::new("disk is 95% full").title("db1").priority(5).key("db1-disk");
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Post {
+    notice: Notice<'static>,
+    idempotency_key: Option<DedupKey>,
+}
+
+/// The acknowledgement of a stored message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Receipt {
+    /// The number of the message in its room, starting at 1.
+    pub seq: u64,
+}
+
+impl Post {
+    /// Creates a plain message. CRLF becomes LF; a byte order mark and terminal escape sequences are removed.
+    pub fn new(text: impl Into<String>) -> Post {
+        Post { notice: Notice { text: text.into().into(), ..Notice::default() }, idempotency_key: None }
+    }
+
+    /// Sets a one-line title.
+    pub fn title(mut self, title: impl Into<String>) -> Post {
+        self.notice.title = title.into().into();
+        self
+    }
+
+    /// Sets the priority, from 1 (lowest) to 5 (urgent). The default is 3.
+    pub fn priority(mut self, priority: u8) -> Post {
+        self.notice.priority = priority;
+        self
+    }
+
+    /// Attaches a URL.
+    pub fn link(mut self, url: impl Into<String>) -> Post {
+        self.notice.link = url.into().into();
+        self
+    }
+
+    /// Adds a tag. A comma separates several tags.
+    pub fn tag(mut self, tag: &str) -> Post {
+        let separator = if self.notice.tags.is_empty() { "" } else { "," };
+        self.notice.tags.to_mut().extend([separator, tag]);
+        self
+    }
+
+    /// Makes the message replace the sender's previous message with the same key in this room.
+    pub fn key(mut self, key: impl Into<String>) -> Post {
+        self.notice.key = key.into().into();
+        self
+    }
+
+    /// Makes repeated sends safe, also across restarts: the cluster stores one message per idempotency key and sender,
+    /// and acknowledges a repeat with the original [`Receipt`]. It is equivalent to `syncnet send --id`.
+    pub fn idempotency_key(mut self, key: &str) -> Post {
+        self.idempotency_key = Some(dedup_key(key, 1));
+        self
+    }
+
+    /// Cleans the text and validates the message. A message that does not fit into a frame must never be submitted:
+    /// each server would close the connection.
+    pub(super) fn normalize(mut self) -> Result<Post, Error> {
+        let plain = Plain::read(self.notice.text.into_owned().into_bytes());
+        let plain = plain.map_err(|error| Error::Rejected { code: error.code().name(), message: error.to_string() })?;
+        self.notice.text = plain.text.into();
+        admission::check_notice(&self.notice, limits::MESSAGE_BYTES_CEILING).map_err(Error::rejected)?;
+        Ok(self)
+    }
+
+    pub(super) fn into_operation(self, room: RoomId) -> Act<'static> {
+        let Post { notice, idempotency_key: dedup } = self;
+        if notice.len() == notice.text.len() && notice.priority == Notice::ORDINARY {
+            Act::Post { room, text: notice.text, dedup }
+        } else {
+            Act::Notify { room, notice: Box::new(notice), dedup }
+        }
+    }
+}
+
+impl From<&str> for Post {
+    fn from(text: &str) -> Post {
+        Post::new(text)
+    }
+}
+
+impl From<String> for Post {
+    fn from(text: String) -> Post {
+        Post::new(text)
+    }
+}

@@ -1,0 +1,104 @@
+//! Follows one room.
+
+use std::fmt;
+use std::time::{Duration, Instant};
+
+use super::connection::{Connection, Connector};
+use super::error::Error;
+use super::event::Event;
+use crate::agent::calls::{self, Question};
+use crate::agent::subscriptions;
+use crate::client::link::Ended;
+use crate::limits;
+use crate::talk::{Begin, Code, RoomInfo};
+use crate::types::Seq;
+
+/// Where a subscription starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Start {
+    /// With the next message.
+    Now,
+    /// With the last `n` messages.
+    Last(u32),
+    /// After the message with this number. `After(0)` starts at the beginning of the room.
+    After(u64),
+}
+
+/// The events of a room: each exactly once and in order, across server failures.
+///
+/// Iterating blocks until the next event, for as long as an outage lasts. The iterator ends only after an error, for
+/// example when the room is deleted or the token is revoked.
+pub struct Subscription {
+    /// `None` after an error.
+    connection: Option<Connection>,
+}
+
+impl Subscription {
+    pub(super) fn open(connector: &Connector, room: &str, start: Start) -> Result<Subscription, Error> {
+        let mut connection = connector.open()?;
+        let info = look_up(&mut connection, room, connector.deadline())?;
+        let from = match start {
+            Start::Now => subscriptions::last(0, &info),
+            Start::Last(count) => subscriptions::last(count, &info),
+            Start::After(seq) => Begin::AfterSeq(Seq(seq)),
+        };
+        connection.subscribe(info.room, from)?;
+        Ok(Subscription { connection: Some(connection) })
+    }
+
+    /// Returns the next event, or `None` if there is none within `timeout`.
+    ///
+    /// # Errors
+    /// [`Error::Rejected`] if the room can no longer be read. Later calls fail too.
+    pub fn next_timeout(&mut self, timeout: Duration) -> Result<Option<Event>, Error> {
+        self.receive(Instant::now().checked_add(timeout))
+    }
+
+    fn receive(&mut self, deadline: Option<Instant>) -> Result<Option<Event>, Error> {
+        let mut connection = self.connection.take().ok_or_else(|| Error::stopped(Ended))?;
+        let event = loop {
+            let event = match connection.next_event(deadline)? {
+                None => break None,
+                Some(calls::Event::Item(event)) => Event::from_room_event(event),
+                Some(calls::Event::Gap { seqs: (first, last), .. }) if first <= last => {
+                    Some(Event::Gap { first: first.0, last: last.0 })
+                }
+                Some(_) => None,
+            };
+            if event.is_some() {
+                break event;
+            }
+        };
+        self.connection = Some(connection);
+        Ok(event)
+    }
+}
+
+impl Iterator for Subscription {
+    type Item = Result<Event, Error>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        self.connection.as_ref()?;
+        self.receive(None).transpose()
+    }
+}
+
+impl fmt::Debug for Subscription {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Subscription").finish_non_exhaustive()
+    }
+}
+
+/// Resolves a room name. Retries while there is no quorum, because a stale server may map it to another room.
+fn look_up(connection: &mut Connection, name: &str, deadline: Option<Instant>) -> Result<RoomInfo, Error> {
+    loop {
+        match connection.query(Question::Lookup { name: name.to_string(), fresh: true }, deadline)? {
+            calls::Event::Room { room, fresh: true, .. } => {
+                return room.ok_or_else(|| Error::rejected(Code::NoSuchRoom));
+            }
+            _ if deadline.is_some_and(|deadline| deadline <= Instant::now()) => return Err(Error::NoQuorum),
+            _ => std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_REST.0)),
+        }
+    }
+}
