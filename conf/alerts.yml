@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Name this file below `rule_files` in prometheus.yml, and call the job that reads the servers `syncnet`:
+# Prometheus alerting rules. Add this file to `rule_files` in prometheus.yml, and name the scrape job `syncnet`:
 #
 #   scrape_configs:
 #     - job_name: syncnet
@@ -11,60 +11,60 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: No message is taken by any server
-          description: A majority of the servers must run and reach each other. `syncnetctl status` shows which do.
+          summary: No server is accepting messages
+          description: A majority of the servers must be running and connected to each other. Run `syncnetctl status` to see which are.
       - alert: SyncNetServerDown
         expr: up{job="syncnet"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} doesn't answer"
-          description: The others go on. Until it is back, fewer of them may fail.
+          summary: "{{ $labels.instance }} is not responding"
+          description: The cluster tolerates fewer failures until this server is back.
       - alert: SyncNetNotReady
         expr: syncnet_ready{job="syncnet"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} runs, and can't serve clients"
-          description: It is being repaired, or can't reach the others. Its log says which.
+          summary: "{{ $labels.instance }} is running but cannot serve clients"
+          description: The server is repairing its data or cannot reach the other servers. Check its log.
       - alert: SyncNetBehind
         expr: syncnet_follower_lag_entries{job="syncnet"} > 10000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.server }} is {{ $value }} entries behind"
-          description: Its disk or its network is too slow. If the leader fails now, it can't take over.
+          summary: "{{ $labels.server }} is {{ $value }} entries behind the leader"
+          description: The server's disk or network is too slow. It cannot take over if the leader fails.
       - alert: SyncNetDamage
         expr: syncnet_log_unreadable_entries{job="syncnet"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} can't read {{ $value }} entries of its log"
-          description: They are fetched from the others, which takes seconds if one of them has them. Look at the disk.
+          summary: "{{ $labels.instance }} has {{ $value }} unreadable log entries"
+          description: Repair takes seconds if another server has the entries. Check the disk's health.
       - alert: SyncNetDiskFull
         expr: syncnet_disk_free_bytes{job="syncnet"} < 1e9
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left"
-          description: Without space a server takes nothing new. Free some, or set `retention`.
+          description: A server with a full disk cannot store new messages. Free up space, or set `retention`.
       - alert: SyncNetSlowDisk
         expr: histogram_quantile(0.9, rate(syncnet_log_sync_seconds_bucket{job="syncnet"}[5m])) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A tenth of the syncs of {{ $labels.instance }} takes longer than {{ $value | humanizeDuration }}"
-          description: Every message waits for the second fastest of three disks.
+          summary: "The p90 disk sync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          description: Slow disks delay messages, because each one must be synced on a majority of the servers.
       - alert: SyncNetUnsteady
         expr: increase(syncnet_leader_changes_total{job="syncnet"}[15m]) > 10
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has seen {{ $value | humanize }} changes of the leader in a quarter of an hour"
-          description: Something is cut off again and again, or the timing is too tight for the network.
+          summary: "{{ $labels.instance }} has seen {{ $value | humanize }} leader changes in 15 minutes"
+          description: A server keeps losing its connection, or the timeouts are too short for the network.
       - alert: SyncNetNearlyFull
         expr: syncnet_used_ratio{job="syncnet", of!~".*_bytes|questions"} > 0.7
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its {{ $labels.of }}"
-          description: From 75 % on, users who hold more than their share are rejected; at 100 %, all are.
+          description: From 75%, requests from users above their fair share are rejected. At 100%, requests from all users are rejected.

@@ -1,32 +1,36 @@
 #!/usr/bin/env bash
 #
-# Runs a cluster of its own through many messages, restarts and a long absence, and proves that nothing was lost and nothing grew:
+# Endurance test: sends many messages through a temporary cluster during restarts and a long outage of one server, and
+# checks that no message is lost and that disk usage stays bounded.
 #
 #   scripts/endurance.sh [--messages N] [--text-bytes N] [--retention SIZE] [--segment-size SIZE] [--checkpoint-every N]
 #                        [--servers N] [--keep]
 #
-# Without options: 1000000 messages of 1500 bytes, 64MiB of retention, segments of 1MiB, a checkpoint every 1000 entries, 3 servers.
-# Four users write to three rooms. At every twentieth of the messages a server is stopped (SIGTERM) or killed (SIGKILL) under load
-# and started again, each in turn. The first server is away from a quarter to three quarters of the way: meanwhile the others must
-# have removed what it misses, and it must come back by itself. In the end the history of every room is read from every server:
-# it must be the same everywhere, without gaps behind what retention has removed, with each acknowledged message that wasn't
-# removed once and in its writer's order. Prints disk use and memory of each server, and a verdict. Exit status 0 only if all holds,
-# also that no data directory ever used more than two and a half times the retention and 16 MiB: a server that is filled keeps
-# what it gets until it has made two checkpoints that are old enough.
+# Defaults: 1000000 messages of 1500 bytes, 64MiB retention, 1MiB segments, a checkpoint every 1000 entries, 3 servers.
 #
-# A quick run, which takes some 20 seconds: scripts/endurance.sh --messages 20000 --retention 4MiB
-# Ends nothing that it didn't start, and removes its directory unless told to --keep it.
+# Four users post to three rooms. After every 5% of the messages, the next server is stopped (SIGTERM) or killed
+# (SIGKILL) under load and restarted. server1 is offline from 25% to 75% of the run. By then the other servers must have
+# removed the entries that it missed, and it must recover without help.
+#
+# Finally, every room is read from every server, and each server's disk and memory usage is printed. Exits with 0 only if:
+#   - the histories are identical, with no gaps other than what retention removed;
+#   - each retained, acknowledged message appears exactly once, in the order in which it was sent;
+#   - no data directory ever exceeded 2.5 times the retention size plus 16 MiB. (A server that is being rebuilt keeps
+#     everything it receives until two of its own checkpoints are old enough.)
+#
+# For a 20-second run: scripts/endurance.sh --messages 20000 --retention 4MiB
+# The script kills only processes that it started, and removes its directory unless --keep is given.
 
 set -euo pipefail
 # shellcheck source=trial.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/trial.sh"
 
 usage() {
-    sed -n '3,18s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+    sed -n '3,/^$/s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
     exit "$1"
 }
 
-# bytes SIZE: in bytes, as the configuration writes sizes.
+# bytes SIZE: converts a size such as 64MiB to bytes.
 bytes() {
     [[ $1 =~ ^([1-9][0-9]{0,8})(KiB|MiB|GiB)$ ]] || return 1
     case ${BASH_REMATCH[2]} in
@@ -58,28 +62,28 @@ while [[ $# -gt 0 ]]; do
     shift
 done
 if ((count < 3 || count > 9)); then
-    echo "--servers takes 3 to 9: with fewer, none can be away" >&2
+    echo "--servers must be 3 to 9: a smaller cluster cannot tolerate a server failure" >&2
     exit 2
 fi
 if ((messages < 1000 || text_bytes < 64 || text_bytes > 60000)); then
-    echo "--messages takes 1000 or more, --text-bytes 64 to 60000" >&2
+    echo "--messages must be at least 1000, and --text-bytes must be 64 to 60000" >&2
     exit 2
 fi
 
-bound=$((5 * $(bytes "$retention") / 2 + (16 << 20)))
+disk_limit=$((5 * $(bytes "$retention") / 2 + (16 << 20)))
 steps=20
-away=server1
-# Who writes where: one user in two rooms, two users in one room.
+offline=server1
+# One "user room" pair per writer. Covers one user in two rooms, and two users in one room.
 streams=('ann alpha' 'ann beta' 'bob alpha' 'cleo beta' 'dora gamma')
 rooms=(alpha beta gamma)
 
-# --- Measuring ---------------------------------------------------------------------------------------------------------------------
+# --- Measurement ------------------------------------------------------------------------------------------------------
 
 declare -A disk=() disk_max=() rss_max=()
 
 mib() { awk -v bytes="$1" 'BEGIN { printf "%.1f", bytes / 1048576 }'; }
 
-# What each data directory takes on the disk now. Files come and go while du walks.
+# Records each data directory's disk usage. Errors are ignored because files can disappear while du runs.
 sample_disk() {
     local used path
     while read -r used path; do
@@ -88,7 +92,7 @@ sample_disk() {
     done < <(cd "$work" && du -s -B1 "${ids[@]}" 2>/dev/null)
 }
 
-# sample_memory ID: the kernel keeps the peak of a process; it ends with the process, so it is read before a server is stopped.
+# sample_memory ID: records the peak RSS. The value is lost when the process exits, so call this before stopping it.
 sample_memory() {
     local key kib _
     while read -r key kib _; do
@@ -96,38 +100,38 @@ sample_memory() {
     done <"/proc/${pid_of[$1]}/status"
 }
 
-# Counts what was acknowledged, in `acknowledged`; only what is new since the last time is read.
-declare -A seen=()
+# Adds the acknowledgments written since the last call to `acknowledged`.
+declare -A ack_offset=()
 acknowledged=0
 count_acks() {
     local n size
     for n in "${!streams[@]}"; do
         size=$(stat -c %s "$work/acks.$n")
-        ((size > ${seen[$n]:-0})) || continue
-        acknowledged=$((acknowledged + $(tail -c "+$((${seen[$n]:-0} + 1))" "$work/acks.$n" | head -c "$((size - ${seen[$n]:-0}))" | wc -l)))
-        seen[$n]=$size
+        ((size > ${ack_offset[$n]:-0})) || continue
+        acknowledged=$((acknowledged + $(tail -c "+$((${ack_offset[$n]:-0} + 1))" "$work/acks.$n" | head -c "$((size - ${ack_offset[$n]:-0}))" | wc -l)))
+        ack_offset[$n]=$size
     done
 }
 
-# A server that ends by itself, or a writer that does, is the end of the trial.
+# Aborts the test if a server or a writer has exited unexpectedly.
 check_alive() {
     local id
     for id in "${ids[@]}"; do
-        [[ -z ${pid_of[$id]} ]] || kill -0 "${pid_of[$id]}" 2>/dev/null || die "$id has ended by itself"
+        [[ -z ${pid_of[$id]} ]] || kill -0 "${pid_of[$id]}" 2>/dev/null || die "$id exited unexpectedly"
     done
-    for id in "${helpers[@]}"; do
-        kill -0 "$id" 2>/dev/null || die "a writer has ended before its time"
+    for id in "${background_pids[@]}"; do
+        kill -0 "$id" 2>/dev/null || die "a writer exited unexpectedly"
     done
 }
 
-# await_acks N: until that many messages are acknowledged in all.
+# await_acks N: waits until a total of N messages are acknowledged.
 await_acks() {
     local before=$acknowledged deadline=$((SECONDS + 120))
     while count_acks && ((acknowledged < $1)); do
         if ((acknowledged > before)); then
             before=$acknowledged deadline=$((SECONDS + 120))
         fi
-        ((SECONDS < deadline)) || die "nothing was acknowledged for two minutes, after $acknowledged messages"
+        ((SECONDS < deadline)) || die "no acknowledgment for two minutes after $acknowledged messages"
         check_alive
         sample_disk
         sleep 0.05
@@ -145,10 +149,10 @@ await_healthy() {
     done
 }
 
-# --- What is written ---------------------------------------------------------------------------------------------------------------
+# --- Workload ---------------------------------------------------------------------------------------------------------
 
-# The text of a line says whose it is, where and which, and is filled up to its length with something that differs from line to line.
-# shellcheck disable=SC2016  # awk's own
+# Each message contains its user, room and line number, padded to full length with filler that varies by line.
+# shellcheck disable=SC2016  # awk code, not shell
 text_function='
     BEGIN { while (length(filler) < bytes + 26) filler = filler "abcdefghijklmnopqrstuvwxyz" }
     function text(user, room, line) { return substr(user " " room " " line " " substr(filler, line % 26 + 1), 1, bytes) }'
@@ -159,16 +163,16 @@ start_writer() {
     local n=$1 user room descriptor
     read -r user room <<<"${streams[$n]}"
     mkfifo "$work/lines.$n"
-    SYNCNET_KEY_FILE=$work/key.$user apart "$bin/syncnet" send --json --timeout 180 -u "$user" "$room" \
+    SYNCNET_KEY_FILE=$work/key.$user exec_without_pipes "$bin/syncnet" send --json --timeout 180 -u "$user" "$room" \
         <"$work/lines.$n" >"$work/acks.$n" 2>"$work/send.$n.log" &
-    helpers+=("$!")
+    background_pids+=("$!")
     exec {descriptor}>"$work/lines.$n"
     input[n]=$descriptor
-    private+=("$descriptor")
+    pipe_fds+=("$descriptor")
     fed[n]=0
 }
 
-# feed TOTAL: gives the writers their lines up to that many in all.
+# feed TOTAL: supplies lines to the writers until they have received TOTAL lines between them.
 feed() {
     local n user room upto
     for n in "${!streams[@]}"; do
@@ -180,49 +184,49 @@ feed() {
     done
 }
 
-# --- What happens to the servers ---------------------------------------------------------------------------------------------------
+# --- Faults -----------------------------------------------------------------------------------------------------------
 
 slowest_stop=0
 
-# stop ID: asks it to stop, and it must within 5 seconds, with 0.
+# stop ID: sends SIGTERM. The server must exit with 0 within 5 seconds.
 stop() {
-    local asked code=0 took
+    local signaled_at code=0 elapsed_ms
     sample_memory "$1"
-    asked=$(now)
+    signaled_at=$(now)
     kill -TERM "${pid_of[$1]}"
     { wait "${pid_of[$1]}" || code=$?; } 2>/dev/null
     pid_of[$1]=''
-    took=$((($(now) - asked) / 1000))
-    ((took <= slowest_stop)) || slowest_stop=$took
-    ((code == 0)) || die "$1 was asked to stop and ended with $code"
-    ((took <= 5500)) || fail "$1 took $took ms to stop"
+    elapsed_ms=$((($(now) - signaled_at) / 1000))
+    ((elapsed_ms <= slowest_stop)) || slowest_stop=$elapsed_ms
+    ((code == 0)) || die "$1 exited with $code after SIGTERM"
+    ((elapsed_ms <= 5500)) || fail "$1 took $elapsed_ms ms to stop"
 }
 
-turn=0
+next_server=0
 declare -A killed=()
-# disturb: the next server that runs is stopped or killed, and started again; the next time it is the other way.
-disturb() {
-    local id=${ids[turn % count]}
-    turn=$((turn + 1))
+# Restarts the next running server. Each server alternates between SIGKILL and SIGTERM.
+restart_next_server() {
+    local id=${ids[next_server % count]}
+    next_server=$((next_server + 1))
     if [[ -z ${pid_of[$id]} ]]; then
-        disturb
+        restart_next_server
     elif [[ -z ${killed[$id]:-} ]]; then
         sample_memory "$id"
-        lose "$id"
-        killed[$id]=yes happened="$id killed"
+        kill_server "$id"
+        killed[$id]=yes event="$id killed"
         start "$id"
     else
         stop "$id"
-        killed[$id]='' happened="$id stopped"
+        killed[$id]='' event="$id stopped"
         start "$id"
     fi
 }
 
-# last_log ID: the end of its log, as it says itself.
+# last_log ID: prints the last log index that the server reports.
 last_log() { status 2>/dev/null | sed -n "s/.*\"id\":\"$1\"[^}]*\"last_log\":\([0-9]*\).*/\1/p"; }
 
-# first_entry ID: the index of the first entry that stands in its log. A record's header has the length of its payload at byte 0, its
-# kind at byte 12 (3 is an entry) and the index at byte 40.
+# first_entry ID: prints the index of the first entry in the server's log. A record header has the payload length at
+# byte 0, the kind at byte 12 (3 is an entry) and the index at byte 40.
 first_entry() {
     local segment at=0 header
     segment=$(find "$work/$1/log" -name '*.seg' | sort | head -n 1)
@@ -236,14 +240,15 @@ first_entry() {
     echo 0
 }
 
-# The others must have removed what comes after the end of the one that is away, or nothing is proved when it comes back.
+# Waits until the other servers have removed the entries that the offline server needs next. Otherwise its recovery
+# would not exercise checkpoint transfer.
 await_removal() {
     local id deadline=$((SECONDS + 15)) first
     for id in "${ids[@]}"; do
-        [[ $id != "$away" ]] || continue
-        while first=$(first_entry "$id") && ((first <= away_end + 1)); do
+        [[ $id != "$offline" ]] || continue
+        while first=$(first_entry "$id") && ((first <= offline_last_index + 1)); do
             if ((SECONDS >= deadline)); then
-                fail "$id still has what $away misses (entries from $first on, $away ends at $away_end): no checkpoint is needed"
+                fail "$id still has the entries that $offline missed (first index $first, $offline ends at $offline_last_index), so checkpoint transfer is not tested"
                 break
             fi
             sleep 0.2
@@ -251,17 +256,17 @@ await_removal() {
     done
 }
 
-# --- The run -----------------------------------------------------------------------------------------------------------------------
+# --- Main -------------------------------------------------------------------------------------------------------------
 
-# report WHAT: how far it is, and what each directory takes.
+# report EVENT: prints the progress and each server's disk usage.
 report() {
     local id
-    printf '%9d %7.1f' "$acknowledged" "$(awk -v us="$(($(now) - began))" 'BEGIN { print us / 1000000 }')"
+    printf '%9d %7.1f' "$acknowledged" "$(awk -v us="$(($(now) - started_at))" 'BEGIN { print us / 1000000 }')"
     for id in "${ids[@]}"; do printf ' %9s' "$(mib "${disk[$id]:-0}")"; done
     printf '  %s\n' "$1"
 }
 
-begin_trial endurance "$count"
+setup_cluster endurance "$count"
 write_configuration endurance <<TOML
 [log]
 segment_size = "$segment_size"
@@ -269,59 +274,59 @@ checkpoint_every = $checkpoint_every
 retention = "$retention"
 TOML
 for id in "${ids[@]}"; do start "$id"; done
-settle
+await_preferred_leader
 
-printf '%d messages of %d bytes, %d servers, retention %s, segments of %s, a checkpoint every %d entries\n' \
+printf '%d messages of %d bytes, %d servers, retention %s, segment size %s, a checkpoint every %d entries\n' \
     "$messages" "$text_bytes" "$count" "$retention" "$segment_size" "$checkpoint_every"
 printf '%9s %7s' messages seconds
 for id in "${ids[@]}"; do printf ' %9s' "$id"; done
 printf '  (MiB on disk)\n'
 
-began=$(now)
+started_at=$(now)
 for n in "${!streams[@]}"; do start_writer "$n"; done
 
 for ((step = 1; step <= steps; step++)); do
-    before=$acknowledged total=$((messages * step / steps)) back=''
+    before=$acknowledged total=$((messages * step / steps)) catching_up=''
     if ((step == steps / 4 + 1)); then
         await_healthy
-        away_end=$(last_log "$away")
-        stop "$away"
-        report "$away is away"
+        offline_last_index=$(last_log "$offline")
+        stop "$offline"
+        report "$offline is offline"
     elif ((step == steps * 3 / 4 + 1)); then
         await_removal
-        returned=$(now)
-        start "$away"
-        back=yes
-        report "$away is started again"
+        restarted_at=$(now)
+        start "$offline"
+        catching_up=yes
+        report "$offline restarted"
     fi
     feed "$total"
     await_acks $((before + (total - before) / 4))
-    disturb
+    restart_next_server
     await_acks "$total"
-    if [[ -n $back ]]; then
+    if [[ -n $catching_up ]]; then
         await_healthy
-        happened+="; $away has caught up after $(awk -v us="$(($(now) - returned))" 'BEGIN { printf "%.1f", us / 1000000 }') s"
+        event+="; $offline caught up after $(awk -v us="$(($(now) - restarted_at))" 'BEGIN { printf "%.1f", us / 1000000 }') s"
     fi
-    report "$happened"
+    report "$event"
 done
 
-for descriptor in "${private[@]}"; do exec {descriptor}>&-; done
-private=()
+for descriptor in "${pipe_fds[@]}"; do exec {descriptor}>&-; done
+pipe_fds=()
 for n in "${!streams[@]}"; do
     code=0
-    wait "${helpers[$n]}" || code=$?
-    ((code == 0)) || fail "the writer of ${streams[$n]} ended with $code"
+    wait "${background_pids[$n]}" || code=$?
+    ((code == 0)) || fail "writer '${streams[$n]}' exited with $code"
 done
-helpers=()
-ended=$(now)
+background_pids=()
+finished_at=$(now)
 await_healthy
 
-# --- What came of it ---------------------------------------------------------------------------------------------------------------
+# --- Verification -----------------------------------------------------------------------------------------------------
 
 compare_histories "${rooms[@]}"
 
-# verify ROOM: acknowledgements against the history of server1. Each writer's lines are acknowledged in order, each once, under rising
-# numbers; each number that isn't removed has that line, and no number more is there.
+# verify ROOM: checks the acknowledgments against server1's history. Each writer's lines must be acknowledged once, in
+# order, with increasing sequence numbers. The history must have exactly those lines, except for what retention removed.
 verify() {
     local n files=()
     for n in "${!streams[@]}"; do
@@ -329,54 +334,54 @@ verify() {
     done
     awk -v room="$1" -v bytes="$text_bytes" "$text_function"'
         function number(key) { return match($0, "\"" key "\":[0-9]+") ? substr($0, RSTART + length(key) + 3, RLENGTH - length(key) - 3) + 0 : -1 }
-        function wrong(what) { if (bad++ < 5) print room ": " what; }
+        function report_error(message) { if (bad++ < 5) print room ": " message; }
         !history {
             line = number("line"); seq = number("seq")
-            if (seq < 1) wrong("refused: " $0)
-            if (line != lines[user] + 1) wrong(user " has line " line " acknowledged after line " lines[user] + 0)
-            if (seq <= last[user]) wrong(user " has line " line " at " seq ", after " last[user])
-            if (seq in owner) wrong(seq " is acknowledged twice")
+            if (seq < 1) report_error("rejected: " $0)
+            if (line != lines[user] + 1) report_error(user ": line " line " was acknowledged after line " lines[user] + 0)
+            if (seq <= last[user]) report_error(user ": line " line " has sequence number " seq ", expected more than " last[user])
+            if (seq in owner) report_error(seq " was acknowledged twice")
             lines[user] = line; last[user] = seq; owner[seq] = user; at[seq] = line; acknowledged++
             next
         }
         /"gap":/ {
-            if (read || number("from") != 1) wrong("a gap that is not at the beginning: " $0)
+            if (read || number("from") != 1) report_error("unexpected gap: " $0)
             removed = next_seq = number("to"); next
         }
         {
             seq = number("seq"); read++
-            if (seq != next_seq + 1) wrong(seq " comes after " next_seq)
+            if (seq != next_seq + 1) report_error(seq " follows " next_seq)
             next_seq = seq
-            if (!(seq in owner)) wrong(seq " was never acknowledged: " substr($0, 1, 120))
+            if (!(seq in owner)) report_error(seq " was never acknowledged: " substr($0, 1, 120))
             else if (!index($0, "\"user\":\"" owner[seq] "\",") || !index($0, "\"text\":\"" text(owner[seq], room, at[seq]) "\""))
-                wrong(seq " is not line " at[seq] " of " owner[seq] ": " substr($0, 1, 120))
+                report_error(seq " is not line " at[seq] " of " owner[seq] ": " substr($0, 1, 120))
         }
         END {
-            if (next_seq != acknowledged) wrong("ends at " next_seq + 0 " after " acknowledged " acknowledgements")
+            if (next_seq != acknowledged) report_error("history ends at " next_seq + 0 ", but " acknowledged " messages were acknowledged")
             printf "%s: %d acknowledged, %d removed, %d read\n", room, acknowledged, removed, read
             exit bad > 0
         }' "${files[@]}" history=1 "$work/history.$1.server1"
 }
 
 echo
-gone=0
+trimmed_rooms=0
 for room in "${rooms[@]}"; do
-    verify "$room" || fail "the history of $room is not what was acknowledged"
-    if head -n 1 "$work/history.$room.server1" | grep -q '"gap":'; then gone=$((gone + 1)); fi
+    verify "$room" || fail "the history of $room does not match the acknowledgments"
+    if head -n 1 "$work/history.$room.server1" | grep -q '"gap":'; then trimmed_rooms=$((trimmed_rooms + 1)); fi
 done
-((gone > 0)) || fail "retention has removed nothing"
+((trimmed_rooms > 0)) || fail "retention did not remove any messages"
 ((acknowledged == messages)) || fail "$acknowledged of $messages messages were acknowledged"
 
 sample_disk
 for id in "${ids[@]}"; do
     sample_memory "$id"
-    printf '%s: disk %s MiB at most, %s MiB at the end; memory %s MiB at most\n' "$id" \
+    printf '%s: peak disk %s MiB, final disk %s MiB, peak memory %s MiB\n' "$id" \
         "$(mib "${disk_max[$id]}")" "$(mib "${disk[$id]}")" "$(mib $((${rss_max[$id]} * 1024)))"
-    ((${disk_max[$id]} <= bound)) || fail "$id used more than $(mib "$bound") MiB of disk"
-    if [[ -n $(find "$work/$id/quarantine" -mindepth 1 2>/dev/null) ]]; then fail "$id has set something aside, though nothing was damaged"; fi
-    if grep -q 'one of the two is damaged' "$work/$id.log"; then fail "$id saw a state that differs from its own"; fi
+    ((${disk_max[$id]} <= disk_limit)) || fail "$id used more than $(mib "$disk_limit") MiB of disk"
+    if [[ -n $(find "$work/$id/quarantine" -mindepth 1 2>/dev/null) ]]; then fail "$id quarantined a file although no corruption was injected"; fi
+    if grep -q 'differs from ours at index' "$work/$id.log"; then fail "$id reported a state mismatch with another server"; fi
 done
-awk -v messages="$messages" -v us="$((ended - began))" -v stop="$slowest_stop" -v bound="$(mib "$bound")" 'BEGIN {
-    printf "%.1f seconds, %.0f messages a second; the slowest stop took %d ms; the bound on disk use is %s MiB\n",
-        us / 1000000, messages * 1000000 / us, stop, bound }'
-conclude
+awk -v messages="$messages" -v us="$((finished_at - started_at))" -v stop="$slowest_stop" -v disk_limit="$(mib "$disk_limit")" 'BEGIN {
+    printf "%.1f seconds, %.0f messages/s; slowest shutdown %d ms; disk usage limit %s MiB\n",
+        us / 1000000, messages * 1000000 / us, stop, disk_limit }'
+finish

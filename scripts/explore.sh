@@ -1,21 +1,26 @@
 #!/bin/sh
-# Explores three servers exhaustively, in a release build: every order of frames, syncs, time-outs, broken links and crashes.
+#
+# Runs the model checker on three servers in a release build. It explores every order of frame deliveries, syncs,
+# timeouts, link failures and crashes.
+#
 #   scripts/explore.sh [--depth N] [--election highest|lcr] [--root NAME] [--bounds LIST] [--states N] [--seconds N]
 #
-#   --depth N      so many steps from each root (20)
-#   --election E   one nomination only
-#   --root NAME    one root only: gathered, settled, committed, divergent, figure8
-#   --bounds LIST  how often things may happen, as crashes=2,timeouts=1; also resets, timers, proposals, stops, heartbeats.
-#                  What isn't named doesn't happen. Without it each root is explored within the bounds of the test.
-#   --states N     a search ends after so many states (40000000, which take some 6 GB)
-#   --seconds N    or after so long (no bound)
+#   --depth N      Number of steps from each initial state [default: 20]
+#   --election E   Check only this election mode
+#   --root NAME    Start only from this initial state: gathered, settled, committed, divergent or figure8
+#   --bounds LIST  Maximum count of each event, such as crashes=2,timeouts=1. The other events are resets, timers,
+#                  proposals, stops and heartbeats. Unlisted events never occur. [default: the bounds of `cargo test`]
+#   --states N     Stop a search after N states [default: 40000000, which needs about 6 GB]
+#   --seconds N    Stop a search after N seconds [default: no limit]
 #
-# Each search prints what it met, and how many states were new at each depth. A broken promise ends it, with the shortest way to it.
+# Each search prints its coverage and the number of new states at each depth. If an invariant is violated, the search
+# stops and prints the shortest trace that leads to the violation.
+
 set -eu
 script=$(readlink -f "$0")
 cd "$(dirname "$script")/.."
 usage() {
-    sed -n '3p' "$script" | sed 's/^# */usage: /' >&2
+    sed -n 's|^#  *scripts/|usage: scripts/|p' "$script" >&2
     exit 2
 }
 depth=20
@@ -37,8 +42,8 @@ done
 if SYNCNET_EXPLORE_DEPTH=$depth SYNCNET_EXPLORE_STATES=$states SYNCNET_EXPLORE_ELECTION=$election SYNCNET_EXPLORE_ROOT=$root \
     SYNCNET_EXPLORE_BOUNDS=$bounds SYNCNET_EXPLORE_SECONDS=$seconds \
     cargo test --release --quiet --test exhaustive deeper -- --exact --nocapture; then
-    echo "every promise was kept"
+    echo "passed: no invariant was violated"
 else
-    echo "something was found, or could not be run: see above" >&2
+    echo "failed: an invariant was violated or the search could not run; see the output above" >&2
     exit 1
 fi

@@ -1,36 +1,36 @@
 #!/usr/bin/env bash
 #
-# Attacks a cluster of its own for a while, in ten ways one after the other, beside a client that goes on as usual: how long its
-# acknowledgements take, without an attack and under each, and what the server needs. Fails if the median is more than twice what it was,
-# if a message is lost, or if memory grows. The same attacks run for a moment in `cargo test`.
+# Runs ten kinds of hostile clients in turn against a temporary cluster, alongside a well-behaved client. Reports that
+# client's acknowledgment latency at baseline and under each attack, and the server's resource usage. Fails if the median
+# latency more than doubles, a message is lost, or memory grows. `cargo test` runs the same attacks briefly.
 #
-#     scripts/hostile.sh [--minutes M] [--tries N] [--decoders RUNS]
+#   scripts/hostile.sh [--minutes M] [--tries N] [--decoders RUNS]
 #
-# --minutes   how long, all attacks together (5)
-# --tries     then try to get into a closed cluster, and to pose as a server, so often in each way (100000; 0: not at all)
-# --decoders  also give each decoder so many bad inputs, with another seed each time
+#   --minutes M      Total duration of the attacks [default: 5]
+#   --tries N        Attempts of each kind to access a closed cluster or impersonate a server; 0 skips [default: 100000]
+#   --decoders RUNS  Also feed RUNS malformed inputs to each decoder, starting from a random seed
 
 set -euo pipefail
 script=$(readlink -f "${BASH_SOURCE[0]}")
 cd "$(dirname "$script")/.."
 
 usage() {
-    sed -n '3,12s/^# \{0,1\}//p' "$script"
+    sed -n '3,/^$/s/^# \{0,1\}//p' "$script"
 }
 
 minutes=5 tries=100000 decoders=''
 while (($# > 0)); do
     case $1 in
     --minutes)
-        minutes=${2:?--minutes needs a number}
+        minutes=${2:?--minutes requires a number}
         shift
         ;;
     --tries)
-        tries=${2:?--tries needs a number}
+        tries=${2:?--tries requires a number}
         shift
         ;;
     --decoders)
-        decoders=${2:?--decoders needs a number}
+        decoders=${2:?--decoders requires a number}
         shift
         ;;
     -h | --help)
@@ -38,7 +38,7 @@ while (($# > 0)); do
         exit 0
         ;;
     *)
-        echo "unknown option $1; --help lists them" >&2
+        echo "unknown option $1; see --help" >&2
         exit 2
         ;;
     esac
@@ -47,7 +47,7 @@ done
 
 if [[ -n $decoders ]]; then
     seed=$((RANDOM * 32768 * 1000 + RANDOM * 1000))
-    echo "decoders: $decoders inputs each, from SYNCNET_DECODER_SEED=$seed on"
+    echo "decoders: $decoders inputs each, starting at SYNCNET_DECODER_SEED=$seed"
     SYNCNET_DECODER_RUNS=$decoders SYNCNET_DECODER_SEED=$seed cargo test --release --locked --test decoders
 fi
 SYNCNET_HOSTILE_MINUTES=$minutes cargo test --release --locked --test processes -- \

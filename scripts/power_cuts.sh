@@ -1,10 +1,14 @@
 #!/bin/sh
-# Cuts the power of real servers, of the release build, again and again while two programs write, and checks after each few cuts that
-# everything that was acknowledged can be read at every server. Says at the end what the cuts have met; fails if anything was lost,
-# if a server ended or found damage, or if 100 cuts or more haven't seen every kind of cut and loss.
+#
+# Repeatedly simulates power loss under real servers (release build) while two clients post. After every few power cuts,
+# checks that every server can read all acknowledged messages. Prints coverage at the end. Fails if a message is lost, if a
+# server exits or detects corruption, or if a run of 100 or more cuts does not cover every kind of cut and data loss.
+#
 #   scripts/power_cuts.sh [--cuts N] [--seed N]
-# Without options: 1000 cuts, seed 1. Every 100 cuts a new cluster begins, with the next seed. About a second for each cut.
-# Needs /dev/fuse, and to be root or to have fusermount3 (package fuse3).
+#
+# Defaults: 1000 cuts, seed 1. Every 100 cuts, a new cluster starts with the next seed. Each cut takes about a second.
+# Requires /dev/fuse, and either root or fusermount3 (package fuse3).
+
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/.."
 usage="usage: scripts/power_cuts.sh [--cuts N] [--seed N]"
@@ -22,10 +26,10 @@ while [ $# -gt 0 ]; do
     esac
     shift 2
 done
-echo "$cuts power cuts, from seed $seed"
+echo "$cuts power cuts, starting at seed $seed"
 if SYNCNET_CUTS=$cuts SYNCNET_SEED=$seed cargo test --release --quiet --locked --test power_cuts many -- --exact --nocapture; then
-    echo "nothing that was acknowledged was lost"
+    echo "passed: no acknowledged message was lost"
 else
-    echo "something was lost, or the cuts saw too little, or can't be made here: see above" >&2
+    echo "failed: data was lost, coverage was too low, or FUSE is unavailable; see the output above" >&2
     exit 1
 fi

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Checks that the simulator's authorization mix finds known faults. Each patch in tests/sim/authorization/reverted_fixes
+# Checks that the simulator's authorization mix detects known bugs. Each patch in tests/sim/authorization/reverted_fixes
 # reverts one fix in a copy of the source. The seeds of `cargo test` must then fail with the patch's `Expect:` pattern.
 #   scripts/revert_fixes.sh [NAME ...]
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/.."
 patches=$PWD/tests/sim/authorization/reverted_fixes
 work=$PWD/target/reverted-fixes
-# A separate build directory keeps the faulty programs away from the real ones.
+# A separate build directory keeps the buggy binaries apart from the regular build.
 export CARGO_TARGET_DIR="$work/target"
 [ $# -gt 0 ] || set -- "$patches"/*.patch
 

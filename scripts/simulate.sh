@@ -1,9 +1,14 @@
 #!/bin/sh
-# Runs many seeds of the simulator in a release build, on all cores, and says at the end what they have seen and how fast it went.
-# It fails if a seed breaks a promise, or if so many seeds have not seen enough of each fault.
+#
+# Runs many simulator seeds on all cores in a release build, and prints their coverage and speed. Fails if a seed
+# violates an invariant, or if any fault occurred too rarely for the number of seeds.
+#
 #   scripts/simulate.sh [--mix standard|swarm|authorization|both] [--seeds N] [--from SEED] [--jobs N]
-# --seeds is for each mix. To make the list of faults of one failing seed shorter:
+#
+# --seeds applies to each mix. To minimize the faults of a failing seed:
+#
 #   scripts/simulate.sh --shrink SEED --mix standard|swarm|early|authorization
+
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/.."
 usage="usage: scripts/simulate.sh [--mix standard|swarm|authorization|both] [--seeds N] [--from SEED] [--jobs N] | --shrink SEED --mix MIX"
@@ -35,15 +40,15 @@ case "$seeds$from$jobs$shrink" in
 esac
 export SYNCNET_MIX="$mix"
 if [ -n "$shrink" ]; then
-    [ "$mix" != both ] || { echo "which mix is seed $shrink of? $usage" >&2; exit 2; }
+    [ "$mix" != both ] || { echo "--shrink requires the --mix of seed $shrink; $usage" >&2; exit 2; }
     SYNCNET_SHRINK=1 SYNCNET_SEED=$shrink cargo test --release --quiet --test simulator shrink -- --exact --nocapture
     exit
 fi
-echo "$seeds seeds from $from, mix $mix, $jobs at a time"
+echo "$seeds seeds starting at $from, mix $mix, $jobs parallel jobs"
 if SYNCNET_SEEDS=$seeds SYNCNET_FROM=$from SYNCNET_JOBS=$jobs \
     cargo test --release --quiet --test simulator many -- --exact --nocapture; then
-    echo "all $seeds seeds of each mix ($mix) kept every promise"
+    echo "passed: $seeds seeds per mix ($mix) violated no invariant"
 else
-    echo "some seeds failed, or saw too little: the lines above say which, and how to replay them" >&2
+    echo "failed: a seed violated an invariant or coverage was too low; see above for details and replay commands" >&2
     exit 1
 fi

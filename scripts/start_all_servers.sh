@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
 #
-# Builds the programs, starts every server of conf/cluster.toml on this machine in the background, and waits until the cluster is
-# healthy: scripts/start_all_servers.sh [--wait SECS] [OPTIONS of syncnetd]
-# Logs go to logs/ID.log, data to data/ID, process numbers to run/ID.pid. If the cluster doesn't come up, what was started here is
-# stopped again. scripts/stop_all_servers.sh ends it.
+# Builds SyncNet, starts every server in conf/cluster.toml in the background on this machine, and waits until the
+# cluster is healthy.
+#
+#   scripts/start_all_servers.sh [--wait SECS] [SYNCNETD_OPTIONS...]
+#
+# Logs are written to logs/ID.log, data to data/ID, and PIDs to run/ID.pid. If the cluster does not become healthy, the
+# servers that this run started are stopped. Use scripts/stop_all_servers.sh to stop the cluster.
 
 set -euo pipefail
 # shellcheck source=common.sh
@@ -14,7 +17,7 @@ if [[ ${1:-} == --wait && ${2:-} =~ ^[0-9]+$ ]]; then
     wait_s=$2
     shift 2
 elif [[ ${1:-} == --wait || ${1:-} == --help || ${1:-} == -h ]]; then
-    echo "usage: scripts/start_all_servers.sh [--wait SECS] [OPTIONS of syncnetd]"
+    echo "usage: scripts/start_all_servers.sh [--wait SECS] [SYNCNETD_OPTIONS...]"
     [[ $1 == --wait ]] && exit 2
     exit 0
 fi
@@ -25,7 +28,7 @@ mkdir -p "$root/logs" "$root/data"
 mapfile -t ids < <(server_ids)
 mapfile -t addresses < <(server_addresses)
 if [[ ${#ids[@]} -eq 0 || ${#ids[@]} -ne ${#addresses[@]} ]]; then
-    echo "conf/cluster.toml names ${#ids[@]} servers and ${#addresses[@]} addresses for clients: each [[server]] needs id, host and client_port." >&2
+    echo "conf/cluster.toml has ${#ids[@]} server IDs and ${#addresses[@]} client addresses: each [[server]] needs id, host and client_port." >&2
     exit 2
 fi
 servers=()
@@ -36,26 +39,26 @@ status() {
 }
 
 started=()
-give_up() {
+abort_start() {
     local id
     echo >&2
     echo "$1" >&2
     for id in "${started[@]}"; do
         echo >&2
-        echo "--- the end of logs/$id.log:" >&2
+        echo "--- last lines of logs/$id.log:" >&2
         tail -n 15 "$root/logs/$id.log" >&2 || true
     done
     stop_servers "${started[@]}" >&2
     exit 1
 }
-trap 'give_up "Interrupted."' INT TERM
+trap 'abort_start "Interrupted."' INT TERM
 
 for id in "${ids[@]}"; do
-    if pid=$(running "$id"); then
-        echo "$id is running already (pid $pid)"
+    if pid=$(running_pid "$id"); then
+        echo "$id is already running (pid $pid)"
         continue
     fi
-    # A session of its own: Ctrl-C in this terminal is not meant for the servers.
+    # Use a new session, so that Ctrl-C in this terminal does not reach the servers.
     setsid "$bin/syncnetd" --config "$config" --server-id "$id" --data-dir "$root/data/$id" "$@" \
         </dev/null >>"$root/logs/$id.log" 2>&1 9>&- &
     pid=$!
@@ -67,29 +70,29 @@ done
 deadline=$((SECONDS + wait_s))
 until status >/dev/null 2>&1; do
     for id in "${started[@]}"; do
-        # setsid needs a moment to become syncnetd; the process number is the server's all the time.
+        # Check the PID directly: setsid may not have executed syncnetd yet, but the PID stays the same.
         pid=$(<"$root/run/$id.pid")
         if ! kill -0 "$pid" 2>/dev/null; then
             code=0
             wait "$pid" || code=$?
-            give_up "$id has ended with exit code $code."
+            abort_start "$id exited with code $code."
         fi
     done
-    ((SECONDS < deadline)) || { status || true; give_up "The cluster is not healthy after $wait_s seconds."; }
+    ((SECONDS < deadline)) || { status || true; abort_start "The cluster is not healthy after $wait_s seconds."; }
     sleep 0.2
 done
 trap - INT TERM
 
 echo
 status
-programs=${bin#"$PWD"/}
+bin_dir=${bin#"$PWD"/}
 http=$(server_addresses http_port | head -n 1)
 {
     echo
-    echo "Next:"
+    echo "Next steps:"
     printf '  %-42s %s\n' \
-        "$programs/syncnet lobby" "chat in the lobby (/help for the commands, /quit to leave)" \
-        "$programs/syncnetctl watch" "see the servers, every 5 seconds" \
-        ${http:+"curl -d hello $http/lobby" "say it over HTTP, as programs do"} \
-        "scripts/stop_all_servers.sh" "stop them all"
+        "$bin_dir/syncnet lobby" "chat in the lobby (/help lists commands, /quit exits)" \
+        "$bin_dir/syncnetctl watch" "show cluster status, refreshed every 5 seconds" \
+        ${http:+"curl -d hello $http/lobby" "post a message over HTTP"} \
+        "scripts/stop_all_servers.sh" "stop the cluster"
 }

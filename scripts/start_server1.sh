@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# Runs server1 in the foreground, in a window of its own; Ctrl-C stops it. Options are those of syncnetd.
+# Runs server1 in the foreground until Ctrl-C. Options are passed to syncnetd.
 exec "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/start_server.sh" server1 "$@"

@@ -1,7 +1,10 @@
 #!/usr/bin/env bash
 #
-# Stops the servers that the start scripts of this directory started, and nothing else: scripts/stop_all_servers.sh [ID…]
-# Asks with SIGTERM, insists with SIGKILL after 6 seconds. With nothing to stop, it says so and succeeds.
+# Stops the servers that the start scripts launched from this source tree. Other processes are never signaled.
+#
+#   scripts/stop_all_servers.sh [ID…]
+#
+# Sends SIGTERM, then SIGKILL after 6 seconds. Succeeds if no server is running.
 
 set -euo pipefail
 # shellcheck source=common.sh
@@ -16,7 +19,7 @@ lock
 if [[ $# -gt 0 ]]; then
     ids=("$@")
 else
-    # Also those that have left the configuration since they were started.
+    # Include servers that were removed from the configuration after they started.
     mapfile -t ids < <({
         server_ids
         for file in "$root"/run/*.pid; do [[ -e $file ]] && basename "$file" .pid; done
@@ -25,14 +28,14 @@ fi
 
 for id in "${ids[@]}"; do
     if [[ ! $id =~ ^[A-Za-z0-9._-]+$ ]]; then
-        echo "$id is not the id of a server" >&2
+        echo "Invalid server ID: $id" >&2
         exit 2
     fi
     if [[ ! -e $root/run/$id.pid ]] && ! server_ids | grep -qxF -- "$id"; then
-        echo "There is no server $id in conf/cluster.toml; it has: $(server_ids | paste -sd ' ')" >&2
+        echo "Unknown server $id. Servers in conf/cluster.toml: $(server_ids | paste -sd ' ')" >&2
         exit 2
     fi
 done
 stop_servers "${ids[@]}"
-((others == 0)) || exit 1
-((stopped > 0)) || echo "Nothing to stop: no server that was started here is running."
+((not_owned == 0)) || exit 1
+((stopped > 0)) || echo "Nothing to stop: no server started by these scripts is running."

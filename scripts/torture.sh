@@ -1,11 +1,16 @@
 #!/bin/sh
-# Lets every kind of fault happen to clusters of real processes, again and again, in network namespaces of their own, in a release build.
-# People write and read all the while; it prints what each fault has cost, and at the end a table. It fails if a promise is broken, or
-# if a kind of fault was never seen: seeing all of them takes about three minutes. Needs root, ip, nft, nsenter and loop devices.
+#
+# Repeatedly injects every kind of fault into clusters of real processes (release build) in separate network namespaces,
+# while clients post and read. Prints the pause that each fault caused, and a summary table. Fails if an invariant is
+# violated or if a kind of fault never occurred; covering all kinds takes about three minutes.
+# Requires root, ip, nft, nsenter and loop devices.
+#
 #   scripts/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT]
-# --only takes the faults whose names contain the text. The same seed draws the same faults in the same order; what they meet depends
-# on the machine. What it makes is called syncnet-rig-PID-N and goes with it; what a killed run left behind is removed by the next one.
-# The logs of the last cluster's servers stay in target/torture.
+#
+# --only selects the faults whose names contain TEXT. The seed determines the faults and their order, but their timing
+# depends on the machine. Temporary resources are named syncnet-rig-PID-N and are removed on exit, or by the next run if
+# this one is killed. The server logs of the last cluster are kept in target/torture.
+
 set -eu
 cd "$(dirname "$(readlink -f "$0")")/.."
 usage="usage: scripts/torture.sh [--minutes M] [--seed N] [--servers 3|5] [--only TEXT]"
@@ -38,8 +43,8 @@ rm -rf target/torture
 echo "$minutes minutes, $servers servers, seed $seed"
 if SYNCNET_MINUTES=$minutes SYNCNET_SEED=$seed SYNCNET_SERVERS=$servers SYNCNET_ONLY=$only SYNCNET_LOGS=$PWD/target/torture \
     cargo test --release --locked --quiet --test torture long -- --exact --nocapture; then
-    echo "every promise was kept for $minutes minutes"
+    echo "passed: no invariant was violated in $minutes minutes"
 else
-    echo "failed: the lines above say how; scripts/torture.sh --minutes $minutes --servers $servers --seed $seed draws the same faults" >&2
+    echo "failed: see the output above. To repeat these faults: scripts/torture.sh --minutes $minutes --servers $servers --seed $seed" >&2
     exit 1
 fi

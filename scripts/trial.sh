@@ -1,27 +1,28 @@
 # shellcheck shell=bash
 #
-# A cluster of its own for trials: on free ports of this machine, in a temporary directory, with default timing. To be sourced.
+# Helpers that run a temporary test cluster on free local ports with default timeouts. Source this file.
 #
-# SYNCNET_BIN names a directory with the programs; without it they are built from here. Whoever sources this calls begin_trial,
-# writes a configuration with write_configuration, starts servers with start, says what is wrong with fail, and ends with conclude.
-# Processes that are put into `helpers`, the servers and the directory end with the script, however it ends; nothing else is touched.
+# Call setup_cluster and write_configuration, start servers with start, record failures with fail, and end with finish.
+# However the script exits, it kills the servers and the processes in `background_pids`, removes the temporary
+# directory, and touches nothing else. Set SYNCNET_BIN to a directory with prebuilt binaries to skip the build.
 
 root=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd -P)
 bin=${SYNCNET_BIN:-$root/target/release}
 
 work='' base=0 servers=0 keep=''
-ids=() addresses=() helpers=() private=() failures=()
+ids=() addresses=() background_pids=() pipe_fds=() failures=()
 declare -A pid_of=()
 
-# begin_trial NAME SERVERS: makes `work`, finds the ports, and fills `ids` and `addresses` (options -s of all servers).
-begin_trial() {
+# setup_cluster NAME SERVERS: creates the directory `work`, chooses ports, and sets `ids` and `addresses` (an -s option
+# for each server).
+setup_cluster() {
     local n
     servers=$2
     if [[ -z ${SYNCNET_BIN:-} ]]; then
         (cd "$root" && cargo build --release --locked --bins --target-dir "$root/target")
     fi
     work=$(mktemp -d "${TMPDIR:-/tmp}/syncnet-$1.XXXXXX")
-    trap end_trial EXIT
+    trap cleanup EXIT
     trap 'exit 130' INT
     trap 'exit 143' TERM
     choose_ports
@@ -34,18 +35,18 @@ begin_trial() {
     export SYNCNET_SERVERS
 }
 
-# With `keep`, the directory stays.
+# Kills the child processes, and removes the directory unless `keep` is set.
 # shellcheck disable=SC2317  # called by the trap
-end_trial() {
+cleanup() {
     local pid
     trap - EXIT
-    for pid in "${helpers[@]}" "${pid_of[@]}"; do
-        # One that has ended already is no reason to leave the others.
+    for pid in "${background_pids[@]}" "${pid_of[@]}"; do
+        # Continue if a process has already exited.
         [[ -z $pid ]] || kill -KILL "$pid" 2>/dev/null || true
     done
     wait 2>/dev/null || true
     if [[ -n $keep ]]; then
-        echo "kept: $work"
+        echo "Kept directory $work"
     else
         rm -rf "$work"
     fi
@@ -56,20 +57,20 @@ die() {
     local log
     for log in "$work"/*.log; do
         [[ -e $log ]] || continue
-        echo "--- the end of ${log##*/}:" >&2
+        echo "--- last lines of ${log##*/}:" >&2
         tail -n 10 "$log" >&2
     done
     exit 1
 }
 
-# fail WHAT: notes what is wrong, and goes on.
+# fail MESSAGE: records a failure and continues.
 fail() {
     failures+=("$1")
     echo "FAILED: $1"
 }
 
-# conclude: the verdict, and the end.
-conclude() {
+# Prints the result, and exits with 1 if any failure was recorded.
+finish() {
     if ((${#failures[@]} > 0)); then
         printf '\nFAILED:\n'
         printf '  %s\n' "${failures[@]}"
@@ -78,8 +79,8 @@ conclude() {
     printf '\nPASSED\n'
 }
 
-# Whether no socket of this machine has one of the ports.
-free() {
+# ports_unused PORT…: succeeds if no local socket uses any of the ports.
+ports_unused() {
     local port
     for port; do
         if grep -qi ":$(printf %04X "$port") " /proc/net/tcp /proc/net/tcp6 /proc/net/udp /proc/net/udp6 2>/dev/null; then
@@ -88,18 +89,18 @@ free() {
     done
 }
 
-# Below the range from which the system gives ports to outgoing connections.
+# Chooses a block of ports below the ephemeral port range.
 choose_ports() {
     local try
     for ((try = 0; try < 200; try++)); do
         base=$((12000 + RANDOM % 180 * 100))
         # shellcheck disable=SC2046
-        free $(seq "$base" $((base + 40))) && return
+        ports_unused $(seq "$base" $((base + 40))) && return
     done
-    die "no free ports"
+    die "cannot find a block of free ports"
 }
 
-# write_configuration NAME: what stands on standard input goes between the cluster and its servers.
+# write_configuration NAME: writes cluster.toml, inserting standard input before the [[server]] sections.
 write_configuration() {
     local n
     {
@@ -120,22 +121,23 @@ TOML
     } >"$work/cluster.toml"
 }
 
-# apart COMMAND…: runs it without the descriptors in `private`: who reads from a pipe sees its end only when nobody else holds it.
-apart() {
+# exec_without_pipes COMMAND…: closes the descriptors in `pipe_fds` and executes the command. The reader of a pipe sees
+# EOF only after every copy of the write end is closed.
+exec_without_pipes() {
     local descriptor
-    for descriptor in "${private[@]}"; do exec {descriptor}>&-; done
+    for descriptor in "${pipe_fds[@]}"; do exec {descriptor}>&-; done
     exec "$@"
 }
 
-# start ID: its log goes on in the same file.
+# start ID: starts a server, appending to its log file.
 start() {
-    apart "$bin/syncnetd" --config "$work/cluster.toml" --server-id "$1" --data-dir "$work/$1" \
+    exec_without_pipes "$bin/syncnetd" --config "$work/cluster.toml" --server-id "$1" --data-dir "$work/$1" \
         </dev/null >>"$work/$1.log" 2>&1 &
     pid_of[$1]=$!
 }
 
-# lose ID: ends a server without any notice.
-lose() {
+# kill_server ID: kills a server with SIGKILL.
+kill_server() {
     kill -KILL "${pid_of[$1]}"
     { wait "${pid_of[$1]}" || true; } 2>/dev/null
     pid_of[$1]=''
@@ -145,8 +147,8 @@ status() {
     "$bin/syncnetctl" status --json --timeout 2 "${addresses[@]}"
 }
 
-# settle: waits until the cluster is healthy under its preferred leader: the highest ring position.
-settle() {
+# Waits until the cluster is healthy and led by its preferred leader, the server with the highest ring position.
+await_preferred_leader() {
     local deadline=$((SECONDS + 60)) json
     until json=$(status 2>/dev/null) && [[ $json == *"\"leader\":\"server$servers\""* ]]; do
         ((SECONDS < deadline)) || { status || true; die "the cluster was not healthy within 60 seconds"; }
@@ -154,42 +156,42 @@ settle() {
     done
 }
 
-# Microseconds since 1970.
+# Prints the Unix time in microseconds.
 now() { echo "${EPOCHREALTIME/[.,]/}"; }
 
-# history ID ROOM FILE: all that can be read of it there. Healthy or not, a server that was just started may still be asking the
-# leader whether there is more, and say so with 4.
-history() {
+# read_history ID ROOM FILE: saves the room's full history from one server. Retries on exit code 4: even in a healthy
+# cluster, a server that has just started may still be waiting for the leader to confirm that it is up to date.
+read_history() {
     local deadline=$((SECONDS + 30)) code
     while :; do
         code=0
         "$bin/syncnet" tail --only -s "127.0.0.1:$((base + ${1#server}))" --json --no-follow --timeout 60 --after 0 "$2" \
             >"$3" 2>>"$work/tail.log" || code=$?
         ((code != 0)) || return 0
-        ((code == 4 && SECONDS < deadline)) || die "$2 can't be read from $1: syncnet tail ended with $code"
-        unsure=$((unsure + 1))
+        ((code == 4 && SECONDS < deadline)) || die "cannot read $2 from $1: syncnet tail exited with $code"
+        retried_reads=$((retried_reads + 1))
         sleep 0.2
     done
 }
 
-# compare_histories ROOM…: reads each from every server, into history.ROOM.ID; it must be the same everywhere. Retention may remove
-# more between two readings: then it is read again.
+# compare_histories ROOM…: saves each room from every server to history.ROOM.ID, and checks that the copies are
+# identical. Starts over if retention removes messages between two reads.
 compare_histories() {
-    local try room id moved unsure=0
+    local try room id changed retried_reads=0
     for ((try = 0; try < 10; try++)); do
         for room; do
-            for id in "${ids[@]}"; do history "$id" "$room" "$work/history.$room.$id"; done
-            history server1 "$room" "$work/history.$room.again"
+            for id in "${ids[@]}"; do read_history "$id" "$room" "$work/history.$room.$id"; done
+            read_history server1 "$room" "$work/history.$room.again"
         done
-        moved=''
+        changed=''
         for room; do
-            cmp -s "$work/history.$room.server1" "$work/history.$room.again" || moved=yes
+            cmp -s "$work/history.$room.server1" "$work/history.$room.again" || changed=yes
         done
-        [[ -n $moved ]] || break
+        [[ -n $changed ]] || break
         sleep 1
     done
-    [[ -z $moved ]] || fail "the histories don't come to rest"
-    ((unsure == 0)) || echo "note: of a healthy cluster, $unsure readings ended with 4: no quorum"
+    [[ -z $changed ]] || fail "the histories were still changing after 10 attempts"
+    ((retried_reads == 0)) || echo "note: $retried_reads reads exited with 4 (no quorum) although the cluster was healthy"
     for room; do
         for id in "${ids[@]:1}"; do
             cmp "$work/history.$room.server1" "$work/history.$room.$id" || fail "$room differs between server1 and $id"

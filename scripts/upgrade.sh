@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 #
-# Upgrades a cluster of each release to the programs of this tree, server by server, while clients of the release write and read. Fails if a
-# message was lost, doubled or reordered, or if a writer had to wait for longer than a restart of a server takes.
+# Tests a rolling upgrade from each release to the current source tree, while that release's clients post and read. Fails
+# if a message is lost, duplicated or reordered, or if a writer stalls for longer than a server restart takes.
 #
-#     scripts/upgrade.sh [--from COMMIT]
+#   scripts/upgrade.sh [--from COMMIT]
 #
-# Builds each release (or only COMMIT) from the git history, once, into target/upgrade. Exits with 77 if one is missing.
+# Builds each release (or only COMMIT) from the git history and caches it in target/upgrade. Exits with 77 if a commit
+# is missing from the history.
 
 set -euo pipefail
 script=$(readlink -f "${BASH_SOURCE[0]}")
@@ -16,15 +17,15 @@ from=
 while (($# > 0)); do
     case $1 in
     --from)
-        from=${2:?--from needs a commit}
+        from=${2:?--from requires a commit}
         shift
         ;;
     -h | --help)
-        sed -n '3,8s/^# \{0,1\}//p' "$script"
+        sed -n '3,/^$/s/^# \{0,1\}//p' "$script"
         exit 0
         ;;
     *)
-        echo "unknown option $1; --help lists them" >&2
+        echo "unknown option $1; see --help" >&2
         exit 2
         ;;
     esac
@@ -41,16 +42,16 @@ if [[ -z $from ]]; then
 fi
 
 if ! commit=$(git rev-parse --quiet --verify --end-of-options "$from^{commit}"); then
-    echo "commit $from isn't in the history here: git fetch --unshallow gets it" >&2
+    echo "commit $from not found in this clone: run git fetch --unshallow" >&2
     exit 77
 fi
 release=$PWD/target/upgrade/$commit
 if [[ ! -x $release/debug/syncnetd ]]; then
     mkdir -p "$release/source"
-    # With the old modification times, cargo could take the output of another commit for current.
+    # Reset the modification times, or Cargo could mistake another commit's build output for up to date.
     git archive "$commit" | tar -x --touch -C "$release/source"
-    # Dependencies are taken from this tree's own tests, so their profile must be the same (cargo 1.91 and later; others build them again). Of
-    # the release itself nothing is optimised: that is built in a fraction of the time.
+    # Use the test profile to reuse the dependencies built for this tree's tests (Cargo 1.91 and later; older versions
+    # rebuild them). The release's own code is not optimized, which makes the build much faster.
     CARGO_BUILD_BUILD_DIR=$PWD/target cargo build --locked --bins --profile test --config 'profile.test.lto="off"' \
         --config profile.test.package.syncnet.opt-level=0 --manifest-path "$release/source/Cargo.toml" --target-dir "$release"
 fi
