@@ -9,15 +9,15 @@ use std::time::{Duration, Instant};
 use syncnet::doors::Codec;
 
 use mio::{Events, Interest, Poll, Token};
-use syncnet::chat::command::{Command, KeyId, Open, SecretHash, Stamp};
+use syncnet::chat::command::{Command, KeyId, OpenCommand, SecretHash, Stamp};
 use syncnet::chat::{Reply, State};
 use syncnet::cluster::message::EntryKind;
-use syncnet::doors::native::{decode_ask, encode_ask};
+use syncnet::doors::native::{decode_request, encode_request};
 use syncnet::limits;
 use syncnet::log::ReadFrom;
 use syncnet::log::segment::record::{self, Header, RecordKind};
 use syncnet::node::fanout::Fanout;
-use syncnet::talk::{Act, Ask, Head, Item, Name, Numbered, What};
+use syncnet::talk::{EventKind, Name, Operation, OperationHeader, Request, RoomEvent, SequencedOperation};
 use syncnet::types::{
     ClientSeq, ConnId, DirectoryId, GroupId, Lamport, LogIndex, Lsn, Position, RoomId, Seq, SessionId, Term,
 };
@@ -31,32 +31,32 @@ const TEXT_BYTES: usize = 128;
 const READERS: u64 = 1000;
 const SESSIONS: u64 = 10_000;
 /// The number of messages delivered to each reader at once.
-const SLICE: u64 = 64;
+const BATCH: u64 = 64;
 
 /// Prints the time per item in nanoseconds, where each call of `run` processes `batch` items.
-fn measure(what: &str, batch: u64, mut run: impl FnMut()) {
+fn measure(label: &str, batch: u64, mut run: impl FnMut()) {
     run();
     let mut rounds: Vec<f64> = (0..ROUNDS)
         .map(|_| {
-            let (begun, mut runs) = (Instant::now(), 0u64);
-            while begun.elapsed() < ROUND {
+            let (started, mut runs) = (Instant::now(), 0u64);
+            while started.elapsed() < ROUND {
                 run();
                 runs += 1;
             }
-            begun.elapsed().as_secs_f64() * 1e9 / (runs * batch) as f64
+            started.elapsed().as_secs_f64() * 1e9 / (runs * batch) as f64
         })
         .collect();
     rounds.sort_by(f64::total_cmp);
-    println!("{what:<58} {:>9.1} ns", rounds[ROUNDS / 2]);
+    println!("{label:<58} {:>9.1} ns", rounds[ROUNDS / 2]);
 }
 
 fn post(seq: u64, text: &str) -> Command<'_> {
     let (seq, session) = (ClientSeq(seq), SessionId(1));
-    let head = Head { session, seq, unacknowledged: seq, lamport: Lamport(0) };
-    Command::Act(Numbered {
+    let head = OperationHeader { session, seq, unacknowledged: seq, lamport: Lamport(0) };
+    Command::Act(SequencedOperation {
         head,
         user: "ann".into(),
-        act: Act::Post { room: RoomId::LOBBY, text: text.into(), dedup: None },
+        act: Operation::Post { room: RoomId::LOBBY, text: text.into(), dedup: None },
     })
 }
 
@@ -65,27 +65,31 @@ fn stamp(index: u64) -> Stamp {
 }
 
 /// Builds a state with one open session.
-fn talking() -> State {
+fn state_with_one_session() -> State {
     let name = || Name::new("ann", "ann");
     let mut state = State::new();
-    let open =
-        Command::Open(Open { name: name(), key: KeyId([1; 16]), secret: SecretHash([1; 16]), ..Open::default() });
+    let open = Command::Open(OpenCommand {
+        name: name(),
+        key: KeyId([1; 16]),
+        secret: SecretHash([1; 16]),
+        ..OpenCommand::default()
+    });
     let applied = state.apply(LogIndex(1), &stamp(1), &open);
     assert!(matches!(applied.result, Reply::Opened { result: Ok(SessionId(1)), .. }));
     state
 }
 
 /// Builds a state with many sessions, each with a different name.
-fn crowded() -> State {
+fn state_with_many_sessions() -> State {
     let mut state = State::new();
     for session in 1..=SESSIONS {
         let name = format!("user-{session}");
         let secret = (u128::from(session).wrapping_mul(0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835)).to_le_bytes();
-        let open = Command::Open(Open {
+        let open = Command::Open(OpenCommand {
             name: Name::new(&name, &name),
             key: KeyId([1; 16]),
             secret: SecretHash(secret),
-            ..Open::default()
+            ..OpenCommand::default()
         });
         state.apply(LogIndex(session), &stamp(session), &open);
     }
@@ -130,20 +134,20 @@ fn main() {
 
 fn bench_decode() {
     let mut frame = Vec::new();
-    let Command::Act(act) = post(1, "hello") else { unreachable!("a post is an operation") };
-    encode_ask(&Ask::Act(act), &mut frame);
+    let Command::Act(operation) = post(1, "hello") else { unreachable!("a post is an operation") };
+    encode_request(&Request::Act(operation), &mut frame);
     measure("protocol: split a frame and decode the command", 1000, || {
         for _ in 0..1000 {
             let Split::Complete { body, .. } = split(black_box(&frame), limits::CLIENT_FRAME_BYTES_MAX) else {
                 unreachable!("the frame is complete");
             };
-            black_box(decode_ask(2, body).expect("the frame is a valid post"));
+            black_box(decode_request(2, body).expect("the frame is a valid post"));
         }
     });
 }
 
 fn bench_apply(text: &str) {
-    let (mut state, mut index) = (talking(), 1);
+    let (mut state, mut index) = (state_with_one_session(), 1);
     measure("state: apply a post", 1000, || {
         for _ in 0..1000 {
             index += 1;
@@ -151,13 +155,13 @@ fn bench_apply(text: &str) {
         }
     });
 
-    let (mut state, mut index) = (crowded(), SESSIONS);
+    let (mut state, mut index) = (state_with_many_sessions(), SESSIONS);
     measure("state: apply a post from each of 10,000 sessions", SESSIONS, || {
         let seq = index / SESSIONS;
         for session in 1..=SESSIONS {
             index += 1;
             let mut post = post(seq, text);
-            if let Command::Act(Numbered { head, user, act: Act::Post { .. } }) = &mut post {
+            if let Command::Act(SequencedOperation { head, user, act: Operation::Post { .. } }) = &mut post {
                 head.session = SessionId(session);
                 *user = format!("user-{session}").into();
             }
@@ -206,10 +210,10 @@ fn bench_fanout(text: &str) {
         );
     }
     let (mut last, mut rest) = (0, Vec::new());
-    let mut hand_out = |publish: u64| {
+    let mut deliver = |publish: u64| {
         for _ in 0..publish {
             last += 1;
-            fanout.publish(&Item {
+            fanout.publish(&RoomEvent {
                 room: RoomId::LOBBY,
                 position: Position(last),
                 seq: Seq(last),
@@ -218,28 +222,28 @@ fn bench_fanout(text: &str) {
                 session: SessionId(1),
                 client_seq: ClientSeq(last),
                 user: "ann".into(),
-                what: What::Message(text.into()),
+                what: EventKind::Message(text.into()),
             });
         }
         for reader in fanout.drain_ready() {
             fanout.offer(reader);
             let bytes = black_box(fanout.offered()).map_or(0, <[u8]>::len);
-            fanout.taken(reader, bytes, &mut rest);
+            fanout.consume(reader, bytes, &mut rest);
         }
     };
-    measure("fan-out: publish 1 message, per reader", READERS, || hand_out(1));
-    measure("fan-out: publish 64 messages, per reader", READERS, || hand_out(SLICE));
+    measure("fan-out: publish 1 message, per reader", READERS, || deliver(1));
+    measure("fan-out: publish 64 messages, per reader", READERS, || deliver(BATCH));
 }
 
 fn bench_sockets() {
     let mut streams = connections(READERS as usize).expect("cannot open loopback connections; raise ulimit -n");
-    let item = 150;
-    for (what, bytes) in [
-        ("socket: write 1 message, per connection of 1,000", item),
-        ("socket: write 64 messages, per connection of 1,000", 64 * item),
+    let event_bytes = 150;
+    for (label, bytes) in [
+        ("socket: write 1 message, per connection of 1,000", event_bytes),
+        ("socket: write 64 messages, per connection of 1,000", 64 * event_bytes),
     ] {
         let bytes = vec![7; bytes];
-        measure(what, READERS, || {
+        measure(label, READERS, || {
             for stream in &mut streams {
                 stream.write_all(&bytes).expect("the reader thread is running");
             }

@@ -8,38 +8,38 @@ use std::time::{Duration, Instant};
 use jiff::Timestamp;
 use syncnet::agent::calls::Options;
 use syncnet::bench;
-use syncnet::chat::rights::RECORD;
-use syncnet::cli::accounts::Admin;
-use syncnet::cli::syncnetctl::{Args, Command, Form, parse};
-use syncnet::cli::{Line, Misuse};
+use syncnet::chat::rights::AUDIT_ROOM;
+use syncnet::cli::accounts::AdminCommand;
+use syncnet::cli::syncnetctl::{Args, Command, StatusFormat, parse};
+use syncnet::cli::{Parsed, UsageError};
 use syncnet::client::key;
-use syncnet::client::settings::Common;
+use syncnet::client::settings::ExplicitSettings;
 use syncnet::client::settings::{Environment, Settings};
 use syncnet::config::{self, Config, find_config, load};
 use syncnet::keep::offline::dump::{DumpRange, dump};
 use syncnet::keep::offline::verify::verify;
-use syncnet::keep::offline::{Closed, Offline, open};
-use syncnet::log::disk::read_only::ReadOnly;
-use syncnet::programs::render::{Style, clean};
-use syncnet::programs::time::{Clock, now_ms, rfc3339};
-use syncnet::programs::{accounts, reader_is_gone, tail};
-use syncnet::status::ask::{AskError, Asker, Survey, hand_over, happenings, survey};
+use syncnet::keep::offline::{OfflineDirectory, OfflineError, open};
+use syncnet::log::disk::read_only::ReadOnlyDisk;
+use syncnet::programs::render::{Style, sanitize};
+use syncnet::programs::time::{LocalClock, now_ms, rfc3339};
+use syncnet::programs::{accounts, stdout_is_closed, tail};
+use syncnet::status::ask::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use syncnet::status::demo;
-use syncnet::status::report::{Report, story};
+use syncnet::status::report::{ClusterReport, format_events};
 use syncnet::talk::KeySecret;
 use syncnet::tls::issue::issue;
-use syncnet::tls::trust::{Trust, Verify};
+use syncnet::tls::trust::{TlsConnector, TlsMode};
 use syncnet::types::{Seq, ServerId, Span};
 use syncnet::wire::auth::operator_key;
 
 /// Exit code if the output cannot be written: UNKNOWN in the monitoring plugin convention.
-const UNPRINTABLE: u8 = 3;
+const EXIT_WRITE_FAILED: u8 = 3;
 
 fn main() -> ExitCode {
     let args = match parse(std::env::args_os().skip(1)) {
-        Ok(Line::Run(args)) => args,
-        Ok(Line::Print(text)) => return ended(print(&text), 0),
-        Err(Misuse { text, code }) => return failed(&text, code),
+        Ok(Parsed::Run(args)) => args,
+        Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
+        Err(UsageError { text, code }) => return fail(&text, code),
     };
     match &args.command {
         Command::Verify { directory, json } => return log_verify(directory, *json),
@@ -54,33 +54,34 @@ fn main() -> ExitCode {
         | Command::Bench(_)
         | Command::Admin { .. } => {}
     }
-    let given = Common { servers: args.servers.clone(), tls: args.tls.clone(), ..Common::default() };
-    let gathered = Settings::gather(&given, &Environment::of_process());
-    let (settings, trust) = match gathered.and_then(|settings| settings.trust().map(|trust| (settings, trust))) {
-        Ok(gathered) => gathered,
+    let given =
+        ExplicitSettings { servers: args.servers.clone(), tls: args.tls.clone(), ..ExplicitSettings::default() };
+    let loaded = Settings::resolve(&given, &Environment::from_process());
+    let (settings, trust) = match loaded.and_then(|settings| settings.trust().map(|trust| (settings, trust))) {
+        Ok(loaded) => loaded,
         Err(e) => {
             let code = if matches!(args.command, Command::Status { .. }) { 3 } else { 2 };
-            return failed(&format!("syncnetctl: {e}"), code);
+            return fail(&format!("syncnetctl: {e}"), code);
         }
     };
     match args.command {
-        Command::Status { form } => status(&args, &asker(&settings, trust), form),
-        Command::Watch { interval } => watch(&args, asker(&settings, trust), interval),
-        Command::Lead { server } => lead(&args, &asker(&settings, trust), server),
+        Command::Status { form: output_format } => status(&args, &status_client(&settings, trust), output_format),
+        Command::Watch { interval } => watch(&args, status_client(&settings, trust), interval),
+        Command::Lead { server } => lead(&args, &status_client(&settings, trust), server),
         Command::Demo => {
-            let say = |text: &str| {
+            let report = |text: &str| {
                 // Keep the cluster running until a signal arrives, even if stdout is closed.
                 let _ = print(text);
             };
-            match demo::run(&settings.servers, say) {
+            match demo::run(&settings.servers, report) {
                 Ok(()) => ExitCode::SUCCESS,
-                Err(error) => failed(&format!("syncnetctl: {error}"), 1),
+                Err(error) => fail(&format!("syncnetctl: {error}"), 1),
             }
         }
         Command::Admin { admin, json, config } => {
-            let (options, trust) = match operator(&settings, trust, config.as_deref()) {
+            let (options, trust) = match operator_options(&settings, trust, config.as_deref()) {
                 Ok(found) => found,
-                Err(text) => return failed(&format!("syncnetctl: {text}"), 2),
+                Err(text) => return fail(&format!("syncnetctl: {text}"), 2),
             };
             administer(options, trust, admin, json, Duration::from_micros(args.timeout.0))
         }
@@ -92,7 +93,11 @@ fn main() -> ExitCode {
 
 /// Resolves the servers, credentials and TLS trust. Uses the cluster configuration if it and its secret are readable,
 /// otherwise the client settings. The operator key must never be sent to the servers of another cluster.
-fn operator(settings: &Settings, trust: Trust, given: Option<&Path>) -> Result<(Options, Trust), String> {
+fn operator_options(
+    settings: &Settings,
+    trust: TlsConnector,
+    given: Option<&Path>,
+) -> Result<(Options, TlsConnector), String> {
     let path = find_config(given);
     let config = match load(&path) {
         Ok(config) => Some(config),
@@ -103,13 +108,13 @@ fn operator(settings: &Settings, trust: Trust, given: Option<&Path>) -> Result<(
     let servers = |config: &Config| -> Vec<String> {
         config.servers.iter().map(|server| server.address(server.client_port)).collect()
     };
-    let is_meant = |config: &Config| {
-        let own = servers(config);
-        given.is_some() || settings.is_local || settings.servers.iter().any(|server| own.contains(server))
+    let is_target = |config: &Config| {
+        let client_key = servers(config);
+        given.is_some() || settings.is_local || settings.servers.iter().any(|server| client_key.contains(server))
     };
-    let config = config.filter(is_meant);
-    let own = settings.token.map(|token| token.0).or_else(|| key::existing(settings.key_file.as_deref()));
-    let key = match (&config, own) {
+    let config = config.filter(is_target);
+    let client_key = settings.token.map(|token| token.0).or_else(|| key::existing(settings.key_file.as_deref()));
+    let key = match (&config, client_key) {
         (Some(config), _) if settings.token.is_none() => operator_key(&config.name, config.secrets.first()),
         (_, Some(key)) => key,
         _ => {
@@ -121,9 +126,9 @@ fn operator(settings: &Settings, trust: Trust, given: Option<&Path>) -> Result<(
     };
     // With access to the servers' own certificate, no CA is needed.
     let certificate =
-        config.as_ref().and_then(|config| config.tls.files.as_ref()).filter(|_| settings.tls == Verify::Off);
+        config.as_ref().and_then(|config| config.tls.files.as_ref()).filter(|_| settings.tls == TlsMode::Off);
     let trust = match certificate {
-        Some(files) => Trust::new(&Verify::like(&files.certificate)?)?,
+        Some(files) => TlsConnector::new(&TlsMode::from_certificate(&files.certificate)?)?,
         None => trust,
     };
     let options = Options {
@@ -143,22 +148,22 @@ fn operator(settings: &Settings, trust: Trust, given: Option<&Path>) -> Result<(
 }
 
 /// Returns the servers to query for status, with credentials for clusters that reject unauthenticated queries.
-fn asker(settings: &Settings, trust: Trust) -> (Vec<String>, Asker) {
-    match operator(settings, trust.clone(), None) {
-        Ok((options, trust)) => (options.servers, Asker { trust, key: KeySecret(options.key) }),
-        Err(_) => (settings.servers.clone(), Asker::guest(trust)),
+fn status_client(settings: &Settings, trust: TlsConnector) -> (Vec<String>, StatusClient) {
+    match operator_options(settings, trust.clone(), None) {
+        Ok((options, trust)) => (options.servers, StatusClient { trust, key: KeySecret(options.key) }),
+        Err(_) => (settings.servers.clone(), StatusClient::guest(trust)),
     }
 }
 
 /// Runs an administration command.
-fn administer(options: Options, trust: Trust, admin: Admin, json: bool, timeout: Duration) -> ExitCode {
-    if let Admin::Audit { last, follow } = admin {
-        let begin = last.map_or(tail::Begin::After(Seq(0)), tail::Begin::Last);
+fn administer(options: Options, trust: TlsConnector, admin: AdminCommand, json: bool, timeout: Duration) -> ExitCode {
+    if let AdminCommand::Audit { last, follow } = admin {
+        let begin = last.map_or(tail::StartPosition::After(Seq(0)), tail::StartPosition::Last);
         return ExitCode::from(tail::run(
             options,
             trust,
-            tail::Tail {
-                room: RECORD.to_string(),
+            tail::TailOptions {
+                room: AUDIT_ROOM.to_string(),
                 begin,
                 count: None,
                 follow,
@@ -168,20 +173,20 @@ fn administer(options: Options, trust: Trust, admin: Admin, json: bool, timeout:
                 until: None,
                 markdown: false,
                 json,
-                clock: std::io::stdout().is_terminal().then(Clock::local),
+                clock: std::io::stdout().is_terminal().then(LocalClock::local),
                 style: Style::new(false, None),
                 timeout: (!follow).then_some(timeout),
             },
         ));
     }
     match accounts::administer(&options, &trust, admin, json, timeout) {
-        Ok(lines) => ended(print(&lines.iter().map(|line| format!("{line}\n")).collect::<String>()), 0),
-        Err((code, text)) => failed(&format!("syncnetctl: {text}"), code),
+        Ok(lines) => exit_code(print(&lines.iter().map(|line| format!("{line}\n")).collect::<String>()), 0),
+        Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
     }
 }
 
 /// Opens a data directory and warns if a server is using it.
-fn opened(directory: &Path) -> Result<Offline<ReadOnly>, ExitCode> {
+fn open_data_dir(directory: &Path) -> Result<OfflineDirectory<ReadOnlyDisk>, ExitCode> {
     match open(directory) {
         Ok((offline, false)) => Ok(offline),
         Ok((offline, true)) => {
@@ -192,13 +197,13 @@ fn opened(directory: &Path) -> Result<Offline<ReadOnly>, ExitCode> {
             ));
             Ok(offline)
         }
-        Err(error @ Closed::Damaged(_)) => Err(failed(&format!("syncnetctl: {error}"), 1)),
-        Err(error @ Closed::Unreadable(_)) => Err(failed(&format!("syncnetctl: {error}"), 3)),
+        Err(error @ OfflineError::Damaged(_)) => Err(fail(&format!("syncnetctl: {error}"), 1)),
+        Err(error @ OfflineError::Unreadable(_)) => Err(fail(&format!("syncnetctl: {error}"), 3)),
     }
 }
 
 fn log_verify(directory: &Path, json: bool) -> ExitCode {
-    let offline = match opened(directory) {
+    let offline = match open_data_dir(directory) {
         Ok(offline) => offline,
         Err(code) => return code,
     };
@@ -214,11 +219,11 @@ fn log_verify(directory: &Path, json: bool) -> ExitCode {
         let text = if json { summary.fields().json() + "\n" } else { summary.text() };
         printed = print(&text);
     }
-    ended(printed, summary.exit_code())
+    exit_code(printed, summary.exit_code())
 }
 
 fn log_dump(directory: &Path, json: bool, range: &DumpRange) -> ExitCode {
-    let offline = match opened(directory) {
+    let offline = match open_data_dir(directory) {
         Ok(offline) => offline,
         Err(code) => return code,
     };
@@ -229,10 +234,10 @@ fn log_dump(directory: &Path, json: bool, range: &DumpRange) -> ExitCode {
         written = writeln!(out, "{line}");
         written.is_ok()
     });
-    let printed = told(written.and_then(|()| out.flush()));
+    let printed = check_write(written.and_then(|()| out.flush()));
     match dumped {
-        Ok(()) => ended(printed, 0),
-        Err(error) => failed(&format!("syncnetctl: {error}"), 3),
+        Ok(()) => exit_code(printed, 0),
+        Err(error) => fail(&format!("syncnetctl: {error}"), 3),
     }
 }
 
@@ -240,55 +245,55 @@ fn cert(given: Option<&Path>, out: Option<&Path>, json: bool) -> ExitCode {
     let path = find_config(given);
     let parsed = match config::read(&path) {
         Ok(parsed) => parsed,
-        Err(error) => return failed(&format!("syncnetctl: {error}"), 2),
+        Err(error) => return fail(&format!("syncnetctl: {error}"), 2),
     };
-    let folder = out.map_or_else(|| path.with_file_name("tls"), Path::to_path_buf);
-    match issue(&parsed.config, &folder, Timestamp::now()) {
-        Ok(issued) => ended(print(&if json { issued.json() + "\n" } else { issued.text() }), 0),
-        Err(error) => failed(&format!("syncnetctl: {error}"), 1),
+    let directory = out.map_or_else(|| path.with_file_name("tls"), Path::to_path_buf);
+    match issue(&parsed.config, &directory, Timestamp::now()) {
+        Ok(issued) => exit_code(print(&if json { issued.json() + "\n" } else { issued.text() }), 0),
+        Err(error) => fail(&format!("syncnetctl: {error}"), 1),
     }
 }
 
-fn status(args: &Args, (servers, asker): &(Vec<String>, Asker), form: Form) -> ExitCode {
-    let survey = survey(servers, args.timeout, asker);
-    if form != Form::Check {
-        explain(&survey);
+fn status(args: &Args, (servers, client): &(Vec<String>, StatusClient), output_format: StatusFormat) -> ExitCode {
+    let survey = survey(servers, args.timeout, client);
+    if output_format != StatusFormat::Check {
+        report_failures(&survey);
     }
-    let report = Report::new(survey);
-    let text = match form {
-        Form::Table => report.table(now_ms()),
-        Form::Json => report.json() + "\n",
-        Form::Simple => report.simple(),
-        Form::Check => report.check(),
+    let report = ClusterReport::new(survey);
+    let text = match output_format {
+        StatusFormat::Table => report.table(now_ms()),
+        StatusFormat::Json => report.json() + "\n",
+        StatusFormat::Simple => report.simple(),
+        StatusFormat::Check => report.check(),
     };
-    ended(print(&text), report.verdict.health.exit_code())
+    exit_code(print(&text), report.verdict.health.exit_code())
 }
 
-fn lead(args: &Args, (servers, asker): &(Vec<String>, Asker), server: ServerId) -> ExitCode {
-    let survey = survey(servers, args.timeout, asker);
+fn lead(args: &Args, (servers, client): &(Vec<String>, StatusClient), server: ServerId) -> ExitCode {
+    let survey = survey(servers, args.timeout, client);
     if survey.cluster.is_none() {
-        explain(&survey);
+        report_failures(&survey);
         return ExitCode::from(3);
     }
-    match hand_over(&survey, server, args.timeout, asker) {
-        Ok(()) => ended(print(&format!("{server} is the leader\n")), 0),
-        Err(error @ AskError::Refused(_)) => failed(&format!("syncnetctl: {error}"), 1),
-        Err(error) => failed(&format!("syncnetctl: no response from the leader: {error}"), 3),
+    match transfer_leadership(&survey, server, args.timeout, client) {
+        Ok(()) => exit_code(print(&format!("{server} is the leader\n")), 0),
+        Err(error @ QueryError::Refused(_)) => fail(&format!("syncnetctl: {error}"), 1),
+        Err(error) => fail(&format!("syncnetctl: no response from the leader: {error}"), 3),
     }
 }
 
 /// Prints to stderr the failures that the table cannot show: all of them if no server responded, otherwise those of
 /// addresses outside the cluster.
-fn explain(survey: &Survey) {
+fn report_failures(survey: &Survey) {
     for (address, error) in &survey.failures {
         let has_row = survey.rows.iter().any(|row| row.address == *address);
         if survey.cluster.is_none() || !has_row {
-            eprintln_quietly(&clean(&format!("syncnetctl: {address}: {error}")));
+            eprintln_quietly(&sanitize(&format!("syncnetctl: {address}: {error}")));
         }
     }
-    let is_refused = survey.failures.iter().any(|(_, error)| matches!(error, AskError::Refused(_)));
+    let is_rejected = survey.failures.iter().any(|(_, error)| matches!(error, QueryError::Refused(_)));
     if survey.cluster.is_none() {
-        eprintln_quietly(if is_refused {
+        eprintln_quietly(if is_rejected {
             "syncnetctl: authentication required: run `syncnet login`, or use sudo to read the cluster \
                  configuration"
         } else {
@@ -297,49 +302,49 @@ fn explain(survey: &Survey) {
     }
 }
 
-fn watch(args: &Args, (servers, asker): (Vec<String>, Asker), interval: Span) -> ExitCode {
-    if let Err(e) = end_on_signal() {
-        return failed(&format!("syncnetctl: cannot install signal handler: {e}"), 3);
+fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: Span) -> ExitCode {
+    if let Err(e) = exit_on_signal() {
+        return fail(&format!("syncnetctl: cannot install signal handler: {e}"), 3);
     }
     let terminal = std::io::stdout().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
-    let mut before: Option<Report> = None;
-    let mut told_ms = now_ms();
+    let mut previous: Option<ClusterReport> = None;
+    let mut last_event_ms = now_ms();
     loop {
-        let begun = Instant::now();
+        let started = Instant::now();
         let mut addresses = servers.clone();
         // Also query discovered servers, in case the configured ones go down.
-        addresses.extend(before.iter().flat_map(Report::addresses));
-        let report = Report::next(survey(&addresses, args.timeout, &asker), before.as_ref());
+        addresses.extend(previous.iter().flat_map(ClusterReport::addresses));
+        let report = ClusterReport::next(survey(&addresses, args.timeout, &client), previous.as_ref());
         let text = if terminal {
             // Move the cursor home and clear below it, which redraws without flicker.
-            let lead = if before.is_none() { "\x1b[2J\x1b[H" } else { "\x1b[H\x1b[J" };
-            let events = happenings(&report.survey, 0, args.timeout, &asker);
-            lead.to_string() + &report.table(now_ms()) + &story(&events)
+            let clear = if previous.is_none() { "\x1b[2J\x1b[H" } else { "\x1b[H\x1b[J" };
+            let events = cluster_events(&report.survey, 0, args.timeout, &client);
+            clear.to_string() + &report.table(now_ms()) + &format_events(&events)
         } else {
             let time = rfc3339(now_ms());
-            let lines = report.changes(before.as_ref()).into_iter();
-            let events = happenings(&report.survey, told_ms, args.timeout, &asker);
-            told_ms = events.last().map_or(told_ms, |event| event.at_ms);
+            let lines = report.changes(previous.as_ref()).into_iter();
+            let events = cluster_events(&report.survey, last_event_ms, args.timeout, &client);
+            last_event_ms = events.last().map_or(last_event_ms, |event| event.at_ms);
             let events = events
                 .iter()
-                .map(|event| format!("{} event {} {}\n", rfc3339(event.at_ms), event.server, clean(&event.text)));
+                .map(|event| format!("{} event {} {}\n", rfc3339(event.at_ms), event.server, sanitize(&event.text)));
             events.chain(lines.map(|line| format!("{time} {line}\n"))).collect()
         };
         if let Err(code) = print(&text) {
             // A closed pipe is a normal way to stop.
-            return ended(Err(code), 0);
+            return exit_code(Err(code), 0);
         }
         // If the cluster never changes, nothing is written and the closed pipe would go unnoticed.
-        if reader_is_gone() {
+        if stdout_is_closed() {
             return ExitCode::SUCCESS;
         }
-        before = Some(report);
-        std::thread::sleep(Duration::from_micros(interval.0).saturating_sub(begun.elapsed()));
+        previous = Some(report);
+        std::thread::sleep(Duration::from_micros(interval.0).saturating_sub(started.elapsed()));
     }
 }
 
 /// Exits with 0 on SIGINT or SIGTERM, the normal way to stop `watch`.
-fn end_on_signal() -> std::io::Result<()> {
+fn exit_on_signal() -> std::io::Result<()> {
     let signals = [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM];
     let mut signals = signal_hook::iterator::Signals::new(signals)?;
     let wait = move || {
@@ -354,25 +359,25 @@ fn end_on_signal() -> std::io::Result<()> {
 /// error, after reporting it.
 fn print(text: &str) -> Result<(), bool> {
     let mut out = std::io::stdout().lock();
-    told(out.write_all(text.as_bytes()).and_then(|()| out.flush()))
+    check_write(out.write_all(text.as_bytes()).and_then(|()| out.flush()))
 }
 
 /// Converts the result of a write as described for [`print`].
-fn told(result: std::io::Result<()>) -> Result<(), bool> {
+fn check_write(result: std::io::Result<()>) -> Result<(), bool> {
     result.map_err(|e| {
-        let gone = e.kind() == ErrorKind::BrokenPipe;
-        if !gone {
+        let is_closed = e.kind() == ErrorKind::BrokenPipe;
+        if !is_closed {
             eprintln_quietly(&format!("syncnetctl: cannot write to stdout: {e}"));
         }
-        gone
+        is_closed
     })
 }
 
-fn ended(printed: Result<(), bool>, code: u8) -> ExitCode {
-    ExitCode::from(if printed == Err(false) { UNPRINTABLE } else { code })
+fn exit_code(printed: Result<(), bool>, code: u8) -> ExitCode {
+    ExitCode::from(if printed == Err(false) { EXIT_WRITE_FAILED } else { code })
 }
 
-fn failed(text: &str, code: u8) -> ExitCode {
+fn fail(text: &str, code: u8) -> ExitCode {
     eprintln_quietly(text);
     ExitCode::from(code)
 }

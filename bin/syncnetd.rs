@@ -4,34 +4,34 @@ use std::io::{ErrorKind, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
-use syncnet::cli::{Line, syncnetd};
+use syncnet::cli::{Parsed, syncnetd};
 use syncnet::config::{self, Config};
 use syncnet::machine;
 use syncnet::server::logging::Logging;
-use syncnet::server::poll::{Ending, Server};
+use syncnet::server::poll::{ExitReason, Server};
 use syncnet::server::start;
-use syncnet::server::{Failure, certificates};
+use syncnet::server::{ServerError, certificates};
 use syncnet::types::ServerId;
 
 fn main() -> ExitCode {
     let args = match syncnetd::parse(std::env::args_os().skip(1)) {
-        Ok(Line::Run(args)) => args,
-        Ok(Line::Print(text)) => {
-            return ended(print(&text));
+        Ok(Parsed::Run(args)) => args,
+        Ok(Parsed::Print(text)) => {
+            return exit_code(print(&text));
         }
-        Err(misuse) => {
-            complain(&misuse.to_string());
-            return ExitCode::from(misuse.code);
+        Err(usage_error) => {
+            print_error(&usage_error.to_string());
+            return ExitCode::from(usage_error.code);
         }
     };
-    ended(run(&args))
+    exit_code(run(&args))
 }
 
-fn ended(result: Result<(), Failure>) -> ExitCode {
+fn exit_code(result: Result<(), ServerError>) -> ExitCode {
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            complain(&failure.to_string());
+            print_error(&failure.to_string());
             ExitCode::from(failure.code())
         }
     }
@@ -39,41 +39,41 @@ fn ended(result: Result<(), Failure>) -> ExitCode {
 
 /// Prints an error without panicking. `eprintln!` panics if stderr is closed, which would change the exit code that
 /// systemd relies on.
-fn complain(text: &str) {
+fn print_error(text: &str) {
     let _ = writeln!(std::io::stderr(), "syncnetd: {text}");
 }
 
-fn run(args: &syncnetd::Args) -> Result<(), Failure> {
+fn run(args: &syncnetd::Args) -> Result<(), ServerError> {
     let path = config::find_config(args.config.as_deref());
     if args.config.is_none() && !path.exists() {
-        return Err(Failure::Misconfigured(format!(
+        return Err(ServerError::Misconfigured(format!(
             "no configuration found at {} or {}: specify one with --config FILE, or run `syncnetctl demo` \
                  to try a local three-server cluster",
             config::LOCAL_CONFIG,
             path.display()
         )));
     }
-    let config = config::load(&path).map_err(|error| Failure::Misconfigured(error.to_string()))?;
-    let me = config::own_server(&config, args.server_id.as_deref(), &machine::name());
+    let config = config::load(&path).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
+    let me = config::own_server(&config, args.server_id.as_deref(), &machine::hostname());
     if args.check_config {
         let warnings = config.warnings().into_iter().chain(certificates::check(&config.tls)?);
-        let text = understood(&config, warnings);
-        let which = match me {
+        let text = summarize(&config, warnings);
+        let identity = match me {
             Ok(me) => {
                 start::check(&config, me)?;
                 format!("this server: {me}")
             }
-            Err(text) if args.server_id.is_some() => return Err(Failure::Misconfigured(text)),
+            Err(text) if args.server_id.is_some() => return Err(ServerError::Misconfigured(text)),
             // The file is valid, but starting on this machine would require --server-id.
             Err(text) => text,
         };
-        return print(&format!("{text}{which}\n"));
+        return print(&format!("{text}{identity}\n"));
     }
-    let me = me.map_err(Failure::Misconfigured)?;
+    let me = me.map_err(ServerError::Misconfigured)?;
     let data = config::data_dir(&path, args.data_dir.as_deref(), me);
     let logging = Logging::start(args.log_level, args.log_file.as_deref()).map_err(|error| {
         let file = args.log_file.as_deref().unwrap_or(Path::new("standard error"));
-        Failure::Taken(format!("cannot write the log to {}: {error}", file.display()))
+        ServerError::Taken(format!("cannot write the log to {}: {error}", file.display()))
     })?;
     let result = serve(config, me, &path, &data, logging.clone());
     if let (Err(failure), true) = (&result, args.log_file.is_some()) {
@@ -84,29 +84,29 @@ fn run(args: &syncnetd::Args) -> Result<(), Failure> {
 }
 
 /// Writes to standard output. A closed pipe is not an error.
-fn print(text: &str) -> Result<(), Failure> {
+fn print(text: &str) -> Result<(), ServerError> {
     let mut out = std::io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
-            Err(Failure::Taken(format!("cannot write to standard output: {error}")))
+            Err(ServerError::Taken(format!("cannot write to standard output: {error}")))
         }
         _ => Ok(()),
     }
 }
 
-fn serve(mut config: Config, me: ServerId, path: &Path, data: &Path, logging: Logging) -> Result<(), Failure> {
+fn serve(mut config: Config, me: ServerId, path: &Path, data: &Path, logging: Logging) -> Result<(), ServerError> {
     let version = env!("CARGO_PKG_VERSION");
     config.warnings().iter().for_each(|warning| log::warn!("{warning}"));
     log::info!("syncnetd {version} starting as {me}: configuration {}, data {}", path.display(), data.display());
-    let mut renounced = None;
+    let mut quarantine_reason = None;
     loop {
-        let start = Server::start(config.clone(), me, (path, data), renounced.as_deref(), logging.clone())?;
+        let start = Server::start(config.clone(), me, (path, data), quarantine_reason.as_deref(), logging.clone())?;
         let Some(server) = start else { break };
         // Does nothing when not running under systemd.
         let _ = sd_notify::notify(&[sd_notify::NotifyState::Ready]);
         match server.run()? {
-            Ending::Stopped => break,
-            Ending::Renounced(why) => renounced = Some(why),
+            ExitReason::Stopped => break,
+            ExitReason::Renounced(reason) => quarantine_reason = Some(reason),
         }
         // Secrets and tokens that were revoked by a reload must not come back with this restart.
         match config::load(path) {
@@ -122,7 +122,7 @@ fn serve(mut config: Config, me: ServerId, path: &Path, data: &Path, logging: Lo
 }
 
 /// Returns the configuration summary for `--check-config`.
-fn understood(config: &Config, warnings: impl Iterator<Item = String>) -> String {
+fn summarize(config: &Config, warnings: impl Iterator<Item = String>) -> String {
     let mut text = format!("configuration is valid: {} servers in cluster \"{}\"\n", config.servers.len(), config.name);
     for server in &config.servers {
         text += &format!(

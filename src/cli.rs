@@ -12,8 +12,8 @@ use std::ffi::{OsStr, OsString};
 use std::fmt;
 
 use crate::client::settings::host_port;
-use crate::config::distance;
-use crate::tls::trust::Verify;
+use crate::config::edit_distance;
+use crate::tls::trust::TlsMode;
 use crate::types::Span;
 
 /// A command-line option.
@@ -72,7 +72,8 @@ Exit codes: 0 success, 1 request rejected, 2 usage error, 3 no server reachable,
 password rejected, 6 outcome unknown (sent but not acknowledged in time).";
 
 /// Options that every command accepts.
-pub const GENERAL: &[Opt] = &[Opt::flag("help", "Print help").or('h'), Opt::flag("version", "Print version").or('V')];
+pub const GLOBAL_OPTIONS: &[Opt] =
+    &[Opt::flag("help", "Print help").or('h'), Opt::flag("version", "Print version").or('V')];
 
 /// The option tables of each program, top-level command first, so that tests can check all of them.
 pub static PROGRAMS: [&[&Table]; 3] = [
@@ -139,7 +140,7 @@ pub struct Table {
 
 /// The result of parsing a valid command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Line<A> {
+pub enum Parsed<A> {
     /// Run the program with these arguments.
     Run(A),
     /// Print this help or version text to stdout and exit with 0.
@@ -148,29 +149,29 @@ pub enum Line<A> {
 
 /// An invalid command line. Its text is meant for stderr.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Misuse {
+pub struct UsageError {
     /// Names the offending argument and points to `--help`.
     pub text: String,
     /// Exit code.
     pub code: u8,
 }
 
-impl fmt::Display for Misuse {
+impl fmt::Display for UsageError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)
     }
 }
 
-impl std::error::Error for Misuse {}
+impl std::error::Error for UsageError {}
 
 /// The options and positional arguments of a command line, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Found {
+struct Matches {
     options: Vec<(&'static Opt, Option<OsString>)>,
-    rest: Vec<OsString>,
+    positional: Vec<OsString>,
 }
 
-impl Found {
+impl Matches {
     fn flag(&self, long: &str) -> bool {
         self.options.iter().any(|(opt, _)| opt.long == long)
     }
@@ -190,7 +191,7 @@ impl Found {
 impl Table {
     /// Returns all options, including `--help` and `--version`.
     pub fn all_options(&self) -> impl Iterator<Item = &'static Opt> {
-        self.options.iter().copied().chain([GENERAL]).flatten()
+        self.options.iter().copied().chain([GLOBAL_OPTIONS]).flatten()
     }
 
     /// Renders the `--help` text.
@@ -224,25 +225,25 @@ impl Table {
         text
     }
 
-    fn misuse(&self, what: impl fmt::Display) -> Misuse {
+    fn usage_error(&self, message: impl fmt::Display) -> UsageError {
         let program = self.name.split(' ').next().unwrap_or(self.name);
-        Misuse { text: format!("{program}: {what}; see {} --help", self.name), code: self.misuse }
+        UsageError { text: format!("{program}: {message}; see {} --help", self.name), code: self.misuse }
     }
 
-    fn option(&self, arg: &Arg) -> Result<&'static Opt, Misuse> {
-        let (found, shown) = match arg {
+    fn option(&self, arg: &Arg) -> Result<&'static Opt, UsageError> {
+        let (option, flag) = match arg {
             Arg::Short(c) => (self.all_options().find(|o| o.short == Some(*c)), format!("-{c}")),
             Arg::Long(name) => (self.all_options().find(|o| o.long == *name), format!("--{name}")),
             Arg::Value(_) => (None, String::new()),
         };
-        found.ok_or_else(|| {
-            let near = self
+        option.ok_or_else(|| {
+            let closest = self
                 .all_options()
-                .map(|opt| (distance(shown.trim_start_matches('-'), opt.long), opt.long))
+                .map(|opt| (edit_distance(flag.trim_start_matches('-'), opt.long), opt.long))
                 .min()
-                .filter(|(distance, long)| shown.len() > 2 && *distance <= long.len() / 3 + 1);
-            let hint = near.map_or(String::new(), |(_, long)| format!("; did you mean --{long}?"));
-            self.misuse(format!("unknown option {shown}{hint}"))
+                .filter(|(distance, long)| flag.len() > 2 && *distance <= long.len() / 3 + 1);
+            let hint = closest.map_or(String::new(), |(_, long)| format!("; did you mean --{long}?"));
+            self.usage_error(format!("unknown option {flag}{hint}"))
         })
     }
 
@@ -274,91 +275,92 @@ impl Table {
 
     /// Scans the arguments and returns the selected table with its matches, or with help or version text to print.
     /// Leading positional arguments are offered to `subcommand`, which may switch to a nested table.
-    fn walk(
+    fn scan(
         &'static self,
         args: impl IntoIterator<Item = OsString>,
         subcommand: impl Fn(&'static Table, &str) -> Option<&'static Table>,
-    ) -> Result<(&'static Table, Line<Found>), Misuse> {
+    ) -> Result<(&'static Table, Parsed<Matches>), UsageError> {
         let mut table = self;
-        let mut found = Found::default();
+        let mut matches = Matches::default();
         let mut parser = Parser::from_args(args);
         loop {
             if table.takes_text()
-                && !found.rest.is_empty()
+                && !matches.positional.is_empty()
                 && let Some(mut args) = parser.try_raw_args()
                 && let Some(text) = args.next_if(|arg| table.is_text(arg))
             {
-                found.rest.push(text);
+                matches.positional.push(text);
                 continue;
             }
             let arg = match parser.next() {
                 Ok(Some(arg)) => arg,
                 Ok(None) => break,
-                Err(e) => return Err(table.misuse(e)),
+                Err(e) => return Err(table.usage_error(e)),
             };
             if let Arg::Value(word) = arg {
-                let first = found.rest.is_empty();
+                let first = matches.positional.is_empty();
                 match word.to_str().filter(|_| first).and_then(|word| subcommand(table, word)) {
                     Some(other) => {
                         table = other;
                         // Options given before the subcommand must be valid for it too.
-                        for (opt, _) in &found.options {
+                        for (opt, _) in &matches.options {
                             table.option(&Arg::Long(opt.long))?;
                         }
                     }
-                    None => found.rest.push(word),
+                    None => matches.positional.push(word),
                 }
                 continue;
             }
             let opt = table.option(&arg)?;
             match opt.long {
-                "help" => return Ok((table, Line::Print(table.help()))),
+                "help" => return Ok((table, Parsed::Print(table.help()))),
                 "version" => {
                     let program = table.name.split(' ').next().unwrap_or(table.name);
                     let text = format!("{program} {}\n", env!("CARGO_PKG_VERSION"));
-                    return Ok((table, Line::Print(text)));
+                    return Ok((table, Parsed::Print(text)));
                 }
                 _ => {}
             }
             let value = match opt.value {
                 None => None,
                 Some(name) => {
-                    let missing = |_| table.misuse(format!("--{} requires a value: --{} {name}", opt.long, opt.long));
+                    let missing =
+                        |_| table.usage_error(format!("--{} requires a value: --{} {name}", opt.long, opt.long));
                     Some(parser.value().map_err(missing)?)
                 }
             };
-            found.options.push((opt, value));
+            matches.options.push((opt, value));
         }
-        Ok((table, Line::Run(found)))
+        Ok((table, Parsed::Run(matches)))
     }
 
-    fn text(&self, long: &str, value: &OsString) -> Result<String, Misuse> {
+    fn text(&self, long: &str, value: &OsString) -> Result<String, UsageError> {
         let text = value.to_str().map(str::to_string);
-        text.ok_or_else(|| self.misuse(format!("--{long} {value:?} is not valid UTF-8")))
+        text.ok_or_else(|| self.usage_error(format!("--{long} {value:?} is not valid UTF-8")))
     }
 
     /// Returns the positional arguments, which must be UTF-8.
-    fn words(&self, found: &Found) -> Result<Vec<String>, Misuse> {
-        let words = found.rest.iter().map(|word| {
+    fn positionals(&self, matches: &Matches) -> Result<Vec<String>, UsageError> {
+        let words = matches.positional.iter().map(|word| {
             let text = word.to_str().map(str::to_string);
-            text.ok_or_else(|| self.misuse(format!("{word:?} is not valid UTF-8")))
+            text.ok_or_else(|| self.usage_error(format!("{word:?} is not valid UTF-8")))
         });
         words.collect()
     }
 
-    fn number(&self, found: &Found, long: &str) -> Result<Option<u64>, Misuse> {
-        let Some(value) = found.last(long) else {
+    fn number(&self, matches: &Matches, long: &str) -> Result<Option<u64>, UsageError> {
+        let Some(value) = matches.last(long) else {
             return Ok(None);
         };
         match value.to_str().and_then(|text| text.parse().ok()) {
             Some(number) => Ok(Some(number)),
-            None => Err(self.misuse(format!("--{long} {value:?} is not a non-negative integer"))),
+            None => Err(self.usage_error(format!("--{long} {value:?} is not a non-negative integer"))),
         }
     }
 
     /// Parses a duration in seconds, which may be fractional.
-    fn seconds(&self, found: &Found, long: &str) -> Result<Option<Span>, Misuse> {
-        let Some(value) = found.last(long) else {
+    fn seconds(&self, matches: &Matches, long: &str) -> Result<Option<Span>, UsageError> {
+        let Some(value) = matches.last(long) else {
             return Ok(None);
         };
         match value.to_str().and_then(|text| text.parse::<f64>().ok()) {
@@ -366,30 +368,31 @@ impl Table {
                 // Round up so that a tiny duration does not become 0, which has a special meaning.
                 Ok(Some(Span::from_ms((seconds * 1000.0).ceil() as u64)))
             }
-            _ => Err(self.misuse(format!("--{long} {value:?} is not a number of seconds, such as 5 or 0.5"))),
+            _ => Err(self.usage_error(format!("--{long} {value:?} is not a number of seconds, such as 5 or 0.5"))),
         }
     }
 
     /// Parses `--tls`.
-    fn tls(&self, found: &Found) -> Result<Option<Verify>, Misuse> {
-        let read = |value| Verify::read(&self.text("tls", value)?).map_err(|e| self.misuse(format!("--tls: {e}")));
-        found.last("tls").map(read).transpose()
+    fn tls(&self, matches: &Matches) -> Result<Option<TlsMode>, UsageError> {
+        let read =
+            |value| TlsMode::parse(&self.text("tls", value)?).map_err(|e| self.usage_error(format!("--tls: {e}")));
+        matches.last("tls").map(read).transpose()
     }
 
     /// Returns the validated `--server` values.
-    fn servers(&self, found: &Found) -> Result<Vec<String>, Misuse> {
-        let servers = found.all("server").map(|value| {
+    fn servers(&self, matches: &Matches) -> Result<Vec<String>, UsageError> {
+        let servers = matches.all("server").map(|value| {
             let text = self.text("server", value)?;
-            host_port(&text).map_err(|e| self.misuse(format!("--server {e}")))?;
+            host_port(&text).map_err(|e| self.usage_error(format!("--server {e}")))?;
             Ok(text)
         });
         servers.collect()
     }
 
-    fn no_more(&self, mut rest: impl Iterator<Item = OsString>) -> Result<(), Misuse> {
+    fn reject_extra(&self, mut rest: impl Iterator<Item = OsString>) -> Result<(), UsageError> {
         match rest.next() {
             None => Ok(()),
-            Some(word) => Err(self.misuse(format!("unexpected argument {word:?}"))),
+            Some(word) => Err(self.usage_error(format!("unexpected argument {word:?}"))),
         }
     }
 }

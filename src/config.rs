@@ -15,16 +15,16 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use crate::limits;
-use crate::talk::Auth;
+use crate::talk::AuthMode;
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub use http::HttpTrust;
-use quantity::show_duration;
+use quantity::format_duration;
 pub(crate) use secret::load as load_secret;
 pub use secret::secrets as decode_secrets;
 pub use tls::{PlainFrom, TlsConfig, TlsFiles};
 pub use written::{ParsedConfig, parse};
-pub(crate) use written::{distance, text_of, unreadable};
+pub(crate) use written::{decode_utf8, edit_distance, toml_error};
 
 /// A validated cluster configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -103,15 +103,15 @@ impl Timing {
     /// Returns warnings for timeouts that are valid but so short that a healthy server may be suspected.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        let good = self.heartbeat_interval.times(limits::TIMEOUT_HEARTBEATS_GOOD);
+        let recommended = self.heartbeat_interval.times(limits::TIMEOUT_HEARTBEATS_RECOMMENDED);
         let timeouts = [("failure_timeout", self.failure_timeout), ("election_timeout", self.election_timeout)];
-        let short = timeouts.into_iter().filter(|&(_, span)| span < good);
+        let short = timeouts.into_iter().filter(|&(_, span)| span < recommended);
         let warning = |(name, span)| {
             format!(
                 "{name} = \"{}\" is less than three heartbeats, so one lost and one late heartbeat look \
                      like a server failure; \"{}\" or more is safer",
-                show_duration(span),
-                show_duration(good)
+                format_duration(span),
+                format_duration(recommended)
             )
         };
         short.map(warning).collect()
@@ -123,7 +123,7 @@ pub struct LogConfig {
     pub segment_size: u64,
     /// The number of commands between checkpoints.
     pub checkpoint_every: u64,
-    /// Replicas compare digests of their state at every multiple of this log index. Always `limits::DIGEST_EVERY`, except in tests.
+    /// Replicas compare digests of their state at every multiple of this log index. Always `limits::DIGEST_INTERVAL`, except in tests.
     pub digest_every: u64,
     pub retention: Retention,
 }
@@ -141,7 +141,7 @@ pub enum Retention {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ChatConfig {
     /// The authentication mode, which determines what clients may do without an account.
-    pub auth: Auth,
+    pub auth: AuthMode,
     /// How long a server keeps serving reads after losing the quorum. `None` means no limit.
     pub read_without_quorum: Option<Span>,
     /// The maximum message size in bytes.
@@ -255,7 +255,7 @@ pub fn read(path: &Path) -> Result<ParsedConfig, ConfigError> {
     let error = |text: String| ConfigError { file: path.to_path_buf(), line: None, text };
     let bytes = std::fs::read(path)
         .map_err(|e| error(format!("cannot read the configuration: {e}; specify another file with --config FILE")))?;
-    parse(&text_of(bytes, path)?, path)
+    parse(&decode_utf8(bytes, path)?, path)
 }
 
 /// Reads and validates a configuration and loads its secrets and tokens.
@@ -265,10 +265,10 @@ pub fn read(path: &Path) -> Result<ParsedConfig, ConfigError> {
 pub fn load(path: &Path) -> Result<Config, ConfigError> {
     let ParsedConfig { mut config, secret_file, token_file } = read(path)?;
     if let Some(file) = secret_file {
-        config.secrets = secret::load(&file, secret::HOW_TO_MAKE, secret::secrets)?;
+        config.secrets = secret::load(&file, secret::SECRET_HINT, secret::secrets)?;
     }
     if let Some(file) = token_file {
-        config.http.tokens = secret::load(&file, secret::HOW_TO_MAKE_TOKENS, secret::tokens)?;
+        config.http.tokens = secret::load(&file, secret::TOKEN_HINT, secret::tokens)?;
     }
     Ok(config)
 }

@@ -1,4 +1,4 @@
-//! Prometheus metrics. Each component keeps its own metrics and writes them to a [`Page`] when scraped.
+//! Prometheus metrics. Each component keeps its own metrics and writes them to a [`MetricsPage`] when scraped.
 
 use std::fmt::{Display, Write};
 
@@ -6,25 +6,25 @@ use crate::types::Span;
 
 /// Metrics in the Prometheus text format.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Page {
+pub struct MetricsPage {
     text: String,
 }
 
-impl Page {
+impl MetricsPage {
     /// Writes a gauge.
     pub fn gauge(&mut self, name: &str, help: &str, value: impl Display) {
-        self.head("gauge", name, help);
+        self.write_header("gauge", name, help);
         self.line(name, "", value);
     }
 
     /// Writes a counter.
     pub fn counter(&mut self, name: &str, help: &str, value: impl Display) {
-        self.head("counter", name, help);
+        self.write_header("counter", name, help);
         self.line(name, "", value);
     }
 
     /// Writes a metric with one sample per label value. The number of label values must be bounded.
-    pub fn each<T: Display>(
+    pub fn labeled<T: Display>(
         &mut self,
         kind: &str,
         name: &str,
@@ -32,26 +32,26 @@ impl Page {
         label: &str,
         values: impl IntoIterator<Item = (impl Display, T)>,
     ) {
-        self.head(kind, name, help);
-        for (of, value) in values {
-            self.line(name, &format!("{{{label}=\"{of}\"}}"), value);
+        self.write_header(kind, name, help);
+        for (label_value, value) in values {
+            self.line(name, &format!("{{{label}=\"{label_value}\"}}"), value);
         }
     }
 
     /// Writes a histogram of durations.
-    pub fn times(&mut self, name: &str, help: &str, times: &Times) {
-        self.head("histogram", name, help);
+    pub fn histogram(&mut self, name: &str, help: &str, in_bucket: &DurationHistogram) {
+        self.write_header("histogram", name, help);
         let mut count = 0;
-        for (at, times) in times.counts.iter().enumerate() {
-            count += times;
+        for (at, in_bucket) in in_bucket.counts.iter().enumerate() {
+            count += in_bucket;
             let bound = BOUNDS_US.get(at).map_or("+Inf".to_string(), |us| seconds(*us).to_string());
             self.line(&format!("{name}_bucket"), &format!("{{le=\"{bound}\"}}"), count);
         }
-        self.line(&format!("{name}_sum"), "", seconds(times.sum_us));
+        self.line(&format!("{name}_sum"), "", seconds(in_bucket.sum_us));
         self.line(&format!("{name}_count"), "", count);
     }
 
-    fn head(&mut self, kind: &str, name: &str, help: &str) {
+    fn write_header(&mut self, kind: &str, name: &str, help: &str) {
         // Writing to a `String` cannot fail.
         let _ = write!(self.text, "# HELP {name} {help}\n# TYPE {name} {kind}\n");
     }
@@ -72,21 +72,21 @@ pub fn seconds(us: u64) -> f64 {
     us as f64 / 1e6
 }
 
-/// The inclusive upper bound of each bucket of [`Times`].
+/// The inclusive upper bound of each bucket of [`DurationHistogram`].
 const BOUNDS_US: [u64; 13] =
     [100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 1_000_000, 5_000_000];
 
 /// A histogram of durations. The last bucket is unbounded.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Times {
+pub struct DurationHistogram {
     counts: [u64; BOUNDS_US.len() + 1],
     sum_us: u64,
 }
 
-impl Times {
-    pub fn note(&mut self, took: Span) {
-        self.counts[BOUNDS_US.partition_point(|bound| *bound < took.0)] += 1;
-        self.sum_us = self.sum_us.saturating_add(took.0);
+impl DurationHistogram {
+    pub fn observe(&mut self, duration: Span) {
+        self.counts[BOUNDS_US.partition_point(|bound| *bound < duration.0)] += 1;
+        self.sum_us = self.sum_us.saturating_add(duration.0);
     }
 }
 
@@ -96,22 +96,22 @@ mod tests {
 
     #[test]
     fn writes_help_and_type_before_samples() {
-        let mut page = Page::default();
+        let mut page = MetricsPage::default();
         page.gauge("a_bytes", "What it is.", 3);
-        page.each("counter", "b_total", "Another.", "reason", [("busy", 1), ("old", 2)]);
-        let wanted = "# HELP a_bytes What it is.\n# TYPE a_bytes gauge\na_bytes 3\n\
+        page.labeled("counter", "b_total", "Another.", "reason", [("busy", 1), ("old", 2)]);
+        let expected = "# HELP a_bytes What it is.\n# TYPE a_bytes gauge\na_bytes 3\n\
                       # HELP b_total Another.\n# TYPE b_total counter\nb_total{reason=\"busy\"} 1\nb_total{reason=\"old\"} 2\n";
-        assert_eq!(page.into_text(), wanted);
+        assert_eq!(page.into_text(), expected);
     }
 
     #[test]
     fn histogram_buckets_are_cumulative() {
-        let mut times = Times::default();
+        let mut times = DurationHistogram::default();
         for us in [0, 100, 101, 60_000_000] {
-            times.note(Span(us));
+            times.observe(Span(us));
         }
-        let mut page = Page::default();
-        page.times("t_seconds", "Times.", &times);
+        let mut page = MetricsPage::default();
+        page.histogram("t_seconds", "Times.", &times);
         let text = page.into_text();
         for line in [
             "t_seconds_bucket{le=\"0.0001\"} 2\n",

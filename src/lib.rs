@@ -34,15 +34,15 @@
 //! | [`agent`] | pure. The client without its socket: session, outbox, subscriptions; also inside the server, for clients that keep no outbox |
 //! | [`keep`] | housekeeping of the log: makes checkpoints, and the index and word files of full segments, removes old ones, finds damage |
 //! | [`log`] | the append-only log: segments, writer, recovery, index, reader, and their threads |
-//! | [`wire`] | pure. Bytes ↔ values: frames, commands, datagrams, proofs of the secret |
+//! | [`pipe`] | pure. Bytes ↔ values: frames, commands, datagrams, proofs of the secret |
 //! | [`cluster`] | pure. Who is alive, who leads, what is committed |
 //! | [`chat`] | pure. The replicated state: names, rooms, members, messages, sessions; `apply` is deterministic and can't fail |
-//! | [`talk`] | pure. What people ask, do, are answered and read, as plain values |
-//! | [`types`], [`tick`], [`limits`], [`rng`], [`machine`], [`mailbox`], [`ordered_table`], [`small_list`], [`plain`], [`figures`], [`tls`], [`config`], [`cli`] | the ground floor: newtypes, time, every bound, the seeded generator, what the system says of this process, channels to threads, tables and lists that take little memory, texts of strangers, figures for monitoring, encryption of connections, the configuration, the command lines |
+//! | [`generate_activity`] | pure. What people ask, do, are answered and read, as plain values |
+//! | [`type_text`], [`tick`], [`limits`], [`rng`], [`machine`], [`mailbox`], [`ordered_table`], [`small_list`], [`plain`], [`figures`], [`tls`], [`config`], [`cli`] | the ground floor: newtypes, time, every bound, the seeded generator, what the system says of this process, channels to threads, tables and lists that take little memory, texts of strangers, figures for monitoring, encryption of connections, the configuration, the command lines |
 //!
 //! # Where to begin
 //!
-//! [`types`] and [`limits`] for the words. [`node`] for the seam: what happens comes in as an `Input`, what should happen goes out
+//! [`type_text`] and [`limits`] for the words. [`node`] for the seam: what happens comes in as an `Input`, what should happen goes out
 //! as an `Effect`, and nothing else passes. Then down one way of a message: [`doors`] (an act arrives), [`cluster`] (it
 //! becomes an entry, is replicated and committed), [`log`] (it is durable), [`chat`] (it is applied), [`node::fanout`] (it reaches the
 //! readers). [`server::poll`] puts a thread and sockets under it; `tests/sim` puts a simulator there instead.

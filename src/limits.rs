@@ -26,7 +26,7 @@ pub const HEARTBEAT_INTERVAL_MIN: Span = Span::from_ms(10);
 pub const TIMEOUT_HEARTBEATS_MIN: u64 = 2;
 /// Timeouts of fewer heartbeats than this cause a warning, because one lost and one late heartbeat then look like a
 /// server failure.
-pub const TIMEOUT_HEARTBEATS_GOOD: u64 = 3;
+pub const TIMEOUT_HEARTBEATS_RECOMMENDED: u64 = 3;
 /// Maximum configurable interval or timeout. Anything longer is most likely a wrong unit.
 pub const TIMING_MAX: Span = Span::from_ms(3_600_000);
 /// Maximum size of a secret file, in bytes. Far larger than any real secret.
@@ -41,7 +41,7 @@ pub const TOKEN_BYTES_MIN: usize = 16;
 /// Maximum size of a certificate file, in bytes. A system CA bundle is about a quarter of this.
 pub const CERTIFICATE_FILE_BYTES_MAX: u64 = 1024 * 1024;
 /// A certificate that expires within this many days causes a warning.
-pub const CERTIFICATE_SOON_DAYS: i64 = 14;
+pub const CERTIFICATE_WARNING_DAYS: i64 = 14;
 
 // --- Chat ---------------------------------------------------------------------------------------
 
@@ -74,7 +74,7 @@ pub const SESSIONS_MAX: usize = 100_000;
 /// commands per client. 1,024 cover a 100 ms round trip at 10,000 messages per second.
 pub const SESSION_RESULTS_MAX: usize = 1024;
 /// Maximum idempotency keys per cluster, at about 100 bytes each.
-pub const DEDUP_KEYS_MAX: usize = 1_000_000;
+pub const IDEMPOTENCY_KEYS_MAX: usize = 1_000_000;
 /// How far a client's Lamport clock may be ahead of the cluster's. Higher values are clamped.
 pub const LAMPORT_STEP_MAX: u64 = 1 << 20;
 /// Maximum sessions per Touch entry. A server with more sessions proposes several entries.
@@ -84,30 +84,30 @@ pub const NAME_RELEASE: Span = Span::from_ms(60_000);
 /// Default expiry of idle sessions and idempotency keys, in log age.
 pub const SESSION_EXPIRY_DEFAULT: Span = Span::from_ms(24 * 3_600_000);
 /// How long expired idempotency keys may accumulate, so that one entry removes many.
-pub const FORGET_KEYS_INTERVAL: Span = Span::from_ms(60_000);
+pub const EXPIRE_KEYS_INTERVAL: Span = Span::from_ms(60_000);
 /// Maximum idempotency keys removed per entry (about 5 ms). Any remainder is due again immediately.
-pub const FORGET_KEYS_MAX: usize = 8192;
+pub const EXPIRE_KEYS_MAX: usize = 8192;
 /// How often a server reports its active sessions. Several intervals fit in `NAME_RELEASE`.
 pub const TOUCH_INTERVAL: Span = Span::from_ms(20_000);
 /// Maximum advance of the log age per step, so that a leader resuming from suspend does not expire sessions.
 pub const AGE_STEP_MAX: Span = Span::from_ms(1_000);
 
 /// Maximum size of a snapshot row, in bytes. A checkpoint reader buffers one row at a time.
-pub const IMAGE_ROW_BYTES_MAX: usize = 64 * 1024;
+pub const SNAPSHOT_ROW_BYTES_MAX: usize = 64 * 1024;
 /// Maximum size of a checkpoint header, in bytes: the membership entry and a few integers.
-pub const CHECKPOINT_HEAD_BYTES_MAX: usize = PAYLOAD_BYTES_MAX + 1024;
+pub const CHECKPOINT_HEADER_BYTES_MAX: usize = PAYLOAD_BYTES_MAX + 1024;
 /// Maximum networks per snapshot row.
-pub const IMAGE_ORIGINS_MAX: usize = 256;
+pub const SNAPSHOT_ORIGINS_MAX: usize = 256;
 /// Maximum account change results per snapshot row.
-pub const IMAGE_CHANGES_MAX: usize = 1024;
+pub const SNAPSHOT_CHANGES_MAX: usize = 1024;
 /// Maximum editable or hidden messages per snapshot row.
-pub const IMAGE_SAID_MAX: usize = 1024;
+pub const SNAPSHOT_MESSAGES_MAX: usize = 1024;
 /// Maximum outcomes per snapshot row: about 40 KiB with the longest names and topics.
-pub const IMAGE_OUTCOMES_MAX: usize = 32;
+pub const SNAPSHOT_OUTCOMES_MAX: usize = 32;
 /// Maximum usernames per snapshot row: at most 20 KiB.
-pub const IMAGE_NAMES_MAX: usize = 256;
+pub const SNAPSHOT_NAMES_MAX: usize = 256;
 /// Maximum idempotency keys per snapshot row: at most 25 KiB.
-pub const IMAGE_KEYS_MAX: usize = 256;
+pub const SNAPSHOT_KEYS_MAX: usize = 256;
 
 // --- Frames -------------------------------------------------------------------------------------
 
@@ -120,12 +120,12 @@ pub const DATAGRAM_BYTES_MAX: usize = 1200;
 /// Maximum size of an entry's payload, in bytes: a message plus its header.
 pub const PAYLOAD_BYTES_MAX: usize = MESSAGE_BYTES_CEILING + 2048;
 /// Rate-limit cost of each room event caused by a rename. A rename creates one event in every room that the user is in.
-/// A server accepts renames from its clients at this rate, with a burst of [`RENAMES_AHEAD`].
-pub const RENAME_ITEM_TIME: Span = Span::from_ms(4);
+/// A server accepts renames from its clients at this rate, with a burst of [`RENAME_BURST`].
+pub const RENAME_EVENT_COST: Span = Span::from_ms(4);
 /// Rename burst for all clients of a server: sixteen users who are each in the maximum number of rooms.
-pub const RENAMES_AHEAD: Span = Span::from_ms(16_000);
+pub const RENAME_BURST: Span = Span::from_ms(16_000);
 /// Rename burst for one client, so that it cannot use up the server's burst.
-pub const RENAMES_AHEAD_OF_ONE: Span = Span::from_ms(2_000);
+pub const RENAME_BURST_PER_CLIENT: Span = Span::from_ms(2_000);
 /// Maximum commands per entry. They share the entry's overhead (header and checksums on disk, on links and in memory).
 /// More would save little, and the message index has 6 bits for a command's position in its entry.
 pub const ENTRY_COMMANDS_MAX: usize = 64;
@@ -164,13 +164,13 @@ pub const UNAPPLIED_BYTES_PER_CONNECTION_MAX: usize = 1024 * 1024;
 /// Maximum appends queued for the log writer. Beyond this, nothing is proposed, but votes can still be persisted.
 pub const UNPERSISTED_APPENDS_MAX: usize = 1024;
 /// Replicas compare state digests at every index that is a multiple of this.
-pub const DIGEST_EVERY: u64 = 1024;
+pub const DIGEST_INTERVAL: u64 = 1024;
 /// After this many failed elections, a server no longer becomes a candidate immediately or in place of a worse
 /// candidate, and its backoff stops growing.
 pub const ELECTION_BACKOFF_MAX: u32 = 3;
 /// Number of its own digests that a server retains, so that it can compare with replicas that are slightly ahead or
 /// behind.
-pub const DIGESTS_KEPT: usize = 8;
+pub const DIGESTS_RETAINED: usize = 8;
 /// How long a read waits for a quorum.
 pub const READ_TIMEOUT: Span = Span::from_ms(1_500);
 /// How long a preferred server must be eligible before it receives leadership, so that an unstable link does not make
@@ -178,11 +178,11 @@ pub const READ_TIMEOUT: Span = Span::from_ms(1_500);
 pub const PREFERRED_AFTER: Span = Span::from_ms(2_000);
 /// Initial and maximum time for which a server is skipped after a failed leadership transfer; it doubles each time. A
 /// failed transfer blocks commands for one election timeout.
-pub const PASSED_OVER: (Span, Span) = (Span::from_ms(2_000), Span::from_ms(60_000));
+pub const TRANSFER_BACKOFF: (Span, Span) = (Span::from_ms(2_000), Span::from_ms(60_000));
 /// Maximum lag, in entries, at which a server counts as caught up: a fraction of a second at full load.
 pub const CAUGHT_UP_ENTRIES: u64 = 1024;
 /// How long a leader that is shutting down tries to transfer leadership. Below the 5 s shutdown limit.
-pub const HAND_OVER_TIMEOUT: Span = Span::from_ms(2_000);
+pub const TRANSFER_TIMEOUT: Span = Span::from_ms(2_000);
 /// How often a server logs which peers it is waiting for during cluster formation.
 pub const FORMATION_REPORT_INTERVAL: Span = Span::from_ms(5_000);
 /// Maximum reads (such as `tail --no-follow`) waiting for a quorum. Further reads are rejected.
@@ -194,19 +194,19 @@ pub const FETCH_BYTES_MAX: usize = 256 * 1024;
 /// Fetch timeout, after which the next peer is tried.
 pub const FETCH_TIMEOUT: Span = Span::from_ms(1_000);
 /// Retry delay when no peer had the entries. A new link ends the delay.
-pub const FETCH_REST: Span = Span::from_ms(1_000);
+pub const FETCH_RETRY_DELAY: Span = Span::from_ms(1_000);
 /// Maximum size of a checkpoint chunk, in bytes. Only one chunk per peer is in flight, so appends never wait long.
-pub const CHECKPOINT_PIECE_BYTES_MAX: usize = 256 * 1024;
+pub const CHECKPOINT_CHUNK_BYTES_MAX: usize = 256 * 1024;
 /// Timeout after which a follower is asked again how much of a checkpoint it has received.
 pub const CHECKPOINT_TIMEOUT: Span = Span::from_ms(2_000);
 /// Delay before a leader without a checkpoint checks for one again.
-pub const CHECKPOINT_REST: Span = Span::from_ms(1_000);
+pub const CHECKPOINT_RETRY_DELAY: Span = Span::from_ms(1_000);
 
-/// Buffer capacity, in bytes, that `Pieces` retains for the next iteration, which needs about as much.
-pub const PIECES_KEPT_BYTES: usize = 256 * 1024;
+/// Buffer capacity, in bytes, that `BlobBuilder` retains for the next iteration, which needs about as much.
+pub const PIECES_RETAINED_BYTES: usize = 256 * 1024;
 
 /// Maximum commands applied per iteration (about 10 ms). The rest is applied in the next one.
-pub const APPLIES_PER_TURN: usize = 8192;
+pub const APPLIES_PER_ITERATION: usize = 8192;
 
 // --- The log ------------------------------------------------------------------------------------
 
@@ -221,7 +221,7 @@ pub const SEGMENT_BYTES_DEFAULT: u64 = 16 * 1024 * 1024;
 /// A new segment starts early if the current one has more than one room event per this many bytes. The maintenance
 /// worker holds a segment's events in memory at 40 bytes each, and one short entry can create hundreds (a rename, in
 /// each of the user's rooms). Messages alone never reach this density.
-pub const SEGMENT_BYTES_PER_ITEM: u64 = 16;
+pub const SEGMENT_BYTES_PER_EVENT: u64 = 16;
 /// Minimum size-based `retention`, in segments, because only whole segments are deleted.
 pub const RETENTION_SEGMENTS_MIN: u64 = 4;
 /// Minimum age-based `retention`. Below this, reconnecting readers would miss very recent messages.
@@ -242,7 +242,7 @@ pub const READ_FILES_MAX: usize = 16;
 /// Maximum index files that the reader keeps open.
 pub const READ_INDEXES_MAX: usize = 16;
 /// Cached 4 KiB blocks per open index file: 2 MiB in total.
-pub const INDEX_BLOCKS_KEPT: usize = 32;
+pub const INDEX_BLOCKS_CACHED: usize = 32;
 /// Log bytes that a search reads before it yields, followed by the bytes charged for visiting another segment.
 pub const SEARCH_BYTES: usize = 2 * 1024 * 1024;
 pub const SEARCH_SEGMENT_BYTES: usize = 32 * 1024;
@@ -251,7 +251,7 @@ pub const SEARCH_ENTRIES: usize = 256;
 /// Hits after which a search yields, which is also the maximum per response. Followed by the maximum response size,
 /// which only a single hit may exceed.
 pub const SEARCH_HITS: usize = 50;
-pub const SEARCH_ANSWER_BYTES: usize = 128 * 1024;
+pub const SEARCH_RESPONSE_BYTES: usize = 128 * 1024;
 /// Maximum concurrent searches per server.
 pub const SEARCHES_MAX: usize = 8;
 /// Maximum terms per search, followed by their maximum total length in bytes.
@@ -259,32 +259,32 @@ pub const SEARCH_WORDS_MAX: usize = 32;
 pub const SEARCH_WORDS_BYTES_MAX: usize = 1024;
 /// Delay between steps of building a search index, so that indexing does not slow a busy server. Each step reads
 /// `READ_BYTES_MAX` and takes 1 to 2 ms, so a 16 MiB segment takes a few seconds.
-pub const WORDS_REST: Span = Span::from_ms(100);
+pub const SEARCH_INDEX_STEP_DELAY: Span = Span::from_ms(100);
 /// Granularity of the search index, in log bytes, followed by the maximum postings per index file (8 bytes each while
 /// it is built). With more postings, the granularity becomes coarser.
-pub const WORD_STRETCH_BYTES: u64 = 16 * 1024;
-pub const WORD_PLACES_MAX: usize = 2 * 1024 * 1024;
+pub const SEARCH_INDEX_RANGE_BYTES: u64 = 16 * 1024;
+pub const SEARCH_INDEX_POSTINGS_MAX: usize = 2 * 1024 * 1024;
 /// Maximum segments with events that one response spans. Finding the next one costs up to a dozen blocks in each of a
 /// dozen index files.
 pub const READ_SEGMENTS_MAX: usize = 16;
 /// Records checked after an unreadable one, so that all corrupt records nearby are fetched in one request.
-pub const DAMAGE_LOOKAHEAD: usize = 256;
+pub const CORRUPTION_LOOKAHEAD: usize = 256;
 /// Block size of a checkpoint file, in bytes.
 pub const CHECKPOINT_BLOCK_BYTES: usize = 64 * 1024;
 /// Maximum client queries outstanding at the reader thread. Their responses total about 10 MiB, at most 50 ms of work
 /// in one iteration.
-pub const READER_QUESTIONS_MAX: usize = 32;
+pub const READER_QUERIES_MAX: usize = 32;
 /// Maximum responses from the log threads queued for the event loop. Each is at most `READ_BYTES_MAX`, so 64 cost 16
 /// MiB. Also the maximum read results handled per iteration.
-pub const ANSWERS_MAX: usize = 64;
+pub const LOG_RESPONSES_MAX: usize = 64;
 /// Extra slots in the log writer's channel beyond `UNPERSISTED_APPENDS_MAX`, so that a vote fits even when proposals do
 /// not.
-pub const APPEND_PLACES_FOR_VOTES: usize = 64;
+pub const APPEND_SLOTS_FOR_VOTES: usize = 64;
 /// Maximum bytes that the log writer batches per write and sync. Larger batches would delay the earliest entries.
 pub const LOG_BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Disk space, in bytes, that segments leave free. A server whose log has filled the disk can then still record
 /// restarts, save its metadata and finish a checkpoint in progress.
-pub const DISK_KEPT_FREE_BYTES: u64 = 1024 * 1024;
+pub const DISK_RESERVED_BYTES: u64 = 1024 * 1024;
 /// Free disk space, in bytes, that a leader needs in addition to two segments. Other processes also use the disk, and a
 /// leader that runs out of space forces an election. To avoid flapping, a server needs twice this margin to lead again.
 pub const DISK_MARGIN_BYTES: u64 = 8 * 1024 * 1024;
@@ -294,19 +294,19 @@ pub const READ_TRIES: usize = 4;
 /// Delay between read attempts. All attempts together block the reader for about a second.
 pub const READ_RETRY: Span = Span::from_ms(300);
 /// Interval between free-space checks, at one system call each.
-pub const DISK_LOOK: Span = Span::from_ms(1_000);
+pub const DISK_CHECK_INTERVAL: Span = Span::from_ms(1_000);
 /// Delay before retrying a write that failed because the disk was full.
-pub const DISK_FULL_REST: Span = Span::from_ms(500);
+pub const DISK_FULL_RETRY_DELAY: Span = Span::from_ms(500);
 /// Maximum size of a record's payload, in bytes: an entry, or a segment header with the members of every group.
 pub const RECORD_PAYLOAD_BYTES_MAX: usize = PAYLOAD_BYTES_MAX + 64 * 1024;
 /// Maximum bytes that can follow the last synced position after a crash: a full batch, one more record, and piggybacked
 /// data. Recovery wipes this many bytes.
 pub const LOG_UNSYNCED_BYTES_MAX: usize = LOG_BATCH_BYTES_MAX + 2 * RECORD_PAYLOAD_BYTES_MAX;
 /// Maximum corrupt ranges that recovery reports individually. Each costs a log line, and more would add no information.
-pub const DAMAGED_PLACES_MAX: usize = 64;
+pub const CORRUPT_RANGES_MAX: usize = 64;
 /// Maximum corrupt ranges that an offline check reports individually, at about 200 bytes of memory each. The rest are
 /// only counted.
-pub const OFFLINE_PLACES_MAX: usize = 10_000;
+pub const OFFLINE_CORRUPT_RANGES_MAX: usize = 10_000;
 /// Idle time after which the log writer seals the records that it has synced.
 pub const SEAL_AFTER: Span = Span::from_ms(50);
 /// The operating system's minimum unit of file I/O, or a multiple of it.
@@ -327,24 +327,24 @@ pub const PREWRITE_RETRY: Span = Span::from_ms(1_000);
 /// is sent after this delay.
 pub const COMMIT_HOLD: Span = Span::from_ms(1);
 /// Maximum events buffered until the next query to the reader thread.
-pub const INDEX_ITEMS_HELD: usize = 1024;
+pub const INDEX_EVENTS_BUFFERED: usize = 1024;
 /// Checkpoints retained regardless of size, unless retention removes them first. Each can be as large as the state.
-pub const CHECKPOINTS_FEW: usize = 8;
+pub const CHECKPOINTS_RETAINED_MIN: usize = 8;
 /// Checkpoints retained while their total size is small relative to the log. Retention trims from one checkpoint to the
 /// next, so with this many at most a twentieth of the log is retained needlessly, compared with half for the minimum
 /// number.
-pub const CHECKPOINTS_MANY: usize = 64;
+pub const CHECKPOINTS_RETAINED_MAX: usize = 64;
 /// Checkpoints count as small up to the log size divided by this.
-pub const CHECKPOINTS_PART: u64 = 16;
+pub const CHECKPOINTS_LOG_DIVISOR: u64 = 16;
 /// Maximum jobs queued for the maintenance worker.
-pub const KEEP_JOBS_MAX: usize = 64;
+pub const MAINTENANCE_JOBS_MAX: usize = 64;
 /// Duration of a full scrub. Short enough to find corruption while peers still have the same data.
 pub const SCRUB_PERIOD: Span = Span::from_ms(3 * 24 * 3_600_000);
 /// Maximum delay between scrub steps.
-pub const SCRUB_REST_MAX: Span = Span::from_ms(60_000);
+pub const SCRUB_DELAY_MAX: Span = Span::from_ms(60_000);
 /// How often the idle maintenance worker checks whether a reader has reported a corrupt index file. Each check takes a
 /// lock.
-pub const KEEP_LOOK: Span = Span::from_ms(100);
+pub const MAINTENANCE_POLL_INTERVAL: Span = Span::from_ms(100);
 /// Bytes of a segment verified per scrub step.
 pub const SCRUB_STEP_BYTES: usize = 64 * 1024;
 
@@ -353,7 +353,7 @@ pub const SCRUB_STEP_BYTES: usize = 64 * 1024;
 /// Maximum size of the live tail per room and encoding, in bytes.
 pub const TAIL_BYTES_MAX: usize = 256 * 1024;
 /// Overhead per event in a tail or block, in bytes: its offset and its timestamp.
-pub const ITEM_PLACE_BYTES: usize = 16;
+pub const EVENT_OVERHEAD_BYTES: usize = 16;
 /// Maximum total bytes of all tails and all blocks read from disk.
 pub const BLOCKS_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Maximum subscriptions per connection.
@@ -362,60 +362,60 @@ pub const SUBSCRIPTIONS_PER_CONNECTION_MAX: usize = 256;
 // --- The poll loop ------------------------------------------------------------------------------
 
 /// Maximum events per poll call.
-pub const EVENTS_PER_TURN: usize = 1024;
+pub const EVENTS_PER_ITERATION: usize = 1024;
 /// Maximum bytes read from one connection per iteration. A connection with more data stays on the ready list.
-pub const READ_BYTES_PER_TURN: usize = 64 * 1024;
+pub const READ_BYTES_PER_ITERATION: usize = 64 * 1024;
 /// Maximum bytes read from one peer link per iteration: more than one full append.
-pub const PEER_READ_BYTES_PER_TURN: usize = 2 * 1024 * 1024;
+pub const PEER_READ_BYTES_PER_ITERATION: usize = 2 * 1024 * 1024;
 /// Maximum bytes of room events sent to one connection per iteration.
-pub const SEND_BYTES_PER_TURN: usize = 256 * 1024;
+pub const SEND_BYTES_PER_ITERATION: usize = 256 * 1024;
 /// Maximum bytes sent to all clients per iteration (about 30 ms), before heartbeats and peers are served again. Exceeds
 /// a burst of short messages to ten thousand readers.
-pub const CLIENT_SEND_BYTES_PER_TURN: usize = 64 * 1024 * 1024;
+pub const CLIENT_SEND_BYTES_PER_ITERATION: usize = 64 * 1024 * 1024;
 /// Maximum client connections written to per iteration (about 0.7 ms). Sending a message to a thousand readers takes
 /// the kernel 10 ms, during which new messages would wait unread, and then another full iteration for their commit.
-pub const CLIENTS_SENT_TO_PER_TURN: usize = 64;
+pub const CLIENTS_FLUSHED_PER_ITERATION: usize = 64;
 /// Listen backlog. When a server fails, all its clients connect to the others at once. The kernel drops connections
 /// that do not fit, and a client gives up after [`CLIENT_CONNECT_TIMEOUT`]. The kernel caps this at
 /// `net.core.somaxconn`, which is also 4096.
 pub const ACCEPT_QUEUE: i32 = 4096;
 /// Rate-limit cost of a remote connection, followed by the burst per network. The burst equals the network's connection
 /// limit, so that all its clients can fail over at once.
-pub const CONNECT_TIME: Span = Span::from_ms(5);
-pub const CONNECTS_AHEAD: u64 = CONNECTIONS_PER_NETWORK_MAX as u64;
+pub const CONNECT_COST: Span = Span::from_ms(5);
+pub const CONNECT_BURST: u64 = CONNECTIONS_PER_NETWORK_MAX as u64;
 /// Maximum connections accepted per iteration.
-pub const ACCEPTS_PER_TURN: usize = 64;
+pub const ACCEPTS_PER_ITERATION: usize = 64;
 /// Maximum connections accepted on the peer port per iteration. Less than half of `HANDSHAKES_MAX`, so that a new
 /// connection can send its hello before newer ones evict it.
-pub const PEER_ACCEPTS_PER_TURN: usize = 12;
+pub const PEER_ACCEPTS_PER_ITERATION: usize = 12;
 /// Maximum datagrams read per iteration.
-pub const DATAGRAMS_PER_TURN: usize = 256;
+pub const DATAGRAMS_PER_ITERATION: usize = 256;
 /// Maximum buffered input across all clients, in bytes: incomplete frames, and commands blocked by backpressure. Above
-/// this, reads are limited to `INPUT_BYTES_FEW`, and connections that buffer more than that are closed if they hold a
+/// this, reads are limited to `INPUT_BYTES_GUARANTEED`, and connections that buffer more than that are closed if they hold a
 /// large share.
 pub const CLIENTS_INPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Bytes of an incomplete frame that every client may always have buffered. Costs 80 MiB at the connection limit.
-pub const INPUT_BYTES_FEW: usize = 4 * 1024;
+pub const INPUT_BYTES_GUARANTEED: usize = 4 * 1024;
 /// Maximum bytes of responses queued for one client. Above this, the server stops reading from the client until it
 /// catches up.
 pub const OUTPUT_BYTES_MAX: usize = 512 * 1024;
-/// Maximum bytes of responses queued across all clients. Above this, each client is limited to `OUTPUT_BYTES_FEW` of
-/// output, one query per iteration and `COMMANDS_FEW` commands in flight. If the maximum number of clients all stop
+/// Maximum bytes of responses queued across all clients. Above this, each client is limited to `OUTPUT_BYTES_GUARANTEED` of
+/// output, one query per iteration and `COMMANDS_GUARANTEED` commands in flight. If the maximum number of clients all stop
 /// reading, they then cost about 320 MiB plus one response each, instead of 10 GiB.
 pub const CLIENTS_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Bytes of responses that every client may always have queued.
-pub const OUTPUT_BYTES_FEW: usize = 16 * 1024;
+pub const OUTPUT_BYTES_GUARANTEED: usize = 16 * 1024;
 /// Maximum bytes of a client's output held by the TLS layer but not yet written to the socket: one maximum-size record.
 /// Not counted toward the other limits; costs 320 MiB if the maximum number of clients all stop reading. `rustls` also
 /// buffers input that it cannot decrypt yet: at most one record, and 64 KiB of a handshake until [`HELLO_TIMEOUT`].
 pub const TLS_HELD_BYTES_MAX: usize = 16 * 1024;
 /// Maximum reads per iteration from clients that are still in the TLS handshake. A handshake takes two or three reads
 /// and costs the server 0.4 ms with an ECDSA P-256 key, 1.4 ms with RSA-2048 and 7 ms with RSA-4096.
-pub const CLIENT_HANDSHAKE_READS_PER_TURN: usize = 8;
+pub const CLIENT_HANDSHAKE_READS_PER_ITERATION: usize = 8;
 /// Minimum bytes charged per client read, because a read may yield only TLS overhead and no data.
-pub const READ_BYTES_LEAST: usize = 1024;
+pub const READ_BYTES_CHARGED_MIN: usize = 1024;
 /// Commands that every client may always have in flight. Each response may include a topic.
-pub const COMMANDS_FEW: usize = 16;
+pub const COMMANDS_GUARANTEED: usize = 16;
 /// Send and receive buffer size of client sockets; Linux doubles it for overhead. Auto-tuned buffers grow to 4 MiB or
 /// more, so a thousand clients that stop reading would exhaust socket memory (`tcp_mem`, an eleventh of RAM) and slow
 /// the peer links to a crawl. With this limit, 700 clients per GiB of RAM can stop reading. A client still receives at
@@ -425,7 +425,7 @@ pub const CLIENT_SOCKET_BYTES: usize = 64 * 1024;
 /// sides notice.
 pub const PEER_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Capacity that an empty link buffer retains, in bytes. Each link has two buffers.
-pub const LINK_BYTES_KEPT: u32 = 1024 * 1024;
+pub const LINK_BYTES_RETAINED: u32 = 1024 * 1024;
 /// Maximum size of an encrypted record between servers, in bytes, excluding the length prefix. This is the Noise
 /// protocol's maximum, because each record costs a write. A link holds only one in addition to what
 /// `PEER_OUTPUT_BYTES_MAX` counts.
@@ -433,7 +433,7 @@ pub const RECORD_BYTES_MAX: usize = 65_535;
 /// Maximum client connections, if the file descriptor limit allows.
 pub const CONNECTIONS_MAX: usize = 20_000;
 /// The server warns if the file descriptor limit allows fewer connections than this.
-pub const CONNECTIONS_FEW: usize = 256;
+pub const CONNECTIONS_WARNING_THRESHOLD: usize = 256;
 /// Maximum client connections per non-loopback address.
 pub const CONNECTIONS_PER_ADDRESS_MAX: usize = 1_000;
 /// Maximum client connections per IPv6 /64 network, which may be a single machine or many.
@@ -445,7 +445,7 @@ pub const DESCRIPTORS_RESERVED: usize = 192;
 /// the lock file, the current and next segment, the maintenance worker's output, and clients being rejected.
 pub const DESCRIPTORS_FIXED: usize = 40;
 /// How long the log waits for a free file descriptor before treating it as a disk failure.
-pub const DESCRIPTORS_PATIENCE: Span = Span::from_ms(10_000);
+pub const DESCRIPTORS_TIMEOUT: Span = Span::from_ms(10_000);
 /// Delay between attempts to get a file descriptor.
 pub const DESCRIPTORS_RETRY: Span = Span::from_ms(20);
 /// Maximum size of a client's first frame, in bytes, excluding the length prefix: a hello with a long user agent.
@@ -467,70 +467,70 @@ pub const WEBSOCKET_FRAME_BYTES_MAX: usize = 64 * 1024;
 pub const HTTP_TIMEOUT: Span = Span::from_ms(75_000);
 /// Timer interval for HTTP subscriptions. A subscribed room that did not exist is found within this time of its
 /// creation.
-pub const PULSE: Span = Span::from_ms(5_000);
+pub const KEEPALIVE_TICK: Span = Span::from_ms(5_000);
 /// Maximum rooms per HTTP subscription.
 pub const HTTP_ROOMS_MAX: usize = 64;
 const _: () = assert!(HTTP_ROOMS_MAX <= SUBSCRIPTIONS_PER_CONNECTION_MAX);
 /// How long a message posted over HTTP may wait to be committed. Longer than a failover, shorter than the timeouts of
 /// alert senders.
-pub const AGENT_PATIENCE: Span = Span::from_ms(8_000);
+pub const PROXY_TIMEOUT: Span = Span::from_ms(8_000);
 /// Maximum proxy sessions per server: one per account that posts over HTTP, plus a few for the server itself. Idle ones
 /// are evicted.
-pub const AGENTS_MAX: usize = 256;
+pub const PROXY_SESSIONS_MAX: usize = 256;
 /// Maximum room names cached per proxy session.
-pub const AGENT_ROOMS_MAX: usize = 1024;
+pub const PROXY_ROOMS_MAX: usize = 1024;
 /// A connection that has not completed its hello within this time is closed.
 pub const HELLO_TIMEOUT: Span = Span::from_ms(5_000);
 /// How long a listener pauses when the system is out of file descriptors.
-pub const ACCEPT_REST: Span = Span::from_ms(100);
+pub const ACCEPT_RETRY_DELAY: Span = Span::from_ms(100);
 /// Time limit for a graceful shutdown. Below the documented 5 s.
 pub const STOP_TIMEOUT: Span = Span::from_ms(4_000);
 /// How long shutdown waits for clients that are not reading: a round trip or two. A suspended client would otherwise
 /// use up the whole time limit.
-pub const STOP_PATIENCE: Span = Span::from_ms(300);
+pub const STOP_DRAIN_TIMEOUT: Span = Span::from_ms(300);
 /// How long a server is without a leader before it tells its clients that there is no quorum.
 pub const NO_QUORUM_NOTICE: Span = Span::from_ms(1_000);
 /// Maximum frames processed per client and iteration: one full window of commands.
-pub const FRAMES_PER_TURN: usize = 1024;
+pub const FRAMES_PER_ITERATION: usize = 1024;
 /// Maximum users in a `who` response. With the longest names, they fill half a frame.
 pub const WHO_USERS_MAX: usize = CLIENT_FRAME_BYTES_MAX / (2 * NAME_BYTES_MAX);
 /// Number of queries that a `who` request counts as in the iteration budget.
-pub const WHO_QUESTIONS: usize = QUESTIONS_PER_TURN;
+pub const WHO_QUERY_COST: usize = QUERIES_PER_ITERATION;
 /// Maximum queries (requests other than commands) per client and iteration. Each response can be as large as a frame.
-pub const QUESTIONS_PER_TURN: usize = 8;
+pub const QUERIES_PER_ITERATION: usize = 8;
 /// Maximum queries across all clients per iteration (a fraction of a millisecond), so that a flood of queries does not
 /// delay messages. Deferred clients go first in the next iteration.
-pub const CLIENT_QUESTIONS_PER_TURN: usize = 64;
+pub const CLIENT_QUERIES_PER_ITERATION: usize = 64;
 /// Maximum frames across all clients per iteration (tens of milliseconds of work), so that they never delay heartbeats.
-pub const CLIENT_FRAMES_PER_TURN: usize = 16_384;
+pub const CLIENT_FRAMES_PER_ITERATION: usize = 16_384;
 /// Maximum incomplete handshakes on the peer port. A new connection evicts the oldest that has not sent its hello. Each
 /// costs a file descriptor and `HANDSHAKE_BYTES_MAX`.
 pub const HANDSHAKES_MAX: usize = 32;
 /// Maximum size of a peer handshake frame, in bytes.
 pub const HANDSHAKE_BYTES_MAX: usize = 4096;
 /// Maximum delay between attempts to connect to an unreachable peer.
-pub const DIAL_REST_MAX: Span = Span::from_ms(1_000);
+pub const DIAL_BACKOFF_MAX: Span = Span::from_ms(1_000);
 /// How long a client has to read the final error before its connection is closed.
 pub const LINGER_TIMEOUT: Span = Span::from_ms(2_000);
 /// How long a server batches presence changes before it notifies its peers again. The first change is sent immediately.
-pub const PRESENCE_REST: Span = Span::from_ms(50);
+pub const PRESENCE_BATCH_DELAY: Span = Span::from_ms(50);
 /// Time span of the leadership history, which is held in memory.
-pub const PAST_TIME: Span = Span::from_ms(15 * 60_000);
+pub const CLUSTER_HISTORY_SPAN: Span = Span::from_ms(15 * 60_000);
 /// Sampling interval of the cluster history. Yields enough points for a sparkline.
-pub const PAST_SAMPLE: Span = Span::from_ms(10_000);
+pub const CLUSTER_HISTORY_SAMPLE_INTERVAL: Span = Span::from_ms(10_000);
 /// Maximum cluster events retained, regardless of age, at about 100 bytes each.
-pub const PAST_EVENTS_MAX: usize = 64;
+pub const CLUSTER_HISTORY_EVENTS_MAX: usize = 64;
 /// Maximum server state changes retained, at about 30 bytes each. All are sent in one response.
-pub const PAST_CHANGES_MAX: usize = 1024;
+pub const CLUSTER_HISTORY_CHANGES_MAX: usize = 1024;
 /// How long a manually chosen leader keeps leadership even if another server has a higher ring position.
-pub const CHOSEN_FOR: Span = Span::from_ms(60_000);
+pub const MANUAL_LEADER_HOLD: Span = Span::from_ms(60_000);
 /// Cooldown after a leader change before a manual transfer is allowed. Each transfer pauses writes for a few
 /// milliseconds.
-pub const HAND_OVER_REST: Span = Span::from_ms(5_000);
+pub const TRANSFER_COOLDOWN: Span = Span::from_ms(5_000);
 /// Minimum interval between repeats of the same warning.
-pub const COMPLAINT_INTERVAL: Span = Span::from_ms(60_000);
+pub const WARNING_INTERVAL: Span = Span::from_ms(60_000);
 /// Window for iteration duration statistics. Each sample also remains counted during the following window.
-pub const TURNS_COUNTED_FOR: Span = Span::from_ms(60_000);
+pub const ITERATION_STATS_WINDOW: Span = Span::from_ms(60_000);
 /// An iteration that starts this long after its deadline counts as stalled. Pending input is then read before any peer
 /// is suspected.
 pub const LATE_WAKE: Span = Span::from_ms(20);
@@ -541,19 +541,19 @@ pub const LOG_LINES_MAX: usize = 8192;
 
 const _: () = assert!(APPEND_BYTES_MAX + PAYLOAD_BYTES_MAX + 65_536 <= PEER_FRAME_BYTES_MAX);
 const _: () = assert!(FETCH_BYTES_MAX + PAYLOAD_BYTES_MAX + 65_536 <= PEER_FRAME_BYTES_MAX);
-const _: () = assert!(CHECKPOINT_PIECE_BYTES_MAX + 4096 <= PEER_FRAME_BYTES_MAX);
+const _: () = assert!(CHECKPOINT_CHUNK_BYTES_MAX + 4096 <= PEER_FRAME_BYTES_MAX);
 const _: () = assert!(RECORD_PAYLOAD_BYTES_MAX < SEGMENT_BYTES_MIN as usize / 2);
 const _: () = assert!(ENTRY_COMMANDS_BYTES_MAX < PAYLOAD_BYTES_MAX);
 const _: () = assert!(MESSAGE_BYTES_DEFAULT <= MESSAGE_BYTES_CEILING);
-const _: () = assert!(IMAGE_OUTCOMES_MAX * (TOPIC_BYTES_MAX + ROOM_NAME_BYTES_MAX + 64) < IMAGE_ROW_BYTES_MAX);
-const _: () = assert!(IMAGE_NAMES_MAX * (2 * NAME_BYTES_MAX + 8) < IMAGE_ROW_BYTES_MAX);
-const _: () = assert!(IMAGE_KEYS_MAX * 128 < IMAGE_ROW_BYTES_MAX);
-const _: () = assert!(ROOMS_PER_SESSION_MAX * 9 + 1024 < IMAGE_ROW_BYTES_MAX);
+const _: () = assert!(SNAPSHOT_OUTCOMES_MAX * (TOPIC_BYTES_MAX + ROOM_NAME_BYTES_MAX + 64) < SNAPSHOT_ROW_BYTES_MAX);
+const _: () = assert!(SNAPSHOT_NAMES_MAX * (2 * NAME_BYTES_MAX + 8) < SNAPSHOT_ROW_BYTES_MAX);
+const _: () = assert!(SNAPSHOT_KEYS_MAX * 128 < SNAPSHOT_ROW_BYTES_MAX);
+const _: () = assert!(ROOMS_PER_SESSION_MAX * 9 + 1024 < SNAPSHOT_ROW_BYTES_MAX);
 const _: () = assert!(CLIENT_FRAME_BYTES_MAX <= OUTPUT_BYTES_MAX);
 const _: () = assert!(TOUCH_INTERVAL.0 * 2 < NAME_RELEASE.0);
 const _: () = assert!(CLIENT_QUORUM_RETRY.0 > READ_TIMEOUT.0);
 const _: () = assert!(CLIENT_FRAME_BYTES_MAX > PAYLOAD_BYTES_MAX);
-const _: () = assert!(PEER_ACCEPTS_PER_TURN * 2 < HANDSHAKES_MAX);
+const _: () = assert!(PEER_ACCEPTS_PER_ITERATION * 2 < HANDSHAKES_MAX);
 const _: () = assert!(
     DESCRIPTORS_RESERVED
         >= HANDSHAKES_MAX + 2 * SERVERS_MAX + 2 * (READ_FILES_MAX + READ_INDEXES_MAX) + DESCRIPTORS_FIXED

@@ -12,7 +12,7 @@ pub fn usage() -> Usage {
     let time = clock_gettime(ClockId::ProcessCPUTime);
     let total_us = time.tv_sec.unsigned_abs() * 1_000_000 + time.tv_nsec.unsigned_abs() / 1000;
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    let [user, pages] = fields(&stat).unwrap_or_default();
+    let [user, pages] = parse_stat(&stat).unwrap_or_default();
     // The kernel reports user time in clock ticks, but the sum of user and system time in nanoseconds.
     let tick_us = 1_000_000 / rustix::param::clock_ticks_per_second().max(1);
     let user_us = (user * tick_us).min(total_us);
@@ -28,7 +28,7 @@ pub fn usage() -> Usage {
 }
 
 /// Parses the user time in ticks and the resident pages from `/proc/PID/stat` (see proc_pid_stat(5)).
-fn fields(stat: &str) -> Option<[u64; 2]> {
+fn parse_stat(stat: &str) -> Option<[u64; 2]> {
     // The program name is in parentheses and may contain anything, including parentheses.
     let (_, rest) = stat.rsplit_once(')')?;
     let fields: Vec<&str> = rest.split_whitespace().collect();
@@ -42,8 +42,8 @@ pub fn processors() -> Vec<u16> {
     let Ok(set) = sched_getaffinity(None) else {
         return Vec::new();
     };
-    let most = u16::try_from(CpuSet::MAX_CPU).unwrap_or(u16::MAX);
-    (0..most).filter(|n| set.is_set(usize::from(*n))).collect()
+    let max = u16::try_from(CpuSet::MAX_CPU).unwrap_or(u16::MAX);
+    (0..max).filter(|n| set.is_set(usize::from(*n))).collect()
 }
 
 /// Pins the calling thread, and threads that it spawns later, to the given CPUs.
@@ -60,7 +60,7 @@ pub fn pin(processors: &[u16]) -> std::io::Result<()> {
 
 /// Lowers the priority of the calling thread, for background work. The thread must not hold a contended lock for long.
 /// Contrary to POSIX, niceness is per thread on Linux; see sched(7).
-pub fn stand_back() {
+pub fn lower_thread_priority() {
     // Without permission, the thread keeps its priority.
     let _ = rustix::process::nice(10);
 }
@@ -83,7 +83,7 @@ pub fn raise_descriptors(wanted: u64) -> u64 {
 
 /// Returns the host name, or an empty string if it is not set.
 #[must_use]
-pub fn name() -> String {
+pub fn hostname() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
@@ -95,11 +95,11 @@ mod tests {
     fn lowering_priority_affects_only_the_calling_thread() {
         let nice = || rustix::process::nice(0).unwrap();
         let before = nice();
-        let there = std::thread::spawn(move || {
-            stand_back();
+        let worker = std::thread::spawn(move || {
+            lower_thread_priority();
             nice()
         });
-        assert_eq!(there.join().unwrap(), (before + 10).min(19));
+        assert_eq!(worker.join().unwrap(), (before + 10).min(19));
         assert_eq!(nice(), before);
     }
 
@@ -107,9 +107,9 @@ mod tests {
     fn program_name_cannot_forge_stat_fields() {
         let rest = "S 1 2 3 4 5 6 7 8 9 10 700 80 0 0 20 0 9 0 22 23 2400 25";
         let stat = format!("4711 (a) 1 (b) {rest}\n");
-        assert_eq!(fields(&stat), Some([700, 2400]));
-        assert_eq!(fields("4711 (a) S 1 2"), None);
-        assert_eq!(fields(""), None);
+        assert_eq!(parse_stat(&stat), Some([700, 2400]));
+        assert_eq!(parse_stat("4711 (a) S 1 2"), None);
+        assert_eq!(parse_stat(""), None);
     }
 
     #[test]
@@ -132,8 +132,8 @@ mod tests {
             pin(&[first]).unwrap();
             (processors(), first, usage().processor)
         });
-        let (processors, first, runs) = pinned.join().unwrap();
-        assert_eq!((processors, runs), (vec![first], first));
+        let (processors, first, current) = pinned.join().unwrap();
+        assert_eq!((processors, current), (vec![first], first));
         assert!(pin(&[]).is_err());
     }
 }

@@ -140,9 +140,9 @@ mod tests {
         sender.try_send(1).unwrap();
         assert_eq!(sender.try_send(2), Err(TrySendError::Full(2)));
         assert_eq!(receiver.recv_timeout(short), Ok(1));
-        let going = thread::spawn(move || drop(sender));
+        let dropper = thread::spawn(move || drop(sender));
         assert_eq!(receiver.recv_timeout(Duration::from_secs(3600)), Err(RecvTimeoutError::Disconnected));
-        going.join().unwrap();
+        dropper.join().unwrap();
         let (sender, receiver) = bounded(1);
         drop(receiver);
         assert_eq!(sender.try_send(1), Err(TrySendError::Disconnected(1)));

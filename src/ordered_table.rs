@@ -1,6 +1,6 @@
 //! An ordered map that uses less memory than `BTreeMap`, for tables with many thousands of rows (sessions, names,
 //! connections). B-tree nodes stay half empty when keys are inserted in ascending order, as ids are. This map stores
-//! entries in sorted chunks of up to `PIECE` entries, which ascending keys fill completely. A lookup uses binary search
+//! entries in sorted chunks of up to `CHUNK_CAPACITY` entries, which ascending keys fill completely. A lookup uses binary search
 //! to find the chunk and then the entry.
 //!
 //! An insertion or removal shifts the entries of one chunk, so chunks are small. Box large values.
@@ -10,47 +10,47 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 
 /// The maximum number of entries per chunk.
-const PIECE: usize = 64;
+const CHUNK_CAPACITY: usize = 64;
 /// The capacity increment for all chunks but the last. With keys in random order, this bounds the unused capacity per
 /// chunk.
-const STEP: usize = 8;
+const GROWTH_STEP: usize = 8;
 
 #[derive(Clone)]
 pub struct OrderedTable<K, V> {
     /// The first key of each chunk. Lookups start here, in memory that stays in the CPU cache.
-    firsts: Vec<K>,
+    first_keys: Vec<K>,
     /// No chunk is empty.
-    pieces: Vec<Piece<K, V>>,
+    chunks: Vec<Chunk<K, V>>,
     len: usize,
 }
 
 /// Keys and values are stored separately, so that a search reads only keys.
 #[derive(Clone)]
-struct Piece<K, V> {
+struct Chunk<K, V> {
     keys: Vec<K>,
     values: Vec<V>,
 }
 
-impl<K, V> Piece<K, V> {
-    fn with_room(len: usize) -> Piece<K, V> {
-        Piece { keys: Vec::with_capacity(len), values: Vec::with_capacity(len) }
+impl<K, V> Chunk<K, V> {
+    fn with_capacity(len: usize) -> Chunk<K, V> {
+        Chunk { keys: Vec::with_capacity(len), values: Vec::with_capacity(len) }
     }
 
     fn insert(&mut self, at: usize, key: K, value: V) {
         if self.keys.len() == self.keys.capacity() {
-            self.keys.reserve_exact(STEP);
+            self.keys.reserve_exact(GROWTH_STEP);
         }
         if self.values.len() == self.values.capacity() {
-            self.values.reserve_exact(STEP);
+            self.values.reserve_exact(GROWTH_STEP);
         }
         self.keys.insert(at, key);
         self.values.insert(at, value);
     }
 
     /// Splits off the second half.
-    fn split(&mut self) -> Piece<K, V> {
+    fn split(&mut self) -> Chunk<K, V> {
         let half = self.keys.len() / 2;
-        let second = Piece { keys: self.keys.split_off(half), values: self.values.split_off(half) };
+        let second = Chunk { keys: self.keys.split_off(half), values: self.values.split_off(half) };
         self.keys.shrink_to_fit();
         self.values.shrink_to_fit();
         second
@@ -59,7 +59,7 @@ impl<K, V> Piece<K, V> {
 
 impl<K, V> Default for OrderedTable<K, V> {
     fn default() -> OrderedTable<K, V> {
-        OrderedTable { firsts: Vec::new(), pieces: Vec::new(), len: 0 }
+        OrderedTable { first_keys: Vec::new(), chunks: Vec::new(), len: 0 }
     }
 }
 
@@ -69,12 +69,12 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
     where
         K: Borrow<Q>,
     {
-        let after = self.firsts.partition_point(|first| first.borrow() <= key);
-        let piece = after.saturating_sub(1);
-        let keys = self.pieces.get(piece).map_or(&[][..], |piece| &piece.keys);
+        let after = self.first_keys.partition_point(|first| first.borrow() <= key);
+        let chunk = after.saturating_sub(1);
+        let keys = self.chunks.get(chunk).map_or(&[][..], |chunk| &chunk.keys);
         match keys.binary_search_by(|probe| probe.borrow().cmp(key)) {
-            Ok(at) => Ok((piece, at)),
-            Err(at) => Err((piece, at)),
+            Ok(at) => Ok((chunk, at)),
+            Err(at) => Err((chunk, at)),
         }
     }
 
@@ -83,16 +83,16 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (piece, at) = self.find(key).ok()?;
-        self.pieces.get(piece)?.values.get(at)
+        let (chunk, at) = self.find(key).ok()?;
+        self.chunks.get(chunk)?.values.get(at)
     }
 
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
     {
-        let (piece, at) = self.find(key).ok()?;
-        self.pieces.get_mut(piece)?.values.get_mut(at)
+        let (chunk, at) = self.find(key).ok()?;
+        self.chunks.get_mut(chunk)?.values.get_mut(at)
     }
 
     #[must_use]
@@ -100,9 +100,9 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (piece, at) = self.find(key).ok()?;
-        let piece = self.pieces.get(piece)?;
-        piece.keys.get(at).zip(piece.values.get(at))
+        let (chunk, at) = self.find(key).ok()?;
+        let chunk = self.chunks.get(chunk)?;
+        chunk.keys.get(at).zip(chunk.values.get(at))
     }
 
     #[must_use]
@@ -115,79 +115,79 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
 
     /// Inserts a value and returns the key's previous value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
-        let (mut piece, mut at) = match self.find(&key) {
-            Ok((piece, at)) => {
-                let held = self.pieces.get_mut(piece)?.values.get_mut(at)?;
-                return Some(std::mem::replace(held, value));
+        let (mut chunk, mut at) = match self.find(&key) {
+            Ok((chunk, at)) => {
+                let existing = self.chunks.get_mut(chunk)?.values.get_mut(at)?;
+                return Some(std::mem::replace(existing, value));
             }
-            Err(place) => place,
+            Err(position) => position,
         };
         self.len += 1;
-        let last = self.pieces.len().saturating_sub(1);
-        match self.pieces.get_mut(piece) {
-            None => self.add_piece(0, Piece::with_room(0), &key),
-            Some(full) if full.keys.len() >= PIECE => {
-                if at == PIECE {
+        let last = self.chunks.len().saturating_sub(1);
+        match self.chunks.get_mut(chunk) {
+            None => self.add_chunk(0, Chunk::with_capacity(0), &key),
+            Some(full) if full.keys.len() >= CHUNK_CAPACITY => {
+                if at == CHUNK_CAPACITY {
                     // Ascending keys fill one chunk completely before starting the next, even in the middle of the
                     // table.
-                    let next = self.pieces.get(piece + 1);
-                    if next.is_none_or(|next| next.keys.len() >= PIECE) {
-                        let room = if piece == last { PIECE } else { 0 };
-                        self.add_piece(piece + 1, Piece::with_room(room), &key);
+                    let next = self.chunks.get(chunk + 1);
+                    if next.is_none_or(|next| next.keys.len() >= CHUNK_CAPACITY) {
+                        let capacity = if chunk == last { CHUNK_CAPACITY } else { 0 };
+                        self.add_chunk(chunk + 1, Chunk::with_capacity(capacity), &key);
                     }
-                    (piece, at) = (piece + 1, 0);
+                    (chunk, at) = (chunk + 1, 0);
                 } else {
                     let second = full.split();
                     let half = full.keys.len();
                     if let Some(first) = second.keys.first().cloned() {
-                        self.add_piece(piece + 1, second, &first);
+                        self.add_chunk(chunk + 1, second, &first);
                     }
                     if at > half {
-                        (piece, at) = (piece + 1, at - half);
+                        (chunk, at) = (chunk + 1, at - half);
                     }
                 }
             }
             Some(_) => {}
         }
         if at == 0
-            && let Some(first) = self.firsts.get_mut(piece)
+            && let Some(first) = self.first_keys.get_mut(chunk)
         {
             first.clone_from(&key);
         }
-        if let Some(piece) = self.pieces.get_mut(piece) {
-            piece.insert(at, key, value);
+        if let Some(chunk) = self.chunks.get_mut(chunk) {
+            chunk.insert(at, key, value);
         }
         None
     }
 
-    fn add_piece(&mut self, at: usize, piece: Piece<K, V>, first: &K) {
-        self.firsts.insert(at, first.clone());
-        self.pieces.insert(at, piece);
+    fn add_chunk(&mut self, at: usize, chunk: Chunk<K, V>, first: &K) {
+        self.first_keys.insert(at, first.clone());
+        self.chunks.insert(at, chunk);
     }
 
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
     {
-        let (at, place) = self.find(key).ok()?;
-        let piece = self.pieces.get_mut(at)?;
-        piece.keys.remove(place);
-        let value = piece.values.remove(place);
+        let (at, position) = self.find(key).ok()?;
+        let chunk = self.chunks.get_mut(at)?;
+        chunk.keys.remove(position);
+        let value = chunk.values.remove(position);
         self.len -= 1;
-        match piece.keys.first() {
+        match chunk.keys.first() {
             None => {
-                self.pieces.remove(at);
-                self.firsts.remove(at);
+                self.chunks.remove(at);
+                self.first_keys.remove(at);
             }
             Some(first) => {
-                if place == 0
-                    && let Some(known) = self.firsts.get_mut(at)
+                if position == 0
+                    && let Some(known) = self.first_keys.get_mut(at)
                 {
                     known.clone_from(first);
                 }
-                if piece.keys.len() < PIECE / 4 {
-                    self.join(at);
-                    self.join(at.wrapping_sub(1));
+                if chunk.keys.len() < CHUNK_CAPACITY / 4 {
+                    self.merge_with_next(at);
+                    self.merge_with_next(at.wrapping_sub(1));
                 }
             }
         }
@@ -195,17 +195,17 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
     }
 
     /// Merges a chunk with the next one if the result is at most half full.
-    fn join(&mut self, at: usize) {
-        let behind = at.wrapping_add(1);
-        let len = |at: usize| self.pieces.get(at).map_or(PIECE, |piece| piece.keys.len());
-        if len(at) + len(behind) > PIECE / 2 {
+    fn merge_with_next(&mut self, at: usize) {
+        let next_index = at.wrapping_add(1);
+        let len = |at: usize| self.chunks.get(at).map_or(CHUNK_CAPACITY, |chunk| chunk.keys.len());
+        if len(at) + len(next_index) > CHUNK_CAPACITY / 2 {
             return;
         }
-        let next = self.pieces.remove(behind);
-        self.firsts.remove(behind);
-        if let Some(piece) = self.pieces.get_mut(at) {
-            piece.keys.extend(next.keys);
-            piece.values.extend(next.values);
+        let next = self.chunks.remove(next_index);
+        self.first_keys.remove(next_index);
+        if let Some(chunk) = self.chunks.get_mut(at) {
+            chunk.keys.extend(next.keys);
+            chunk.values.extend(next.values);
         }
     }
 
@@ -214,29 +214,29 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (Ok((piece, at)) | Err((piece, at))) = self.find(key);
-        let pieces = self.pieces.get(piece..).unwrap_or_default();
-        pieces.iter().flat_map(|piece| &piece.keys).skip(at)
+        let (Ok((chunk, at)) | Err((chunk, at))) = self.find(key);
+        let chunks = self.chunks.get(chunk..).unwrap_or_default();
+        chunks.iter().flat_map(|chunk| &chunk.keys).skip(at)
     }
 
     #[must_use]
     pub fn last(&self) -> Option<&K> {
-        self.pieces.last()?.keys.last()
+        self.chunks.last()?.keys.last()
     }
 }
 
 impl<K, V> OrderedTable<K, V> {
     /// Iterates over the entries in ascending key order.
     pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
-        self.pieces.iter().flat_map(|piece| piece.keys.iter().zip(&piece.values))
+        self.chunks.iter().flat_map(|chunk| chunk.keys.iter().zip(&chunk.values))
     }
 
     pub fn keys(&self) -> impl Iterator<Item = &K> {
-        self.pieces.iter().flat_map(|piece| &piece.keys)
+        self.chunks.iter().flat_map(|chunk| &chunk.keys)
     }
 
     pub fn values(&self) -> impl Iterator<Item = &V> {
-        self.pieces.iter().flat_map(|piece| &piece.values)
+        self.chunks.iter().flat_map(|chunk| &chunk.values)
     }
 
     #[must_use]
@@ -287,11 +287,11 @@ mod tests {
 
     /// Asserts the table's internal invariants.
     fn check(table: &OrderedTable<u64, u64>) {
-        assert_eq!(table.firsts.len(), table.pieces.len());
-        for (first, piece) in table.firsts.iter().zip(&table.pieces) {
-            assert_eq!(piece.keys.first(), Some(first));
-            assert_eq!(piece.keys.len(), piece.values.len());
-            assert!(piece.keys.len() <= PIECE);
+        assert_eq!(table.first_keys.len(), table.chunks.len());
+        for (first, chunk) in table.first_keys.iter().zip(&table.chunks) {
+            assert_eq!(chunk.keys.first(), Some(first));
+            assert_eq!(chunk.keys.len(), chunk.values.len());
+            assert!(chunk.keys.len() <= CHUNK_CAPACITY);
         }
     }
 
@@ -318,9 +318,9 @@ mod tests {
             }
             check(&table);
             assert!(table.iter().eq(tree.iter()));
-            let again: Vec<_> = tree.iter().rev().collect();
+            let reversed: Vec<_> = tree.iter().rev().collect();
             let mut other = OrderedTable::default();
-            for (key, value) in again {
+            for (key, value) in reversed {
                 other.insert(*key, *value);
             }
             assert_eq!(
@@ -334,11 +334,11 @@ mod tests {
     #[test]
     fn ascending_keys_fill_chunks_completely() {
         let mut table = OrderedTable::default();
-        for key in 0..10 * PIECE as u64 {
+        for key in 0..10 * CHUNK_CAPACITY as u64 {
             table.insert(key, key);
         }
-        assert_eq!(table.pieces.len(), 10);
-        assert!(table.pieces.iter().all(|piece| piece.values.capacity() == PIECE));
+        assert_eq!(table.chunks.len(), 10);
+        assert!(table.chunks.iter().all(|chunk| chunk.values.capacity() == CHUNK_CAPACITY));
     }
 
     #[test]
@@ -347,18 +347,18 @@ mod tests {
         for _ in 0..10_000 {
             table.insert(rng.draw(), 0u64);
         }
-        let room: usize = table.pieces.iter().map(|piece| piece.keys.capacity()).sum();
-        assert!(room < table.len() * 5 / 4, "capacity {room} for {} entries", table.len());
+        let capacity: usize = table.chunks.iter().map(|chunk| chunk.keys.capacity()).sum();
+        assert!(capacity < table.len() * 5 / 4, "capacity {capacity} for {} entries", table.len());
     }
 
     #[test]
     fn descending_keys_after_a_full_chunk_share_chunks() {
         let mut table = OrderedTable::default();
-        for key in (0..PIECE as u64).chain((1_000..11_000).rev()) {
+        for key in (0..CHUNK_CAPACITY as u64).chain((1_000..11_000).rev()) {
             table.insert(key, key);
         }
         check(&table);
-        assert!(table.pieces.len() < 400, "{} chunks", table.pieces.len());
+        assert!(table.chunks.len() < 400, "{} chunks", table.chunks.len());
     }
 
     #[test]
@@ -371,6 +371,6 @@ mod tests {
             table.remove(&key);
         }
         check(&table);
-        assert!(table.pieces.len() < 12, "{} chunks for 100 entries", table.pieces.len());
+        assert!(table.chunks.len() < 12, "{} chunks for 100 entries", table.chunks.len());
     }
 }

@@ -4,11 +4,11 @@
 use std::fmt;
 
 use crate::limits;
-use crate::talk::Code;
+use crate::talk::ErrorCode;
 
 /// Sanitized message text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Plain {
+pub struct PlainText {
     pub text: String,
     /// Whether terminal control sequences, such as colors, were removed.
     pub had_sequences: bool,
@@ -16,7 +16,7 @@ pub struct Plain {
 
 /// The reason why input cannot be sent as a message. Each cause has its own remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unfit {
+pub enum InvalidText {
     TooLong,
     NotUtf8,
     Utf16,
@@ -24,66 +24,68 @@ pub enum Unfit {
     Control(char),
 }
 
-impl Unfit {
+impl InvalidText {
     /// Returns the error code that a server would respond with.
     #[must_use]
-    pub fn code(self) -> Code {
+    pub fn code(self) -> ErrorCode {
         match self {
-            Unfit::TooLong => Code::TextTooLong,
-            Unfit::NotUtf8 | Unfit::Utf16 | Unfit::CarriageReturn | Unfit::Control(_) => Code::BadText,
+            InvalidText::TooLong => ErrorCode::TextTooLong,
+            InvalidText::NotUtf8 | InvalidText::Utf16 | InvalidText::CarriageReturn | InvalidText::Control(_) => {
+                ErrorCode::BadText
+            }
         }
     }
 }
 
 /// Describes the problem and how to fix it.
-impl fmt::Display for Unfit {
+impl fmt::Display for InvalidText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Unfit::TooLong => Code::TextTooLong.fmt(f),
-            Unfit::NotUtf8 => {
+            InvalidText::TooLong => ErrorCode::TextTooLong.fmt(f),
+            InvalidText::NotUtf8 => {
                 f.write_str("the text is not valid UTF-8; if it is Latin-1, convert it with: iconv -f LATIN1 -t UTF-8")
             }
-            Unfit::Utf16 => {
+            InvalidText::Utf16 => {
                 f.write_str("the text contains NUL bytes and may be UTF-16; convert it with: iconv -f UTF-16 -t UTF-8")
             }
-            Unfit::CarriageReturn => f.write_str(
+            InvalidText::CarriageReturn => f.write_str(
                 "the text contains carriage returns, possibly from a progress bar; convert them to newlines \
                  with: tr '\\r' '\\n'",
             ),
-            Unfit::Control(c) => {
+            InvalidText::Control(c) => {
                 write!(f, "the text contains the control character U+{:04X}; remove it", u32::from(*c))
             }
         }
     }
 }
 
-impl Plain {
+impl PlainText {
     /// Sanitizes a single line without its terminator, or a multi-line text.
     ///
     /// # Errors
     /// Fails if the input cannot be a message. Blank input is not an error here.
-    pub fn read(bytes: Vec<u8>) -> Result<Plain, Unfit> {
+    pub fn read(bytes: Vec<u8>) -> Result<PlainText, InvalidText> {
         if bytes.contains(&0) {
-            return Err(Unfit::Utf16);
+            return Err(InvalidText::Utf16);
         }
-        let text = String::from_utf8(bytes).map_err(|_| Unfit::NotUtf8)?;
-        let had_sequences = text.contains(BEGINS);
+        let text = String::from_utf8(bytes).map_err(|_| InvalidText::NotUtf8)?;
+        let had_sequences = text.contains(SEQUENCE_STARTS);
         let mut text = if had_sequences { without_sequences(&text) } else { text };
         if text.contains('\r') {
             text = text.trim_end_matches('\r').replace("\r\n", "\n");
         }
-        if let Some(marked) = text.strip_prefix(BYTE_ORDER_MARK) {
-            text = marked.to_string();
+        if let Some(stripped) = text.strip_prefix(BYTE_ORDER_MARK) {
+            text = stripped.to_string();
         }
         // It would not fit in a frame. The server would close the connection, and the client would resend it on the
         // next one.
         if text.len() > limits::MESSAGE_BYTES_CEILING {
-            return Err(Unfit::TooLong);
+            return Err(InvalidText::TooLong);
         }
         match text.chars().find(|&c| c.is_control() && c != '\t' && c != '\n') {
-            Some('\r') => Err(Unfit::CarriageReturn),
-            Some(c) => Err(Unfit::Control(c)),
-            None => Ok(Plain { text, had_sequences }),
+            Some('\r') => Err(InvalidText::CarriageReturn),
+            Some(c) => Err(InvalidText::Control(c)),
+            None => Ok(PlainText { text, had_sequences }),
         }
     }
 
@@ -106,14 +108,14 @@ pub const SEQUENCES_REMOVED: &str = "colors and other terminal control sequences
 const BYTE_ORDER_MARK: char = '\u{FEFF}';
 
 /// Characters that start a control sequence or form one by themselves (bell, shift out and shift in).
-const BEGINS: [char; 5] = ['\x1b', '\u{9b}', '\x07', '\x0e', '\x0f'];
+const SEQUENCE_STARTS: [char; 5] = ['\x1b', '\u{9b}', '\x07', '\x0e', '\x0f'];
 
 /// Removes colors and other terminal control sequences.
 #[must_use]
 pub fn without_sequences(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
     let mut rest = text;
-    while let Some((before, sequence)) = rest.find(BEGINS).and_then(|at| rest.split_at_checked(at)) {
+    while let Some((before, sequence)) = rest.find(SEQUENCE_STARTS).and_then(|at| rest.split_at_checked(at)) {
         plain.push_str(before);
         rest = after_sequence(sequence).unwrap_or_else(|| {
             // The sequence is incomplete, so its extent is unknown. Keep the control character, which causes the text
@@ -133,7 +135,7 @@ fn after_sequence(text: &str) -> Option<&str> {
         return intermediate.trim_start_matches(IS_INTERMEDIATE).strip_prefix(|c| ('@'..='~').contains(&c));
     }
     let Some(escaped) = text.strip_prefix('\x1b') else {
-        return text.strip_prefix(BEGINS);
+        return text.strip_prefix(SEQUENCE_STARTS);
     };
     // A control string, such as a title or link, which has its own terminator.
     if let Some(string) = escaped.strip_prefix([']', 'P', 'X', '^', '_']) {
@@ -149,13 +151,13 @@ const IS_INTERMEDIATE: fn(char) -> bool = |c| (' '..='/').contains(&c);
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> Result<String, Unfit> {
-        Plain::read(text.into()).map(|plain| plain.text)
+    fn read(text: &str) -> Result<String, InvalidText> {
+        PlainText::read(text.into()).map(|plain| plain.text)
     }
 
     #[test]
     fn removes_terminal_control_sequences() {
-        for (given, plain) in [
+        for (input, plain) in [
             ("\x1b[31mFAILED \x1b[0mdb1", "FAILED db1"),
             ("\x1b[01;31m\x1b[Kmatch\x1b[m\x1b[K", "match"),
             ("\u{9b}1mbold\x1b(B\x1b[m\x0f", "bold"),
@@ -163,13 +165,13 @@ mod tests {
             ("\x1b[38:2::255:0:0mré\x1b[0m", "ré"),
             ("done\x07", "done"),
         ] {
-            assert_eq!(read(given), Ok(plain.to_string()), "{given:?}");
-            assert!(Plain::read(given.into()).unwrap().had_sequences);
+            assert_eq!(read(input), Ok(plain.to_string()), "{input:?}");
+            assert!(PlainText::read(input.into()).unwrap().had_sequences);
         }
-        assert!(!Plain::read("[31m is text".into()).unwrap().had_sequences);
+        assert!(!PlainText::read("[31m is text".into()).unwrap().had_sequences);
         // An incomplete sequence is rejected, because its end is unknown.
         for broken in ["a\x1b", "a\x1b[31", "\x1b]0;title"] {
-            assert_eq!(read(broken), Err(Unfit::Control('\x1b')), "{broken:?}");
+            assert_eq!(read(broken), Err(InvalidText::Control('\x1b')), "{broken:?}");
         }
     }
 
@@ -178,13 +180,13 @@ mod tests {
         assert_eq!(read("\u{FEFF}disk full\r"), Ok("disk full".to_string()));
         assert_eq!(read("one\r\ntwo\r\n"), Ok("one\ntwo\n".to_string()));
         for blank in ["", "  \t", "\u{FEFF}", "\u{200B}", "\x1b[0m \x1b[K"] {
-            assert!(Plain::read(blank.into()).unwrap().is_blank(), "{blank:?}");
+            assert!(PlainText::read(blank.into()).unwrap().is_blank(), "{blank:?}");
         }
     }
 
     #[test]
     fn each_error_suggests_a_remedy() {
-        let remedy = |bytes: &[u8]| Plain::read(bytes.to_vec()).unwrap_err().to_string();
+        let remedy = |bytes: &[u8]| PlainText::read(bytes.to_vec()).unwrap_err().to_string();
         assert!(remedy(b"gr\xfc\xdfe").contains("LATIN1"));
         assert!(remedy(b"\xff\xfed\0i\0").contains("UTF-16"));
         assert!(remedy(b"10%\r50%\r100%").contains("tr '\\r' '\\n'"));

@@ -71,7 +71,7 @@ impl<T> DerefMut for SmallList<T> {
     }
 }
 
-/// A queue. Once it has held two elements, it keeps its allocation until [`rest`](SmallQueue::rest) is called, because
+/// A queue. Once it has held two elements, it keeps its allocation until [`shrink_to_fit`](SmallQueue::shrink_to_fit) is called, because
 /// a busy client refills it immediately.
 #[derive(Clone, Debug)]
 pub enum SmallQueue<T> {
@@ -89,7 +89,7 @@ impl<T> SmallQueue<T> {
     #[must_use]
     pub fn len(&self) -> usize {
         match self {
-            SmallQueue::Inline(few) => usize::from(few.is_some()),
+            SmallQueue::Inline(inline) => usize::from(inline.is_some()),
             SmallQueue::Many(all) => all.len(),
         }
     }
@@ -102,23 +102,23 @@ impl<T> SmallQueue<T> {
     #[must_use]
     pub fn get(&self, at: usize) -> Option<&T> {
         match self {
-            SmallQueue::Inline(few) => few.as_ref().filter(|_| at == 0),
+            SmallQueue::Inline(inline) => inline.as_ref().filter(|_| at == 0),
             SmallQueue::Many(all) => all.get(at),
         }
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &T> {
-        let (few, many) = match self {
-            SmallQueue::Inline(few) => (few.as_ref(), None),
+        let (inline, many) = match self {
+            SmallQueue::Inline(inline) => (inline.as_ref(), None),
             SmallQueue::Many(all) => (None, Some(all)),
         };
-        few.into_iter().chain(many.into_iter().flatten())
+        inline.into_iter().chain(many.into_iter().flatten())
     }
 
     pub fn push(&mut self, item: T) {
         match self {
-            SmallQueue::Inline(few) => match few.take() {
-                None => *few = Some(item),
+            SmallQueue::Inline(inline) => match inline.take() {
+                None => *inline = Some(item),
                 Some(first) => *self = SmallQueue::Many(VecDeque::from([first, item])),
             },
             SmallQueue::Many(all) => all.push_back(item),
@@ -127,7 +127,7 @@ impl<T> SmallQueue<T> {
 
     pub fn pop(&mut self) -> Option<T> {
         match self {
-            SmallQueue::Inline(few) => few.take(),
+            SmallQueue::Inline(inline) => inline.take(),
             SmallQueue::Many(all) => all.pop_front(),
         }
     }
@@ -135,14 +135,14 @@ impl<T> SmallQueue<T> {
     /// Drops the first `n` elements, or all if there are fewer.
     pub fn skip(&mut self, n: usize) {
         match self {
-            SmallQueue::Inline(few) if n > 0 => *few = None,
+            SmallQueue::Inline(inline) if n > 0 => *inline = None,
             SmallQueue::Inline(_) => {}
             SmallQueue::Many(all) => drop(all.drain(..n.min(all.len()))),
         }
     }
 
     /// Releases unused capacity.
-    pub fn rest(&mut self) {
+    pub fn shrink_to_fit(&mut self) {
         if let SmallQueue::Many(all) = self {
             if all.len() <= 1 {
                 *self = SmallQueue::Inline(all.pop_front());
@@ -176,18 +176,18 @@ mod tests {
 
     #[test]
     fn list_behaves_like_vec() {
-        let (mut few, mut vector) = (SmallList::default(), Vec::new());
+        let (mut inline, mut vector) = (SmallList::default(), Vec::new());
         let mut rng = Rng::new(1);
         for n in 0..1000 {
             if rng.chance(50) {
-                few.push(n);
+                inline.push(n);
                 vector.push(n);
             } else if !vector.is_empty() {
                 let at = rng.below(vector.len() as u64) as usize;
-                assert_eq!(few.change(|all| all.remove(at)), vector.remove(at));
+                assert_eq!(inline.change(|all| all.remove(at)), vector.remove(at));
             }
-            assert_eq!(*few, *vector);
-            assert_eq!(few, SmallList::from(vector.clone()), "equality must depend only on the elements");
+            assert_eq!(*inline, *vector);
+            assert_eq!(inline, SmallList::from(vector.clone()), "equality must depend only on the elements");
         }
     }
 
@@ -197,11 +197,11 @@ mod tests {
         let mut rng = Rng::new(1);
         for n in 0..10_000 {
             match rng.below(10) {
-                0 => queue.rest(),
+                0 => queue.shrink_to_fit(),
                 1 => {
-                    let most = rng.below(4) as usize;
-                    queue.skip(most);
-                    deque.drain(..most.min(deque.len()));
+                    let count = rng.below(4) as usize;
+                    queue.skip(count);
+                    deque.drain(..count.min(deque.len()));
                 }
                 2..=5 => assert_eq!(queue.pop(), deque.pop_front()),
                 _ => {
@@ -212,9 +212,9 @@ mod tests {
             assert_eq!(queue.len(), deque.len());
             assert!(queue.iter().eq(&deque));
             assert!((0..=deque.len()).all(|at| queue.get(at) == deque.get(at)));
-            let mut anew = SmallQueue::default();
-            deque.iter().for_each(|&item| anew.push(item));
-            assert_eq!(queue, anew, "equality must not depend on the representation");
+            let mut rebuilt = SmallQueue::default();
+            deque.iter().for_each(|&item| rebuilt.push(item));
+            assert_eq!(queue, rebuilt, "equality must not depend on the representation");
         }
     }
 

@@ -45,7 +45,7 @@ impl Span {
 
     /// Parses a duration such as `10m` or `1h30m`.
     #[must_use]
-    pub fn read(text: &str) -> Option<Span> {
+    pub fn parse(text: &str) -> Option<Span> {
         let (mut rest, mut sum) = (text, 0.0);
         while !rest.is_empty() {
             let (number, unit) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);

@@ -182,7 +182,7 @@ impl RoomId {
 
 /// The severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Level {
+pub enum LogLevel {
     /// An operator must act.
     Error,
     /// Something unexpected happened.
@@ -288,7 +288,7 @@ impl<'de> Deserialize<'de> for ServerId {
 /// Shared, immutable bytes.
 ///
 /// An entry's payload is the same memory in the log batch, in the cache and in the frames sent to each follower. Blobs
-/// from one [`Pieces`] are slices of one allocation, which lives as long as any of them.
+/// from one [`BlobBuilder`] are slices of one allocation, which lives as long as any of them.
 #[derive(Clone)]
 pub struct Blob {
     memory: Arc<[u8]>,
@@ -313,9 +313,9 @@ impl Blob {
     /// # Panics
     /// If the range is out of bounds.
     #[must_use]
-    pub fn part(&self, part: std::ops::Range<usize>) -> Blob {
-        assert!(part.start <= part.end && part.end <= self.len(), "blob range is out of bounds");
-        Blob::of(Arc::clone(&self.memory), self.from + part.start, self.from + part.end)
+    pub fn slice(&self, range: std::ops::Range<usize>) -> Blob {
+        assert!(range.start <= range.end && range.end <= self.len(), "blob range is out of bounds");
+        Blob::of(Arc::clone(&self.memory), self.from + range.start, self.from + range.end)
     }
 
     fn of(memory: Arc<[u8]>, from: usize, to: usize) -> Blob {
@@ -346,12 +346,12 @@ impl std::hash::Hash for Blob {
 
 /// Builds many [`Blob`]s with a single allocation. The pieces of one loop iteration are collected in a reusable buffer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Pieces {
+pub struct BlobBuilder {
     bytes: Vec<u8>,
     ends: Vec<usize>,
 }
 
-impl Pieces {
+impl BlobBuilder {
     /// Returns the total size of all pieces in bytes.
     #[must_use]
     pub fn bytes(&self) -> usize {
@@ -384,7 +384,7 @@ impl Pieces {
     pub fn take(&mut self) -> impl Iterator<Item = Blob> {
         let memory: Arc<[u8]> = Arc::from(self.bytes.as_slice());
         self.bytes.clear();
-        self.bytes.shrink_to(limits::PIECES_KEPT_BYTES);
+        self.bytes.shrink_to(limits::PIECES_RETAINED_BYTES);
         let mut from = 0;
         self.ends.drain(..).map(move |to| Blob::of(Arc::clone(&memory), std::mem::replace(&mut from, to), to))
     }

@@ -7,55 +7,57 @@ use std::time::Duration;
 use crossbeam_channel::Receiver;
 use syncnet::agent::calls::{Event, Options};
 use syncnet::client::link::Client;
-use syncnet::doors::native::{Frame, decode_ask, encode_answer};
-use syncnet::talk::{Ack, Act, Answer, Ask, Begin, Item, Numbered, Outcome, Until, What};
-use syncnet::tls::trust::Trust;
+use syncnet::doors::native::{RequestFrame, decode_request, encode_response};
+use syncnet::talk::{
+    Ack, EventKind, Operation, Outcome, Request, Response, RoomEvent, SequencedOperation, StartAt, StopAt,
+};
+use syncnet::tls::trust::TlsConnector;
 use syncnet::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
 /// Generous timeout that only a hung test reaches.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 const ROOM: RoomId = RoomId(1);
 
 /// The server side of an accepted connection.
-struct Peer {
+struct MockConnection {
     stream: TcpStream,
 }
 
-impl Peer {
-    fn accept(listener: &TcpListener) -> Peer {
+impl MockConnection {
+    fn accept(listener: &TcpListener) -> MockConnection {
         let (stream, _) = listener.accept().unwrap();
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
-        Peer { stream }
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+        MockConnection { stream }
     }
 
-    fn read(&mut self) -> Ask {
+    fn read(&mut self) -> Request {
         let mut length = [0; 4];
         self.stream.read_exact(&mut length).unwrap();
         let mut body = vec![0; u32::from_le_bytes(length) as usize];
         self.stream.read_exact(&mut body).unwrap();
-        match decode_ask(2, &body).unwrap() {
-            Frame::Hello { agent, .. } => Ask::Hello { agent },
-            Frame::Ask(ask) => ask,
-            Frame::Act(Numbered { head, user, act: Act::Post { room, text, dedup } }, _) => {
-                let act = Act::Post { room, text: text.into_owned().into(), dedup };
-                Ask::Act(Numbered { head, user: user.into_owned().into(), act })
+        match decode_request(2, &body).unwrap() {
+            RequestFrame::Hello { agent, .. } => Request::Hello { agent },
+            RequestFrame::Ask(request) => request,
+            RequestFrame::Act(SequencedOperation { head, user, act: Operation::Post { room, text, dedup } }, _) => {
+                let operation = Operation::Post { room, text: text.into_owned().into(), dedup };
+                Request::Act(SequencedOperation { head, user: user.into_owned().into(), act: operation })
             }
-            Frame::Act(Numbered { head, act: Act::Close, .. }, _) => {
-                Ask::Act(Numbered { head, user: "".into(), act: Act::Close })
+            RequestFrame::Act(SequencedOperation { head, act: Operation::Close, .. }, _) => {
+                Request::Act(SequencedOperation { head, user: "".into(), act: Operation::Close })
             }
             other => panic!("unexpected {other:?}"),
         }
     }
 
-    fn say(&mut self, response: &Answer) {
+    fn send(&mut self, response: &Response) {
         let mut bytes = Vec::new();
-        encode_answer(1, response, &mut bytes);
+        encode_response(1, response, &mut bytes);
         self.stream.write_all(&bytes).unwrap();
     }
 
     fn greet(&mut self) {
-        assert!(matches!(self.read(), Ask::Hello { .. }));
-        self.say(&Answer::Welcome {
+        assert!(matches!(self.read(), Request::Hello { .. }));
+        self.send(&Response::Welcome {
             cluster: "test".into(),
             server: ServerId::new("s1").unwrap(),
             servers: Vec::new(),
@@ -66,18 +68,20 @@ impl Peer {
         });
     }
 
-    fn opened(&mut self, last: u64) {
-        self.say(&Answer::Opened { session: SessionId(5), last: ClientSeq(last), name: "ann".into() });
+    fn confirm_session(&mut self, last: u64) {
+        self.send(&Response::Opened { session: SessionId(5), last: ClientSeq(last), name: "ann".into() });
     }
 
     fn post(&mut self) -> (u64, String) {
-        let Ask::Act(Numbered { head, act: Act::Post { text, .. }, .. }) = self.read() else { panic!("not a post") };
+        let Request::Act(SequencedOperation { head, act: Operation::Post { text, .. }, .. }) = self.read() else {
+            panic!("not a post")
+        };
         (head.seq.0, text.into_owned())
     }
 
     fn ack(&mut self, seqs: &[u64]) {
         let ack = |&seq: &u64| Ack { seq: ClientSeq(seq), outcome: Outcome::Done };
-        self.say(&Answer::Acks(seqs.iter().map(ack).collect()));
+        self.send(&Response::Acks(seqs.iter().map(ack).collect()));
     }
 }
 
@@ -99,13 +103,13 @@ fn listener() -> TcpListener {
     TcpListener::bind("127.0.0.1:0").unwrap()
 }
 
-fn post(text: &str) -> Act<'static> {
-    Act::Post { room: ROOM, text: text.to_string().into(), dedup: None }
+fn post(text: &str) -> Operation<'static> {
+    Operation::Post { room: ROOM, text: text.to_string().into(), dedup: None }
 }
 
 fn next_done(events: &Receiver<Event>) -> u64 {
     loop {
-        if let Event::Done { seq, .. } = events.recv_timeout(PATIENCE).expect("an acknowledgement") {
+        if let Event::Done { seq, .. } = events.recv_timeout(TIMEOUT).expect("an acknowledgement") {
             return seq.0;
         }
     }
@@ -114,25 +118,25 @@ fn next_done(events: &Receiver<Event>) -> u64 {
 #[test]
 fn unacknowledged_posts_are_resent_in_order_to_the_next_server() {
     let (first, second) = (listener(), listener());
-    let (client, events) = Client::start(options(&[&first, &second]), Trust::off()).unwrap();
+    let (client, events) = Client::start(options(&[&first, &second]), TlsConnector::off()).unwrap();
     let server = std::thread::spawn(move || {
-        let mut peer = Peer::accept(&first);
+        let mut peer = MockConnection::accept(&first);
         peer.greet();
-        assert!(matches!(peer.read(), Ask::Open { .. }));
-        peer.opened(0);
+        assert!(matches!(peer.read(), Request::Open { .. }));
+        peer.confirm_session(0);
         assert_eq!(peer.post(), (1, "one".into()));
         peer.ack(&[1]);
         assert_eq!(peer.post(), (2, "two".into()));
         drop((peer, first));
-        let mut peer = Peer::accept(&second);
+        let mut peer = MockConnection::accept(&second);
         peer.greet();
-        assert!(matches!(peer.read(), Ask::Attach { session: SessionId(5), .. }));
-        peer.opened(1);
+        assert!(matches!(peer.read(), Request::Attach { session: SessionId(5), .. }));
+        peer.confirm_session(1);
         assert_eq!(peer.post(), (2, "two".into()));
         assert_eq!(peer.post(), (3, "three".into()));
         peer.ack(&[3]);
         peer.ack(&[2]);
-        assert!(matches!(peer.read(), Ask::Act(Numbered { act: Act::Close, .. })));
+        assert!(matches!(peer.read(), Request::Act(SequencedOperation { act: Operation::Close, .. })));
         peer.ack(&[4]);
     });
     client.submit(post("one"), None).unwrap();
@@ -147,17 +151,17 @@ fn unacknowledged_posts_are_resent_in_order_to_the_next_server() {
 
 #[test]
 fn a_slow_event_consumer_gets_backpressure_and_misses_nothing() {
-    const ITEMS: u64 = 20_000;
+    const EVENT_COUNT: u64 = 20_000;
     let only = listener();
-    let (client, events) = Client::start(options(&[&only]), Trust::off()).unwrap();
-    client.subscribe(ROOM, Begin::AfterSeq(Seq(0)), Until::Here, true).unwrap();
+    let (client, events) = Client::start(options(&[&only]), TlsConnector::off()).unwrap();
+    client.subscribe(ROOM, StartAt::AfterSeq(Seq(0)), StopAt::Here, true).unwrap();
     let server = std::thread::spawn(move || {
-        let mut peer = Peer::accept(&only);
+        let mut peer = MockConnection::accept(&only);
         peer.greet();
-        let Ask::Subscribe { id, .. } = peer.read() else { panic!() };
-        peer.say(&Answer::Subscribed { id, room: ROOM, exists: true, fresh: true });
-        for n in 1..=ITEMS {
-            peer.say(&Answer::Item(Item {
+        let Request::Subscribe { id, .. } = peer.read() else { panic!() };
+        peer.send(&Response::Subscribed { id, room: ROOM, exists: true, fresh: true });
+        for n in 1..=EVENT_COUNT {
+            peer.send(&Response::Item(RoomEvent {
                 room: ROOM,
                 position: Position(n),
                 seq: Seq(n),
@@ -166,10 +170,10 @@ fn a_slow_event_consumer_gets_backpressure_and_misses_nothing() {
                 session: SessionId(0),
                 client_seq: ClientSeq(0),
                 user: "bob".into(),
-                what: What::Message("hello".into()),
+                what: EventKind::Message("hello".into()),
             }));
         }
-        peer.say(&Answer::End { room: ROOM });
+        peer.send(&Response::End { room: ROOM });
         // Wait until the client disconnects.
         let _ = peer.stream.read(&mut [0]);
     });
@@ -179,7 +183,7 @@ fn a_slow_event_consumer_gets_backpressure_and_misses_nothing() {
     }
     let mut seen = 0;
     loop {
-        match events.recv_timeout(PATIENCE).expect("an event") {
+        match events.recv_timeout(TIMEOUT).expect("an event") {
             Event::Item(item) => {
                 seen += 1;
                 assert_eq!(item.position.0, seen);
@@ -188,7 +192,7 @@ fn a_slow_event_consumer_gets_backpressure_and_misses_nothing() {
             _ => {}
         }
     }
-    assert_eq!(seen, ITEMS);
+    assert_eq!(seen, EVENT_COUNT);
     drop(client);
     server.join().unwrap();
 }
@@ -196,19 +200,19 @@ fn a_slow_event_consumer_gets_backpressure_and_misses_nothing() {
 #[test]
 fn a_protocol_error_only_closes_the_connection() {
     let (first, second) = (listener(), listener());
-    let (client, events) = Client::start(options(&[&first, &second]), Trust::off()).unwrap();
+    let (client, events) = Client::start(options(&[&first, &second]), TlsConnector::off()).unwrap();
     client.open().unwrap();
     let server = std::thread::spawn(move || {
-        let mut peer = Peer::accept(&first);
+        let mut peer = MockConnection::accept(&first);
         peer.stream.write_all(b"HTTP/1.1 400 Bad Ask\r\n\r\n").unwrap();
-        let mut peer = Peer::accept(&second);
+        let mut peer = MockConnection::accept(&second);
         peer.greet();
-        assert!(matches!(peer.read(), Ask::Open { .. }));
-        peer.opened(0);
+        assert!(matches!(peer.read(), Request::Open { .. }));
+        peer.confirm_session(0);
         let _ = peer.stream.read(&mut [0]);
     });
     loop {
-        match events.recv_timeout(PATIENCE).expect("an event") {
+        match events.recv_timeout(TIMEOUT).expect("an event") {
             Event::Opened { session, .. } => {
                 assert_eq!(session, SessionId(5));
                 break;
@@ -227,15 +231,15 @@ fn host_names_are_resolved_and_failures_are_reported() {
     let port = only.local_addr().unwrap().port();
     let mut options = options(&[]);
     options.servers = vec!["no.such.host.invalid:1".into(), format!("localhost:{port}")];
-    let (client, events) = Client::start(options, Trust::off()).unwrap();
+    let (client, events) = Client::start(options, TlsConnector::off()).unwrap();
     let server = std::thread::spawn(move || {
-        let mut peer = Peer::accept(&only);
+        let mut peer = MockConnection::accept(&only);
         peer.greet();
         let _ = peer.stream.read(&mut [0]);
     });
     let mut unreachable = false;
     loop {
-        match events.recv_timeout(PATIENCE).expect("an event") {
+        match events.recv_timeout(TIMEOUT).expect("an event") {
             Event::Connected { .. } => break,
             Event::Unreachable { address, .. } => unreachable |= address.starts_with("no.such"),
             _ => {}

@@ -12,14 +12,14 @@ use std::process::{Command, Stdio};
 
 use data::{ENTRY, SEAL, entry_with, files, segments};
 use support::cluster::{Cluster, Options};
-use support::run::{Ran, run};
+use support::run::{RunOutput, run};
 use support::wait_until;
 use tempfile::TempDir;
 
 /// Small segments and frequent checkpoints, so that a few messages produce several of each.
 const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 100";
 
-fn ctl(args: &[&str], directory: &Path) -> Ran {
+fn ctl(args: &[&str], directory: &Path) -> RunOutput {
     let mut command = Command::new(env!("CARGO_BIN_EXE_syncnetctl"));
     command.arg("log").args(args).arg(directory).env_clear();
     run(command, "")
@@ -40,17 +40,17 @@ fn contents(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 /// A disposable copy of a data directory.
-struct Copied(TempDir);
+struct DirectoryCopy(TempDir);
 
-impl Copied {
-    fn of(from: &Path) -> Copied {
+impl DirectoryCopy {
+    fn of(from: &Path) -> DirectoryCopy {
         let dir = TempDir::with_prefix("syncnet-test-").expect("a temporary directory");
         for (path, bytes) in contents(from) {
             let to = dir.path().join(path.strip_prefix(from).expect("a path inside the directory"));
             fs::create_dir_all(to.parent().expect("a directory")).expect("a writable directory");
             fs::write(to, bytes).expect("a writable directory");
         }
-        Copied(dir)
+        DirectoryCopy(dir)
     }
 
     fn path(&self) -> &Path {
@@ -59,7 +59,7 @@ impl Copied {
 
     /// Runs `verify` with text and JSON output, and checks that it modifies nothing.
     #[track_caller]
-    fn verify(&self, code: i32, finding: &str) -> Ran {
+    fn verify(&self, code: i32, finding: &str) -> RunOutput {
         let before = contents(self.path());
         let ran = ctl(&["verify"], self.path()).code(code);
         assert!(ran.stdout.contains(finding), "no {finding:?} in\n{}", ran.stdout);
@@ -73,14 +73,14 @@ impl Copied {
 
     /// Returns the file's path as `syncnetctl` prints it.
     fn name(&self, file: &Path) -> String {
-        let below = file.strip_prefix(self.path()).expect("a path inside the directory");
-        below.display().to_string()
+        let relative = file.strip_prefix(self.path()).expect("a path inside the directory");
+        relative.display().to_string()
     }
 }
 
 /// Returns a stopped single server that has written several segments, index files and checkpoints.
-fn written() -> Cluster {
-    let mut cluster = Cluster::start(Options { cluster: LOG, alone: true, ..Options::default() });
+fn populated_cluster() -> Cluster {
+    let mut cluster = Cluster::start(Options { cluster: LOG, single_server: true, ..Options::default() });
     // A directory that is in use can be inspected, with a warning.
     cluster.syncnet(&["send", "ops"], "hello from ann").code(0);
     let directory = cluster.path("server1");
@@ -89,7 +89,7 @@ fn written() -> Cluster {
     assert!(ran.stdout.contains("\"hello from ann\""), "{ran:?}");
     let lines: Vec<String> = (0..250).map(|n| format!("{n} {}", "x".repeat(10_000))).collect();
     cluster.syncnet(&["send", "ops"], &lines.join("\n")).code(0);
-    let some = |folder: &str, ending| !files(&directory.join(folder), ending).is_empty();
+    let some = |folder: &str, extension| !files(&directory.join(folder), extension).is_empty();
     wait_until("an index file and a checkpoint exist", || some("log", "idx") && some("checkpoint", "ckpt"));
     cluster.stop("server1");
     cluster
@@ -97,14 +97,14 @@ fn written() -> Cluster {
 
 #[test]
 fn verify_reports_the_location_of_corruption() {
-    let cluster = written();
+    let cluster = populated_cluster();
     let directory = cluster.path("server1");
-    let whole = Copied::of(&directory);
-    let ran = whole.verify(0, "whole: data directory of server1");
+    let intact = DirectoryCopy::of(&directory);
+    let ran = intact.verify(0, "whole: data directory of server1");
     assert!(!ran.stdout.contains("damage:") && ran.stderr.is_empty(), "{ran:?}");
-    assert!(segments(whole.path()).len() > 2, "{ran:?}");
+    assert!(segments(intact.path()).len() > 2, "{ran:?}");
 
-    let copy = Copied::of(&directory);
+    let copy = DirectoryCopy::of(&directory);
     let place = entry_with(copy.path(), "hello from ann");
     place.flip_payload();
     let name = format!("damage: log/{}: the payload of entry ", place.name());
@@ -113,32 +113,32 @@ fn verify_reports_the_location_of_corruption() {
     let shown = format!("offset={} kind=damaged ", place.offset);
     assert!(ran.stdout.contains(&shown) && !ran.stdout.contains("hello from ann"), "{shown}");
 
-    let copy = Copied::of(&directory);
+    let copy = DirectoryCopy::of(&directory);
     let place = entry_with(copy.path(), "hello from ann");
     place.flip_header();
     copy.verify(1, &format!("damage: log/{}: ", place.name()));
 
-    let copy = Copied::of(&directory);
+    let copy = DirectoryCopy::of(&directory);
     let place = data::all(copy.path(), SEAL).remove(0);
     place.flip_payload();
     copy.verify(1, &format!("damage: log/{}: ", place.name()));
 
-    let copy = Copied::of(&directory);
+    let copy = DirectoryCopy::of(&directory);
     let index = files(&copy.path().join("log"), "idx").remove(0);
     data::flip(&index, 4096 + 50);
     copy.verify(1, &format!("damage: {} at offset 4096: ", copy.name(&index)));
 
-    let copy = Copied::of(&directory);
+    let copy = DirectoryCopy::of(&directory);
     let checkpoint = files(&copy.path().join("checkpoint"), "ckpt").remove(0);
     data::flip(&checkpoint, 200);
     copy.verify(1, &format!("damage: {} at offset 128: ", copy.name(&checkpoint)));
 
-    let copy = Copied::of(&directory);
+    let copy = DirectoryCopy::of(&directory);
     let second = segments(copy.path()).remove(1);
     fs::remove_file(&second).expect("a writable file");
     copy.verify(1, &format!("damage: {} at offset 0: the segment is missing", copy.name(&second)));
 
-    let copy = Copied::of(&directory);
+    let copy = DirectoryCopy::of(&directory);
     data::flip(&copy.path().join("identity"), 30);
     let ran = ctl(&["verify"], copy.path()).code(1);
     assert!(ran.stderr.contains("identity at offset 0"), "{ran:?}");
@@ -146,20 +146,20 @@ fn verify_reports_the_location_of_corruption() {
 
 #[test]
 fn a_torn_write_is_reported_but_is_not_corruption() {
-    let cluster = written();
-    let copy = Copied::of(&cluster.path("server1"));
+    let cluster = populated_cluster();
+    let copy = DirectoryCopy::of(&cluster.path("server1"));
     data::tear(copy.path());
     copy.verify(0, "torn: log/");
 }
 
 #[test]
 fn dump_shows_messages_and_exits_quietly_on_a_closed_pipe() {
-    let cluster = written();
+    let cluster = populated_cluster();
     let directory = cluster.path("server1");
     let before = contents(&directory);
     let rows = ctl(&["dump", "--json"], &directory).code(0).json();
-    let said = |row: &&serde_json::Value| row["text"] == "hello from ann";
-    let row = rows.iter().find(said).expect("the message");
+    let is_message = |row: &&serde_json::Value| row["text"] == "hello from ann";
+    let row = rows.iter().find(is_message).expect("the message");
     assert_eq!((&row["kind"], &row["entry"]), (&"entry".into(), &"post".into()));
     let place = entry_with(&directory, "hello from ann");
     assert_eq!(row["offset"], place.offset);
@@ -187,14 +187,14 @@ fn a_path_that_is_not_a_data_directory_is_an_error() {
     let dir = TempDir::with_prefix("syncnet-test-").expect("a temporary directory");
     let file = dir.path().join("file");
     fs::write(&file, "x").expect("a writable directory");
-    for (path, why) in [
+    for (path, reason) in [
         (dir.path().join("nowhere"), "No such file"),
         (file, "Not a directory"),
         (dir.path().to_path_buf(), "no data directory"),
     ] {
         for what in ["verify", "dump"] {
             let ran = ctl(&[what], &path).code(3);
-            assert!(ran.stderr.contains(why) && ran.stderr.contains(&path.display().to_string()), "{ran:?}");
+            assert!(ran.stderr.contains(reason) && ran.stderr.contains(&path.display().to_string()), "{ran:?}");
         }
     }
     assert_eq!(contents(dir.path()).len(), 1, "no files may be created");

@@ -21,10 +21,10 @@ use syncnet::rng::Rng;
 
 /// Counts the allocations of this process.
 #[global_allocator]
-static COUNTED: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
+static ALLOCATOR: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
 
 /// Serializes the tests, so that only the decoder's allocations are counted.
-static ALONE: Mutex<()> = Mutex::new(());
+static SERIAL: Mutex<()> = Mutex::new(());
 
 /// Default number of inputs per decoder.
 const RUNS: u64 = 10_000;
@@ -50,20 +50,20 @@ fn corpus_files(decoder: &str) -> Vec<(String, Vec<u8>)> {
 
 /// Number of attempts before a measurement counts as a failure. Another thread may allocate at the same time, for
 /// example to print the previous test's result.
-const TRIES: usize = 5;
+const ATTEMPTS: usize = 5;
 
 /// Runs the decoder on the bytes. `Err` describes the failure.
-fn try_often(decoder: &Decoder, bytes: &[u8]) -> Result<(), String> {
-    let mut tries = (1..TRIES).map(|_| try_one(decoder, bytes));
-    tries.find(Result::is_ok).unwrap_or_else(|| try_one(decoder, bytes))
+fn check_with_retries(decoder: &Decoder, bytes: &[u8]) -> Result<(), String> {
+    let mut tries = (1..ATTEMPTS).map(|_| check_once(decoder, bytes));
+    tries.find(Result::is_ok).unwrap_or_else(|| check_once(decoder, bytes))
 }
 
-fn try_one(decoder: &Decoder, bytes: &[u8]) -> Result<(), String> {
-    let region = Region::new(COUNTED);
-    let ended = catch_unwind(AssertUnwindSafe(|| (decoder.run)(bytes)));
+fn check_once(decoder: &Decoder, bytes: &[u8]) -> Result<(), String> {
+    let region = Region::new(ALLOCATOR);
+    let result = catch_unwind(AssertUnwindSafe(|| (decoder.run)(bytes)));
     let allocated = region.change().bytes_allocated;
     let allowed = decoder.fixed + decoder.per_byte * bytes.len();
-    if ended.is_err() {
+    if result.is_err() {
         return Err("panicked".to_owned());
     }
     if allocated > allowed {
@@ -74,15 +74,15 @@ fn try_one(decoder: &Decoder, bytes: &[u8]) -> Result<(), String> {
 
 /// Runs the decoder and, on failure, panics with the input so that it can be added to the corpus.
 #[track_caller]
-fn demand(decoder: &Decoder, what: &str, bytes: &[u8]) {
-    if let Err(why) = try_often(decoder, bytes) {
+fn assert_safe(decoder: &Decoder, what: &str, bytes: &[u8]) {
+    if let Err(reason) = check_with_retries(decoder, bytes) {
         let hex: String = bytes.iter().take(2048).map(|b| format!("{b:02x}")).collect();
-        panic!("{}, {what}: {why}\n{} bytes: {hex}", decoder.name, bytes.len());
+        panic!("{}, {what}: {reason}\n{} bytes: {hex}", decoder.name, bytes.len());
     }
 }
 
 /// Boundary values for fixed-width fields and bincode varints.
-const EDGES: [u64; 12] = [
+const BOUNDARY_VALUES: [u64; 12] = [
     0,
     1,
     0x7F,
@@ -102,7 +102,7 @@ fn mutate(rng: &mut Rng, others: &[Vec<u8>], bytes: &mut Vec<u8>) {
     for _ in 0..rng.between(1, 4) {
         let at = rng.below(bytes.len() as u64) as usize;
         let end = at + rng.below((bytes.len() - at).min(64) as u64 + 1) as usize;
-        let edge = rng.pick(&EDGES).copied().unwrap_or(0);
+        let edge = rng.pick(&BOUNDARY_VALUES).copied().unwrap_or(0);
         match rng.below(9) {
             0 => bytes.truncate(at),
             1 => drop(bytes.drain(at..end)),
@@ -143,14 +143,14 @@ fn mutate(rng: &mut Rng, others: &[Vec<u8>], bytes: &mut Vec<u8>) {
 
 #[test]
 fn decoders_never_panic_or_exceed_their_allocation_limit() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let _guard = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     let runs = std::env::var("SYNCNET_DECODER_RUNS").map_or(RUNS, |runs| runs.parse().expect("a number"));
     let start = std::env::var("SYNCNET_DECODER_SEED").map_or(0, |seed| seed.parse().expect("a number"));
     for decoder in ALL {
-        let good = samples::of(decoder.name);
-        for (n, bytes) in good.iter().enumerate() {
+        let valid = samples::for_decoder(decoder.name);
+        for (n, bytes) in valid.iter().enumerate() {
             for end in 0..=bytes.len() {
-                demand(decoder, &format!("sample {n} truncated to {end} bytes"), &bytes[..end]);
+                assert_safe(decoder, &format!("sample {n} truncated to {end} bytes"), &bytes[..end]);
             }
         }
         for seed in start..start + runs {
@@ -159,28 +159,28 @@ fn decoders_never_panic_or_exceed_their_allocation_limit() {
                 let length = rng.below(300);
                 (0..length).map(|_| rng.below(256) as u8).collect()
             } else {
-                rng.pick(&good).cloned().unwrap_or_default()
+                rng.pick(&valid).cloned().unwrap_or_default()
             };
-            mutate(&mut rng, &good, &mut bytes);
+            mutate(&mut rng, &valid, &mut bytes);
             if rng.chance(50) {
-                decoders::with_checks(decoder.name, &mut bytes);
+                decoders::fix_checksums(decoder.name, &mut bytes);
             }
-            demand(decoder, &format!("seed {seed}"), &bytes);
+            assert_safe(decoder, &format!("seed {seed}"), &bytes);
         }
     }
 }
 
 #[test]
 fn a_huge_length_prefix_stays_within_the_allocation_limit() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let _guard = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     for decoder in ALL {
-        for (n, bytes) in samples::of(decoder.name).iter().enumerate() {
+        for (n, bytes) in samples::for_decoder(decoder.name).iter().enumerate() {
             for at in 0..bytes.len() {
                 for claim in [0xFFFF_FFFFu64, 1 << 62] {
                     let mut bytes = bytes[..at].to_vec();
                     bytes.push(253);
                     bytes.extend_from_slice(&claim.to_le_bytes());
-                    demand(decoder, &format!("length {claim} at offset {at} of sample {n}"), &bytes);
+                    assert_safe(decoder, &format!("length {claim} at offset {at} of sample {n}"), &bytes);
                 }
             }
         }
@@ -189,27 +189,27 @@ fn a_huge_length_prefix_stays_within_the_allocation_limit() {
 
 #[test]
 fn past_fuzzer_findings_do_not_regress() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let _guard = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     for decoder in ALL {
         for (name, bytes) in corpus_files(decoder.name) {
-            demand(decoder, &name, &bytes);
+            assert_safe(decoder, &name, &bytes);
         }
     }
 }
 
 #[test]
 fn the_samples_are_valid_and_part_of_the_corpus() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let _guard = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     let write = std::env::var_os("SYNCNET_WRITE_CORPUS").is_some();
     for decoder in ALL {
-        for (n, bytes) in samples::of(decoder.name).into_iter().enumerate() {
+        for (n, bytes) in samples::for_decoder(decoder.name).into_iter().enumerate() {
             let file = corpus(decoder.name).join(format!("sample-{n}"));
             if write {
                 fs::create_dir_all(corpus(decoder.name)).expect("a writable corpus directory");
                 fs::write(&file, &bytes).expect("a writable corpus directory");
             }
-            let there = fs::read(&file).unwrap_or_default();
-            assert!(there == bytes, "{} is out of date: run with SYNCNET_WRITE_CORPUS=1", file.display());
+            let stored = fs::read(&file).unwrap_or_default();
+            assert!(stored == bytes, "{} is out of date: run with SYNCNET_WRITE_CORPUS=1", file.display());
             assert!((decoder.run)(&bytes), "{}: sample {n} is invalid", decoder.name);
         }
     }

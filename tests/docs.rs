@@ -9,13 +9,13 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
 
-use support::package;
+use support::package_dir;
 use syncnet::cli::{PROGRAMS, Table};
 use syncnet::limits;
-use syncnet::talk::Code;
+use syncnet::talk::ErrorCode;
 
 fn read(path: &str) -> String {
-    fs::read_to_string(package().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+    fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
 /// Each manual page, and the tables of the program that it describes.
@@ -202,8 +202,8 @@ fn documented_limits_are_the_limits() {
 
 #[test]
 fn the_codes_stand_in_the_manual_in_their_order() {
-    let codes = (0..).map(Code::from).take_while(|code| !matches!(code, Code::Other(_)));
-    let names: Vec<&str> = codes.map(Code::name).collect();
+    let codes = (0..).map(ErrorCode::from).take_while(|code| !matches!(code, ErrorCode::Other(_)));
+    let names: Vec<&str> = codes.map(ErrorCode::name).collect();
     let page = read("man/syncnet-protocol.7").replace('\n', " ");
     assert!(page.contains(&names.join(", ")), "{}", names.join(", "));
 }
@@ -297,7 +297,7 @@ fn check_call(place: &str, call: &[&str]) {
 #[test]
 fn the_scripts_type_options_that_exist() {
     let mut calls = 0;
-    for script in fs::read_dir(package().join("scripts")).unwrap() {
+    for script in fs::read_dir(package_dir().join("scripts")).unwrap() {
         let path = script.unwrap().path();
         let text = fs::read_to_string(&path).unwrap().replace("\\\n", " ");
         for call in text.lines().flat_map(|line| line.split("\"$bin/").skip(1)) {

@@ -6,13 +6,13 @@ use std::process::Command;
 
 use support::cluster::{Cluster, Options};
 use support::run::{run, spawn};
-use support::{package, wait_until};
+use support::{package_dir, wait_until};
 
 /// Returns a command that runs an example with the cluster's client settings.
 fn example(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
     // Plain `cargo test` has built it already; `cargo test --test examples` has not.
     let mut build = Command::new(env!("CARGO"));
-    build.current_dir(package()).args(["build", "--locked", "--profile", "test", "--message-format", "json"]);
+    build.current_dir(package_dir()).args(["build", "--locked", "--profile", "test", "--message-format", "json"]);
     let built = build.args(["--example", name]).output().expect("cargo runs");
     assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
     let artifacts = serde_json::Deserializer::from_slice(&built.stdout).into_iter::<serde_json::Value>();
@@ -21,7 +21,7 @@ fn example(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
 }
 
 fn single_server() -> Cluster {
-    Cluster::start(Options { alone: true, ..Options::default() })
+    Cluster::start(Options { single_server: true, ..Options::default() })
 }
 
 #[test]

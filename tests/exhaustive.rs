@@ -30,12 +30,12 @@
 //! | violated rule | mutation | detected as | root | states | depth |
 //! |---|---|---|---|---|---|
 //! | an older term's entry is never committed by counting | `advance_commit` ignores `term_start` | leader completeness | figure8 | 1,534,280, 1,008,745 | 14, 14 |
-//! | a vote is durable before it is granted | `pay_vote` ignores the disk | vote not durable | gathered | 48, 264 | 3, 4 |
-//! | entries are accepted only where the logs match | `take_entries` takes any `prev` that it has | histories differ | settled | 245,229, 247,465 | 13, 14 |
+//! | a vote is durable before it is granted | `send_pending_vote` ignores the disk | vote not durable | gathered | 48, 264 | 3, 4 |
+//! | entries are accepted only where the logs match | `accept_entries` takes any `prev` that it has | histories differ | settled | 245,229, 247,465 | 13, 14 |
 //! | | | | divergent | 2, 2 | 1, 1 |
 //! | a candidate's own vote must be durable | it votes for itself at once | a leader without its vote | gathered | 663, 1,865 | 5, 6 |
 //! | the majority includes its own vote | `count_votes` does not require it | a leader without its vote | gathered | 42,550, 81,053 | 10, 11 |
-//! | conflicting entries are removed | `take_entries` omits `truncate` | a panic: entries are appended without gaps | settled | 394,344, 394,228 | 14, 15 |
+//! | conflicting entries are removed | `accept_entries` omits `truncate` | a panic: entries are appended without gaps | settled | 394,344, 394,228 | 14, 15 |
 //! | | | | divergent | 106, 107 | 3, 3 |
 //! | votes go to up-to-date logs only | `on_vote` does not compare logs | not detected within 700,000 states of any search: the pre-vote compares too | | | |
 //!
@@ -59,7 +59,7 @@ use std::time::Duration;
 
 use model::Model;
 use roots::Root;
-use search::{Finding, Limits, Report};
+use search::{Limits, Report, Violation};
 use state::{Bounds, Sabotage};
 use syncnet::config::Election;
 
@@ -70,29 +70,30 @@ struct Search {
     depth: usize,
 }
 
-const NOTHING: Bounds = Bounds { crashes: 0, resets: 0, timeouts: 0, timers: 0, proposals: 0, stops: 0, heartbeats: 0 };
+const ZERO_BOUNDS: Bounds =
+    Bounds { crashes: 0, resets: 0, timeouts: 0, timers: 0, proposals: 0, stops: 0, heartbeats: 0 };
 
 /// The depths are chosen so that each election mode takes a few seconds.
 const SEARCHES: &[Search] = &[
-    Search { root: Root::Gathered, bounds: Bounds { crashes: 1, timeouts: 1, proposals: 1, ..NOTHING }, depth: 14 },
-    Search { root: Root::Gathered, bounds: Bounds { timeouts: 2, timers: 1, heartbeats: 2, ..NOTHING }, depth: 9 },
-    Search { root: Root::Settled, bounds: Bounds { crashes: 1, timeouts: 1, proposals: 1, ..NOTHING }, depth: 15 },
+    Search { root: Root::Gathered, bounds: Bounds { crashes: 1, timeouts: 1, proposals: 1, ..ZERO_BOUNDS }, depth: 14 },
+    Search { root: Root::Gathered, bounds: Bounds { timeouts: 2, timers: 1, heartbeats: 2, ..ZERO_BOUNDS }, depth: 9 },
+    Search { root: Root::Settled, bounds: Bounds { crashes: 1, timeouts: 1, proposals: 1, ..ZERO_BOUNDS }, depth: 15 },
     Search {
         root: Root::Settled,
-        bounds: Bounds { resets: 1, timeouts: 1, proposals: 1, stops: 1, heartbeats: 1, ..NOTHING },
+        bounds: Bounds { resets: 1, timeouts: 1, proposals: 1, stops: 1, heartbeats: 1, ..ZERO_BOUNDS },
         depth: 10,
     },
-    Search { root: Root::Committed, bounds: Bounds { crashes: 1, timeouts: 1, ..NOTHING }, depth: 16 },
-    Search { root: Root::Divergent, bounds: Bounds { crashes: 1, timeouts: 1, ..NOTHING }, depth: 12 },
-    Search { root: Root::Figure8, bounds: Bounds { resets: 1, timeouts: 1, ..NOTHING }, depth: 14 },
+    Search { root: Root::Committed, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 16 },
+    Search { root: Root::Divergent, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 12 },
+    Search { root: Root::Figure8, bounds: Bounds { resets: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 14 },
 ];
 
-fn text(name: &str) -> Option<String> {
+fn env_text(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|text| !text.is_empty())
 }
 
-fn number(name: &str) -> Option<usize> {
-    let text = text(name)?;
+fn env_number(name: &str) -> Option<usize> {
+    let text = env_text(name)?;
     Some(text.trim().parse().unwrap_or_else(|_| panic!("{name} is not a number: {text}")))
 }
 
@@ -106,19 +107,19 @@ fn search(
     (root, bounds): (Root, Bounds),
     sabotage: Option<Sabotage>,
     limits: Limits,
-) -> Result<Report, (Box<Finding>, String)> {
+) -> Result<Report, (Box<Violation>, String)> {
     let mut model = Model::new(roots::config(election));
     model.bounds = bounds;
     model.sabotage = sabotage;
-    let start = roots::reach(&mut model, root);
+    let start = roots::build(&mut model, root);
     let result = search::explore(&mut model, start, limits);
-    result.map_err(|finding| {
-        let story = finding.story(&mut model, start);
-        (finding, story)
+    result.map_err(|violation| {
+        let trace = violation.format_trace(&mut model, start);
+        (violation, trace)
     })
 }
 
-fn every_promise_holds(election: Election) {
+fn assert_invariants_hold(election: Election) {
     let mut all = Report::default();
     for Search { root, bounds, depth } in SEARCHES {
         match search(election, (*root, *bounds), None, limits(*depth)) {
@@ -127,49 +128,49 @@ fn every_promise_holds(election: Election) {
                 assert!(report.depth == *depth || report.is_complete);
                 all.add(&report);
             }
-            Err((_, story)) => panic!("{election:?}, {root:?}: {story}"),
+            Err((_, trace)) => panic!("{election:?}, {root:?}: {trace}"),
         }
     }
-    println!("{election:?}: {} states, {} transitions\n  {}", all.states, all.transitions, all.met());
+    println!("{election:?}: {} states, {} transitions\n  {}", all.states, all.transitions, all.format_coverage());
     // Minimum coverage, without which a pass proves nothing: about half of the measured counts.
-    let met = [
+    let coverage = [
         ("states", all.states, 5_000_000),
         ("leaders elected", all.elected, 3_000),
         ("leaders elected after a commit", all.elected_after_commit, 300),
         ("entries committed", all.committed, 20_000),
-        ("logs truncated", all.cut, 1_000),
+        ("logs truncated", all.truncated, 1_000),
         ("unsynced records lost", all.lost, 4_500),
-        ("votes rejected", all.refused_votes, 160),
+        ("votes rejected", all.rejected_votes, 160),
         ("log mismatches", all.mismatches, 80_000),
-        ("leadership transfers", all.handed_over, 2_700),
+        ("leadership transfers", all.transfers, 2_700),
     ];
-    for (what, times, minimum) in met {
+    for (what, times, minimum) in coverage {
         assert!(times >= minimum, "{what}: {times} is below the coverage minimum");
     }
 }
 
 #[test]
 fn invariants_hold_in_every_event_order_with_highest_election() {
-    every_promise_holds(Election::Highest);
+    assert_invariants_hold(Election::Highest);
 }
 
 #[test]
 fn invariants_hold_in_every_event_order_with_ring_election() {
-    every_promise_holds(Election::Lcr);
+    assert_invariants_hold(Election::Lcr);
 }
 
-/// Asserts that the sabotage is detected within `states` states, as one of the violations in `broken`.
-fn caught(sabotage: Sabotage, root: Root, bounds: Bounds, states: usize, broken: &[&str]) {
+/// Asserts that the sabotage is detected within `states` states, as one of the violations in `expected`.
+fn assert_caught(sabotage: Sabotage, root: Root, bounds: Bounds, states: usize, expected: &[&str]) {
     for election in [Election::Highest, Election::Lcr] {
         let limits = Limits { states, ..limits(usize::MAX) };
         match search(election, (root, bounds), Some(sabotage), limits) {
             Ok(report) => panic!("{sabotage:?} was not detected: {report}"),
-            Err((_, story)) => {
-                println!("{election:?}, {sabotage:?}: {story}");
-                let first = story.lines().next().unwrap_or_default();
+            Err((_, trace)) => {
+                println!("{election:?}, {sabotage:?}: {trace}");
+                let first = trace.lines().next().unwrap_or_default();
                 assert!(
-                    broken.iter().any(|broken| first.contains(broken)),
-                    "expected one of the violations {broken:?}"
+                    expected.iter().any(|expected| first.contains(expected)),
+                    "expected one of the violations {expected:?}"
                 );
             }
         }
@@ -178,48 +179,48 @@ fn caught(sabotage: Sabotage, root: Root, bounds: Bounds, states: usize, broken:
 
 #[test]
 fn forged_votes_are_caught() {
-    let bounds = Bounds { timeouts: 1, ..NOTHING };
-    caught(Sabotage::ForgedVotes, Root::Gathered, bounds, 1_000_000, &["election safety"]);
+    let bounds = Bounds { timeouts: 1, ..ZERO_BOUNDS };
+    assert_caught(Sabotage::ForgedVotes, Root::Gathered, bounds, 1_000_000, &["election safety"]);
 }
 
 #[test]
 fn forged_append_responses_are_caught() {
-    let bounds = Bounds { proposals: 2, ..NOTHING };
-    caught(Sabotage::ForgedDurable, Root::Settled, bounds, 1_000, &["not durable on a majority"]);
+    let bounds = Bounds { proposals: 2, ..ZERO_BOUNDS };
+    assert_caught(Sabotage::ForgedDurable, Root::Settled, bounds, 1_000, &["not durable on a majority"]);
 }
 
 #[test]
 fn forged_candidate_logs_are_caught() {
-    let bounds = Bounds { crashes: 1, timeouts: 1, ..NOTHING };
-    caught(Sabotage::ForgedLogs, Root::Committed, bounds, 1_000_000, &["leader completeness"]);
+    let bounds = Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS };
+    assert_caught(Sabotage::ForgedLogs, Root::Committed, bounds, 1_000_000, &["leader completeness"]);
 }
 
 #[test]
 fn skipped_syncs_are_caught() {
-    let bounds = Bounds { crashes: 1, timeouts: 1, ..NOTHING };
-    caught(Sabotage::LyingDisks, Root::Gathered, bounds, 2_000_000, &["not durable on a majority", "votes for"]);
+    let bounds = Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS };
+    assert_caught(Sabotage::LyingDisks, Root::Gathered, bounds, 2_000_000, &["not durable on a majority", "votes for"]);
 }
 
 /// The entry point for `scripts/explore.sh`.
 #[test]
 fn deeper() {
-    let Some(depth) = number("SYNCNET_EXPLORE_DEPTH") else {
+    let Some(depth) = env_number("SYNCNET_EXPLORE_DEPTH") else {
         return;
     };
-    let elections: &[Election] = match text("SYNCNET_EXPLORE_ELECTION").as_deref() {
+    let elections: &[Election] = match env_text("SYNCNET_EXPLORE_ELECTION").as_deref() {
         None => &[Election::Highest, Election::Lcr],
         Some("highest") => &[Election::Highest],
         Some("lcr") => &[Election::Lcr],
         Some(other) => panic!("--election must be highest or lcr, not {other}"),
     };
-    let wanted = text("SYNCNET_EXPLORE_ROOT").map(|root| root.to_lowercase());
-    let given = text("SYNCNET_EXPLORE_BOUNDS").map(|given| Bounds::parse(&given).unwrap_or_else(|e| panic!("{e}")));
+    let wanted = env_text("SYNCNET_EXPLORE_ROOT").map(|root| root.to_lowercase());
+    let given = env_text("SYNCNET_EXPLORE_BOUNDS").map(|given| Bounds::parse(&given).unwrap_or_else(|e| panic!("{e}")));
     let limits = Limits {
         depth,
-        states: number("SYNCNET_EXPLORE_STATES").unwrap_or(usize::MAX),
-        time: number("SYNCNET_EXPLORE_SECONDS").map_or(Duration::MAX, |secs| Duration::from_secs(secs as u64)),
+        states: env_number("SYNCNET_EXPLORE_STATES").unwrap_or(usize::MAX),
+        time: env_number("SYNCNET_EXPLORE_SECONDS").map_or(Duration::MAX, |secs| Duration::from_secs(secs as u64)),
     };
-    let mut stories = Vec::new();
+    let mut traces = Vec::new();
     let mut roots = 0;
     for &election in elections {
         let mut done = Vec::new();
@@ -233,13 +234,13 @@ fn deeper() {
             roots += 1;
             match search(election, (*root, bounds), None, limits) {
                 Ok(report) => println!("{election:?}, {root:?}, {bounds:?}:\n  {report}\n  new: {:?}", report.levels),
-                Err((_, story)) => {
-                    println!("{election:?}, {root:?}, {bounds:?}: {story}");
-                    stories.push(story);
+                Err((_, trace)) => {
+                    println!("{election:?}, {root:?}, {bounds:?}: {trace}");
+                    traces.push(trace);
                 }
             }
         }
     }
     assert!(roots > 0, "unknown root: expected gathered, settled, committed, divergent or figure8");
-    assert!(stories.is_empty(), "{} searches found a violation", stories.len());
+    assert!(traces.is_empty(), "{} searches found a violation", traces.len());
 }

@@ -10,18 +10,18 @@ use std::time::{Duration, SystemTime};
 use jiff::Timestamp;
 use support::cluster::{Cluster, Options, tcp_port};
 use support::run::{run, spawn};
-use support::{package, wait_until};
+use support::{package_dir, wait_until};
 
 /// Checks whether a program runs. A missing program fails the test only in CI.
-fn has(program: &str, question: &[&str]) -> bool {
-    let answer = Command::new(program).args(question).output();
-    let has = answer.is_ok_and(|answer| answer.status.success());
-    if !has {
-        let missing = format!("cannot run {program} {}: scripts/check installs it", question.join(" "));
+fn is_installed(program: &str, args: &[&str]) -> bool {
+    let response = Command::new(program).args(args).output();
+    let installed = response.is_ok_and(|response| response.status.success());
+    if !installed {
+        let missing = format!("cannot run {program} {}: scripts/check installs it", args.join(" "));
         assert!(std::env::var("CI").as_deref() != Ok("true"), "{missing}");
         eprintln!("skipped: {missing}");
     }
-    has
+    installed
 }
 
 /// The system Python, which can import Debian's Python packages.
@@ -35,7 +35,7 @@ fn texts(cluster: &Cluster, id: &str, room: &str) -> Vec<String> {
 /// Models a script that needs exactly-once delivery: it tries each server in turn until one acknowledges the post.
 #[test]
 fn a_curl_loop_posts_each_number_once_and_in_order_while_servers_are_killed_in_turn() {
-    if !has("curl", &["--version"]) {
+    if !is_installed("curl", &["--version"]) {
         return;
     }
     let mut cluster = Cluster::start(Options::default());
@@ -74,11 +74,11 @@ fn a_curl_loop_posts_each_number_once_and_in_order_while_servers_are_killed_in_t
 
 #[test]
 fn curl_trusts_the_generated_certificate_authority() {
-    if !has("curl", &["--version"]) {
+    if !is_installed("curl", &["--version"]) {
         return;
     }
     let tls = "[tls]\ncertificate_file = \"tls/server.crt\"\nkey_file = \"tls/server.key\"";
-    let mut cluster = Cluster::configured(Options { cluster: tls, alone: true, ..Options::default() });
+    let mut cluster = Cluster::configured(Options { cluster: tls, single_server: true, ..Options::default() });
     run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml"]), "").code(0);
     cluster.launch_all();
     cluster.await_leader("server1");
@@ -98,10 +98,10 @@ fn curl_trusts_the_generated_certificate_authority() {
 
 #[test]
 fn a_python_websocket_reads_history_and_live_messages() {
-    if !has(PYTHON, &["-c", "import websockets"]) {
+    if !is_installed(PYTHON, &["-c", "import websockets"]) {
         return;
     }
-    let cluster = Cluster::start(Options { alone: true, ..Options::default() });
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     cluster.syncnet(&["send", "ops", "before"], "").code(0);
     let script = r#"
 import asyncio, json, sys, websockets
@@ -127,10 +127,10 @@ asyncio.run(read())"#;
 
 #[test]
 fn apprise_posts_to_a_room_as_to_an_ntfy_topic() {
-    if !has("apprise", &["--version"]) {
+    if !is_installed("apprise", &["--version"]) {
         return;
     }
-    let cluster = Cluster::start(Options { alone: true, ..Options::default() });
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let url = format!("ntfy://{}/ops?priority=high&tags=disk", cluster.http("server1"));
     let mut apprise = Command::new("apprise");
     apprise.args(["-v", "-t", "db1", "-b", "disk full", &url]).env("HOME", cluster.path(""));
@@ -146,13 +146,13 @@ fn apprise_posts_to_a_room_as_to_an_ntfy_topic() {
 /// Returns the command line for Alertmanager: the system's copy, or the one that `scripts/check` unpacked. The latter
 /// looks for its templates in `/usr/share`, so it runs with a private bind mount there.
 fn alertmanager() -> Vec<String> {
-    let unpacked = package().join("target/foreign/usr");
+    let unpacked = package_dir().join("target/foreign/usr");
     if !unpacked.exists() {
         return vec!["prometheus-alertmanager".to_string()];
     }
-    let other_folder = "mount --bind \"$0/share\" /usr/share && exec \"$0/bin/prometheus-alertmanager\" \"$@\"";
+    let bind_mount = "mount --bind \"$0/share\" /usr/share && exec \"$0/bin/prometheus-alertmanager\" \"$@\"";
     let unpacked = unpacked.to_string_lossy().into_owned();
-    [&["unshare", "--map-root-user", "--mount", "sh", "-c", other_folder], &[&*unpacked][..]]
+    [&["unshare", "--map-root-user", "--mount", "sh", "-c", bind_mount], &[&*unpacked][..]]
         .concat()
         .into_iter()
         .map(str::to_string)
@@ -161,19 +161,19 @@ fn alertmanager() -> Vec<String> {
 
 #[test]
 fn promtool_accepts_the_metrics_and_alert_rules() {
-    let unpacked = package().join("target/foreign/usr/bin/promtool");
+    let unpacked = package_dir().join("target/foreign/usr/bin/promtool");
     let promtool = if unpacked.exists() { unpacked.to_string_lossy().into_owned() } else { "promtool".to_string() };
-    if !has(&promtool, &["--version"]) {
+    if !is_installed(&promtool, &["--version"]) {
         return;
     }
-    let cluster = Cluster::start(Options { alone: true, ..Options::default() });
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let promtool = |args: &[&str], stdin: &str| {
         let mut command = Command::new(&promtool);
         command.args(args).current_dir(cluster.path(""));
         run(command, stdin).code(0)
     };
     promtool(&["check", "metrics"], &cluster.get("server1", "/metrics"));
-    let rules = package().join("conf/alerts.yml");
+    let rules = package_dir().join("conf/alerts.yml");
     // One of two servers is unready for a minute, then both are.
     let test = format!(
         "rule_files: ['{}']\nevaluation_interval: 10s\ntests:\n- interval: 10s\n  input_series:\n\
@@ -204,9 +204,9 @@ fn alert(api: &str, ends: Option<SystemTime>) {
 
 #[test]
 fn an_alertmanager_alert_survives_a_server_crash_and_resolves_in_place() {
-    let words = alertmanager();
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    if !has(words[0], &[&words[1..], &["--version"]].concat()) {
+    let argv = alertmanager();
+    let argv: Vec<&str> = argv.iter().map(String::as_str).collect();
+    if !is_installed(argv[0], &[&argv[1..], &["--version"]].concat()) {
         return;
     }
     let mut cluster = Cluster::start(Options::default());
@@ -217,10 +217,10 @@ fn an_alertmanager_alert_survives_a_server_crash_and_resolves_in_place() {
     );
     fs::write(cluster.path("alertmanager.yml"), configuration).unwrap();
     let address = format!("127.0.0.1:{}", tcp_port());
-    let mut command = Command::new(words[0]);
+    let mut command = Command::new(argv[0]);
     command
         .current_dir(cluster.path(""))
-        .args(&words[1..])
+        .args(&argv[1..])
         .args(["--config.file=alertmanager.yml", "--storage.path=alertmanager"]);
     command.args([&format!("--web.listen-address={address}"), "--cluster.listen-address="]);
     let _alertmanager = spawn(command);
@@ -233,8 +233,8 @@ fn an_alertmanager_alert_survives_a_server_crash_and_resolves_in_place() {
     std::thread::sleep(Duration::from_secs(1));
     cluster.launch("server3");
     let shown = |cluster: &Cluster| {
-        let past = cluster.syncnet(&["tail", "--no-follow", "--only", "-s", &cluster.address("server1"), "ops"], "");
-        past.lines().iter().map(|line| line.split_once(' ').unwrap_or_default().1.to_string()).collect::<Vec<_>>()
+        let history = cluster.syncnet(&["tail", "--no-follow", "--only", "-s", &cluster.address("server1"), "ops"], "");
+        history.lines().iter().map(|line| line.split_once(' ').unwrap_or_default().1.to_string()).collect::<Vec<_>>()
     };
     wait_until("the alert is in the room", || !shown(&cluster).is_empty());
     let firing = shown(&cluster);

@@ -4,23 +4,23 @@ mod support;
 
 use std::time::{Duration, SystemTime};
 
-use support::PATIENCE;
+use support::TIMEOUT;
 use support::cluster::{Cluster, Options, tcp_port};
 use support::run::run;
 use syncnet::{Client, ClientBuilder, Error, Event, Message, Post, Start, Subscription};
 
 fn builder(cluster: &Cluster, server: &str) -> ClientBuilder {
     let builder = Client::builder().server(cluster.address(server)).key_file(cluster.path("key"));
-    builder.name("ann").tls("off").timeout(PATIENCE)
+    builder.name("ann").tls("off").timeout(TIMEOUT)
 }
 
 fn single_server() -> Cluster {
-    Cluster::start(Options { alone: true, ..Options::default() })
+    Cluster::start(Options { single_server: true, ..Options::default() })
 }
 
 #[track_caller]
 fn next_message(subscription: &mut Subscription) -> Message {
-    match subscription.next_timeout(PATIENCE) {
+    match subscription.next_timeout(TIMEOUT) {
         Ok(Some(Event::Message(message))) => message,
         other => panic!("expected a message, got {other:?}"),
     }
@@ -139,7 +139,7 @@ fn a_closed_tls_cluster_requires_a_valid_token_and_a_trusted_certificate() {
     let settings =
         "[chat]\nauth = \"closed\"\n[tls]\ncertificate_file = \"tls/server.crt\"\nkey_file = \"tls/server.key\"";
     let mut cluster =
-        Cluster::configured(Options { cluster: settings, alone: true, secret: true, ..Options::default() });
+        Cluster::configured(Options { cluster: settings, single_server: true, secret: true, ..Options::default() });
     run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml"]), "").code(0);
     cluster.launch_all();
     cluster.await_leader("server1");
@@ -165,7 +165,7 @@ fn a_closed_tls_cluster_requires_a_valid_token_and_a_trusted_certificate() {
     assert_eq!(next_message(&mut subscription).user, "bot");
 
     cluster.syncnet(&["token", "revoke", "ci"], "").code(0);
-    assert!(matches!(subscription.next_timeout(PATIENCE), Err(Error::Rejected { .. })));
+    assert!(matches!(subscription.next_timeout(TIMEOUT), Err(Error::Rejected { .. })));
     assert!(subscription.next().is_none());
     assert!(matches!(client.send("ops", "revoked"), Err(Error::Rejected { .. })));
     assert!(matches!(secure.token(token).connect(), Err(Error::Rejected { .. })));

@@ -42,41 +42,41 @@ mod trial;
 #[path = "power_cuts/writers.rs"]
 mod writers;
 
-use trial::{Seen, trial};
+use trial::{Coverage, trial};
 
 /// Number of cuts after which a long run starts a new cluster.
-const LIFE: u64 = 100;
+const CUTS_PER_CLUSTER: u64 = 100;
 
-fn number(name: &str) -> Option<u64> {
+fn env_number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.trim().parse().ok()
 }
 
 #[test]
 fn power_cuts_lose_no_acknowledged_message() {
-    let mut seen = Seen::default();
+    let mut coverage = Coverage::default();
     // The first cluster loses power while it forms. The second also sees killed servers and failed syncs.
-    if trial(2, 12, &mut seen) && trial(4, 12, &mut seen) {
-        println!("{seen}");
-        let counts = [seen.one, seen.all, seen.mid_batch, seen.killed, seen.failed_syncs];
-        assert!(counts.iter().all(|&count| count > 0), "{seen}");
+    if trial(2, 12, &mut coverage) && trial(4, 12, &mut coverage) {
+        println!("{coverage}");
+        let counts = [coverage.one, coverage.all, coverage.mid_batch, coverage.killed, coverage.failed_syncs];
+        assert!(counts.iter().all(|&count| count > 0), "{coverage}");
     }
 }
 
 /// Runs `SYNCNET_CUTS` power cuts. Used by `scripts/power_cuts.sh`.
 #[test]
 fn many() {
-    let Some(cuts) = number("SYNCNET_CUTS") else { return };
-    let seed = number("SYNCNET_SEED").unwrap_or(1);
-    let mut seen = Seen::default();
-    let mut life = 0;
-    while seen.cuts() < cuts {
-        let count = LIFE.min(cuts - seen.cuts());
-        let possible = trial(seed + life, count, &mut seen);
+    let Some(cuts) = env_number("SYNCNET_CUTS") else { return };
+    let seed = env_number("SYNCNET_SEED").unwrap_or(1);
+    let mut coverage = Coverage::default();
+    let mut round = 0;
+    while coverage.cuts() < cuts {
+        let count = CUTS_PER_CLUSTER.min(cuts - coverage.cuts());
+        let possible = trial(seed + round, count, &mut coverage);
         assert!(possible, "cannot mount FUSE file systems on this machine");
-        life += 1;
-        println!("{} of {cuts} cuts, nothing lost", seen.cuts());
+        round += 1;
+        println!("{} of {cuts} cuts, nothing lost", coverage.cuts());
     }
-    println!("{seen}");
-    let missing = seen.missing();
-    assert!(cuts < LIFE || missing.is_empty(), "not covered in {cuts} cuts: {}", missing.join(", "));
+    println!("{coverage}");
+    let missing = coverage.missing();
+    assert!(cuts < CUTS_PER_CLUSTER || missing.is_empty(), "not covered in {cuts} cuts: {}", missing.join(", "));
 }

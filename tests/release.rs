@@ -35,20 +35,20 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use support::cluster::{Cluster, Options};
-use support::package;
+use support::package_dir;
 use support::run::run;
 use support::terminal::Terminal;
-use syncnet::talk::{Answer, Ask};
+use syncnet::talk::{Request, Response};
 use syncnet::types::FeatureLevel;
 
 fn recorded(name: &str) -> PathBuf {
-    package().join("tests/release").join(name)
+    package_dir().join("tests/release").join(name)
 }
 
 /// Returns the cluster's feature level as one server sees it, and the highest level that the server supports.
 fn levels(cluster: &Cluster, id: &str) -> (FeatureLevel, FeatureLevel) {
-    match client::Client::connect(&cluster.address(id)).request(Ask::Status { id: 1 }) {
-        Answer::Status { row, .. } => (row.level, row.supports),
+    match client::Client::connect(&cluster.address(id)).request(Request::Status { id: 1 }) {
+        Response::Status { row, .. } => (row.level, row.supports),
         other => panic!("{other:?}"),
     }
 }
@@ -60,7 +60,7 @@ fn await_highest_level(cluster: &Cluster) {
 }
 
 /// Returns a `syncnet` command for a user with their own key file.
-fn person(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
+fn user_command(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
     let mut command = cluster.command("syncnet", args);
     command
         .env("SYNCNET_USER", name)
@@ -70,17 +70,17 @@ fn person(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
 }
 
 /// Lines sent with an idempotency key while recording, and sent again when the directory is checked.
-const KEYED: &str = "build 7 begins\nbuild 7 is out\n";
+const IDEMPOTENT_LINES: &str = "build 7 begins\nbuild 7 is out\n";
 
 /// Describes everything that users can see on one server: rooms with topics and members, all messages and events, and
 /// the sequence numbers for the idempotency key.
-fn found(cluster: &Cluster, id: &str) -> String {
+fn describe_contents(cluster: &Cluster, id: &str) -> String {
     let mut text = String::new();
     // List the rooms first, because disconnected users' names expire after a minute.
     let rooms = conversation::rooms(&cluster.address(id));
     for room in &rooms {
-        let (name, people) = (&room.name, room.people.join(" "));
-        let _ = writeln!(text, "room {name}: {people} | {} | {} {}", room.topic, room.position, room.messages);
+        let (name, members) = (&room.name, room.member_names.join(" "));
+        let _ = writeln!(text, "room {name}: {members} | {} | {} {}", room.topic, room.position, room.messages);
     }
     for room in &rooms {
         let _ = writeln!(text, "\n{}", room.name);
@@ -91,22 +91,24 @@ fn found(cluster: &Cluster, id: &str) -> String {
                 (None, gap) if gap.is_object() => write!(text, "gap {} {}", gap["from"], gap["to"]),
                 _ => write!(text, "{} {} ", value("event"), value("time")),
             };
-            let said = ["user", "text", "topic", "name"].map(value).join(" ");
-            let _ = match said.char_indices().nth(100) {
-                None => writeln!(text, "{}", said.trim_end()),
-                Some((at, _)) => writeln!(text, "{}… {} bytes", &said[..at], said.len()),
+            let content = ["user", "text", "topic", "name"].map(value).join(" ");
+            let _ = match content.char_indices().nth(100) {
+                None => writeln!(text, "{}", content.trim_end()),
+                Some((at, _)) => writeln!(text, "{}… {} bytes", &content[..at], content.len()),
             };
         }
     }
     let address = cluster.address(id);
-    let again = run(person(cluster, "ci", &["send", "--json", "--id", "7", "-s", &address, "builds"]), KEYED).code(0);
-    let _ = writeln!(text, "\nkey 7: {:?}", again.numbers("seq"));
+    let resent =
+        run(user_command(cluster, "ci", &["send", "--json", "--id", "7", "-s", &address, "builds"]), IDEMPOTENT_LINES)
+            .code(0);
+    let _ = writeln!(text, "\nkey 7: {:?}", resent.numbers("seq"));
     text
 }
 
 /// Starts servers on directories that the release wrote, and compares their contents with the recording.
-fn keeps_everything(name: &str, alone: bool) {
-    let mut cluster = Cluster::configured(Options { alone, ..Options::default() });
+fn assert_loads_without_loss(name: &str, single_server: bool) {
+    let mut cluster = Cluster::configured(Options { single_server, ..Options::default() });
     let archive = recorded(&format!("{name}.tar.gz"));
     let unpack = Command::new("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status();
     assert!(unpack.expect("tar").success());
@@ -121,7 +123,7 @@ fn keeps_everything(name: &str, alone: bool) {
     cluster.await_leader(ids.last().expect("a server"));
     let expected = fs::read_to_string(recorded(&format!("{name}.txt"))).expect("a readable file");
     for id in &ids {
-        let found = found(&cluster, id);
+        let found = describe_contents(&cluster, id);
         let difference =
             (1..).zip(expected.lines().zip(found.lines())).find(|(_, (expected, found))| expected != found);
         assert_eq!(difference, None, "at {id}");
@@ -136,17 +138,17 @@ fn keeps_everything(name: &str, alone: bool) {
 
 #[test]
 fn a_released_data_directory_loads_without_loss() {
-    keeps_everything("alone", true);
+    assert_loads_without_loss("alone", true);
 }
 
 #[test]
 fn a_released_cluster_loads_without_loss() {
-    keeps_everything("three", false);
+    assert_loads_without_loss("three", false);
 }
 
 #[test]
 fn released_clients_get_the_recorded_responses() {
-    let cluster = Cluster::start(Options { alone: true, ..Options::default() });
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let script = fs::read_to_string(recorded("conversation.txt")).expect("a readable file");
     conversation::play(&script, &cluster.address("server1"));
 }
@@ -156,15 +158,15 @@ fn released_clients_get_the_recorded_responses() {
 #[ignore = "writes tests/release"]
 fn record() {
     let programs = PathBuf::from(std::env::var_os("SYNCNET_RELEASE").expect("SYNCNET_RELEASE names the programs"));
-    for (name, alone, long, short) in [("alone", true, 200, 2300), ("three", false, 0, 600)] {
+    for (name, single_server, long, short) in [("alone", true, 200, 2300), ("three", false, 0, 600)] {
         let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 300\nretention = \"4MiB\"";
-        let mut cluster = Cluster::configured(Options { cluster: log, alone, ..Options::default() });
+        let mut cluster = Cluster::configured(Options { cluster: log, single_server, ..Options::default() });
         cluster.programs.clone_from(&programs);
         cluster.launch_all();
         let ids: Vec<String> = cluster.servers.iter().map(|server| server.id.clone()).collect();
         cluster.await_leader(ids.last().expect("a server"));
-        let _people = talk(&cluster, long, short);
-        let text = found(&cluster, &ids[0]);
+        let _users = generate_activity(&cluster, long, short);
+        let text = describe_contents(&cluster, &ids[0]);
         for id in &ids {
             assert_eq!(cluster.stop(id).0.code(), Some(0));
         }
@@ -177,33 +179,33 @@ fn record() {
 
 /// Generates typical activity: `long` long messages, then `short` mostly short ones. Returns the users who stay
 /// connected.
-fn talk(cluster: &Cluster, long: u64, short: u64) -> [Terminal; 2] {
-    let mut ann = Terminal::start(&person(cluster, "ann", &[]));
+fn generate_activity(cluster: &Cluster, long: u64, short: u64) -> [Terminal; 2] {
+    let mut ann = Terminal::start(&user_command(cluster, "ann", &[]));
     for line in ["/create ops", "/topic Störungen und Wartung ⚠", "guten Morgen ☀", "/create Café", "/create builds"]
     {
-        ann.enters(line);
+        ann.enter(line);
     }
-    let mut bob = Terminal::start(&person(cluster, "bob", &["ops"]));
+    let mut bob = Terminal::start(&user_command(cluster, "bob", &["ops"]));
     for line in ["is db1 full again?", "/join café", "/topic 今日のランチ", "/leave", "/join ops", "/name Zoë"]
     {
-        bob.enters(line);
+        bob.enter(line);
     }
-    let mut cleo = Terminal::start(&person(cluster, "cleo", &["café"]));
-    cleo.enters("bye 👋");
-    cleo.enters_last("/quit");
-    assert_eq!(cleo.ends(), Some(0));
-    run(person(cluster, "ci", &["send", "--id", "7", "builds"]), KEYED).code(0);
+    let mut cleo = Terminal::start(&user_command(cluster, "cleo", &["café"]));
+    cleo.enter("bye 👋");
+    cleo.enter_last("/quit");
+    assert_eq!(cleo.wait_for_exit(), Some(0));
+    run(user_command(cluster, "ci", &["send", "--id", "7", "builds"]), IDEMPOTENT_LINES).code(0);
 
     // The long messages fill several segments, and retention removes the oldest.
-    let mut probe = person(cluster, "probe", &["send", "--json", "ops"]);
+    let mut probe = user_command(cluster, "probe", &["send", "--json", "ops"]);
     let mut probe = probe.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("syncnet");
     let mut stdin = probe.stdin.take().expect("a piped stream");
-    let mut answers = BufReader::new(probe.stdout.take().expect("a piped stream")).lines();
+    let mut responses = BufReader::new(probe.stdout.take().expect("a piped stream")).lines();
     let trace = "db1 doesn't answer; ".repeat(3000);
     for n in 0..long + short {
         let text = if n < long || n % 30 == 0 { trace.clone() } else { format!("db1 answers in {} ms", n * n % 997) };
         writeln!(stdin, "{text}").expect("write to syncnet");
-        answers.next().expect("a response").expect("a readable pipe");
+        responses.next().expect("a response").expect("a readable pipe");
     }
     drop(stdin);
     assert!(probe.wait().expect("a valid child process").success());

@@ -6,19 +6,19 @@ use std::path::Path;
 
 #[test]
 fn all_scenarios_pass() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scenarios");
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scenarios");
     let only = std::env::var("SYNCNET_SCENARIO").ok();
     let trace = std::env::var_os("SYNCNET_TRACE").is_some();
-    let mut files: Vec<_> = std::fs::read_dir(&folder)
+    let mut files: Vec<_> = std::fs::read_dir(&dir)
         .expect("cannot list the scenario directory")
         .filter_map(|entry| Some(entry.ok()?.path()))
-        .filter(|path| path.extension().is_some_and(|ending| ending == "txt"))
+        .filter(|path| path.extension().is_some_and(|extension| extension == "txt"))
         .collect();
     files.sort();
     let mut failures = Vec::new();
     let mut ran = 0;
     for path in files {
-        let name = path.strip_prefix(&folder).unwrap_or(&path).display().to_string();
+        let name = path.strip_prefix(&dir).unwrap_or(&path).display().to_string();
         if only.as_ref().is_some_and(|only| !name.contains(only)) {
             continue;
         }
@@ -34,8 +34,8 @@ fn all_scenarios_pass() {
 
 #[test]
 fn failing_scenario_reports_its_line() {
-    let story = "servers 3\nstart\nexpect leader server3\nexpect leader server1 within 100ms\n";
-    let failure = sim::script::run("a story", story, false).expect_err("server3 leads");
+    let scenario = "servers 3\nstart\nexpect leader server3\nexpect leader server1 within 100ms\n";
+    let failure = sim::script::run("a story", scenario, false).expect_err("server3 leads");
     assert!(failure.starts_with("a story:4: expect leader server1"), "{failure}");
     assert!(failure.contains("expected leader server1"), "{failure}");
     assert!(failure.contains("Some(server3)"), "{failure}");

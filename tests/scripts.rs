@@ -8,9 +8,9 @@ use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::Command;
 
-use support::cluster::{Cluster, Options, today};
-use support::run::{Ran, run, spawn};
-use support::{package, wait_until};
+use support::cluster::{Cluster, Options, current_build};
+use support::run::{RunOutput, run, spawn};
+use support::{package_dir, wait_until};
 
 /// A copy of the scripts, with the configuration of a cluster that is not running.
 struct Tree {
@@ -24,7 +24,7 @@ impl Tree {
         let root = cluster.path("tree");
         fs::create_dir_all(root.join("scripts")).expect("a writable directory");
         fs::create_dir_all(root.join("conf")).expect("a writable directory");
-        for entry in fs::read_dir(package().join("scripts")).expect("the scripts") {
+        for entry in fs::read_dir(package_dir().join("scripts")).expect("the scripts") {
             let from = entry.expect("a script").path();
             let name = from.file_name().expect("a file");
             fs::copy(&from, root.join("scripts").join(name)).expect("a writable directory");
@@ -36,12 +36,12 @@ impl Tree {
     fn command(&self, script: &str, args: &[&str]) -> Command {
         let mut command = Command::new(self.root.join("scripts").join(script));
         // The scripts must work from any directory.
-        command.args(args).current_dir("/").env("SYNCNET_BIN", today());
+        command.args(args).current_dir("/").env("SYNCNET_BIN", current_build());
         command
     }
 
     #[track_caller]
-    fn run(&self, script: &str, args: &[&str]) -> Ran {
+    fn run(&self, script: &str, args: &[&str]) -> RunOutput {
         run(self.command(script, args), "")
     }
 
@@ -75,7 +75,7 @@ fn starting_and_stopping_are_idempotent() {
     let foreground = spawn(tree.command("start_server1.sh", &[]));
     wait_until("server1 is back", || tree.cluster.status(&[]).status.success());
     tree.run("stop_all_servers.sh", &["server1"]).code(0);
-    let ended = foreground.end().code(0);
+    let ended = foreground.wait().code(0);
     assert!(ended.stderr.contains("server1 has stopped"), "{ended:?}");
 
     let stopped = tree.run("stop_all_servers.sh", &[]).code(0);
@@ -95,8 +95,8 @@ fn server_ids_in_single_quotes_are_recognized() {
     let file = tree.root.join("conf/cluster.toml");
     let text = fs::read_to_string(&file).expect("a readable file").replace('"', "'");
     fs::write(&file, text).expect("a writable directory");
-    let told = tree.run("start_server.sh", &[]).code(2);
-    assert!(told.stderr.contains("server1 server2 server3"), "{told:?}");
+    let output = tree.run("start_server.sh", &[]).code(2);
+    assert!(output.stderr.contains("server1 server2 server3"), "{output:?}");
 }
 
 #[test]
@@ -129,10 +129,10 @@ fn a_stale_pid_file_does_not_kill_an_unrelated_process() {
     fs::create_dir_all(tree.root.join("run")).expect("a writable directory");
     fs::write(tree.root.join("run/server1.pid"), bystander.id().to_string()).expect("a writable directory");
     tree.run("stop_all_servers.sh", &[]).code(0);
-    let lives = bystander.try_wait().expect("a valid child process").is_none();
+    let is_alive = bystander.try_wait().expect("a valid child process").is_none();
     let _ = bystander.kill();
     let _ = bystander.wait();
-    assert!(lives);
+    assert!(is_alive);
     tree.run("start_server.sh", &["server9"]).code(2);
     tree.run("stop_all_servers.sh", &["../etc"]).code(2);
 }

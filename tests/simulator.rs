@@ -7,10 +7,10 @@ mod sim;
 
 use std::time::Instant;
 
-use sim::clock::{Clock, RIGHT};
+use sim::clock::{Clock, NOMINAL_RATE};
 use sim::minimums::minimums;
 use sim::mixes::Mix;
-use sim::run::{Case, Failure, Many, run_many};
+use sim::run::{Case, Failure, Summary, run_many};
 use sim::sabotage::Sabotage;
 use sim::shrink;
 use syncnet::types::Tick;
@@ -22,9 +22,9 @@ const FIXED_SWARM: u64 = 40;
 /// The number of fixed seeds of the authorization mix.
 const FIXED_AUTHORIZATION: u64 = 50;
 /// The number of seeds derived from the commit hash.
-const DRAWN: u64 = 5;
+const COMMIT_SEEDS: u64 = 5;
 
-fn number(name: &str) -> Option<u64> {
+fn env_number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.trim().parse().ok()
 }
 
@@ -34,12 +34,12 @@ fn fail_with(failures: &[Failure]) -> ! {
 }
 
 /// Parses the regression seeds. A line of `seeds.txt` is `MIX SEED`, or just `SEED` for the early swarm.
-fn kept_cases() -> Vec<Case> {
+fn regression_cases() -> Vec<Case> {
     let mut cases = Vec::new();
     for line in include_str!("sim/seeds.txt").lines() {
         let mut words = line.split('#').next().unwrap_or_default().split_whitespace().rev();
         if let Some(seed) = words.next() {
-            let mix = words.next().map_or(Some(Mix::Early), Mix::named);
+            let mix = words.next().map_or(Some(Mix::Early), Mix::from_name);
             let (mix, seed) = (mix.expect("a mix"), seed.parse().expect("a seed"));
             cases.push(Case::new(mix, seed));
         }
@@ -58,15 +58,15 @@ fn commit_seeds() -> Vec<u64> {
     let Some(first) = commit.get(..8).and_then(|head| u64::from_str_radix(head, 16).ok()) else {
         return Vec::new();
     };
-    (0..DRAWN).map(|n| (first << 8) + n).collect()
+    (0..COMMIT_SEEDS).map(|n| (first << 8) + n).collect()
 }
 
 /// Runs `count` seeds of a mix and prints their coverage. Panics if a seed fails or coverage is too low.
-fn all_hold(mix: Mix, from: u64, count: u64, threads: usize, failures_max: usize) {
+fn assert_seeds_pass(mix: Mix, from: u64, count: u64, threads: usize, failures_max: usize) {
     let cases: Vec<Case> = (from..from + count).map(|seed| Case::new(mix, seed)).collect();
-    let began = Instant::now();
-    let Many { counts, failures, core_seconds } = run_many(&cases, threads, failures_max);
-    let real = began.elapsed().as_secs_f64();
+    let started = Instant::now();
+    let Summary { coverage: counts, failures, cpu_seconds: core_seconds } = run_many(&cases, threads, failures_max);
+    let real = started.elapsed().as_secs_f64();
     let seconds = counts.get("virtual milliseconds") as f64 / 1000.0;
     print!("{}", counts.lines());
     println!(
@@ -88,24 +88,24 @@ fn all_hold(mix: Mix, from: u64, count: u64, threads: usize, failures_max: usize
 
 #[test]
 fn invariants_hold_in_the_standard_mix() {
-    all_hold(Mix::Standard, 1, FIXED_STANDARD, 1, 3);
+    assert_seeds_pass(Mix::Standard, 1, FIXED_STANDARD, 1, 3);
 }
 
 #[test]
 fn invariants_hold_in_the_swarm() {
-    all_hold(Mix::Swarm, 1, FIXED_SWARM, 1, 3);
+    assert_seeds_pass(Mix::Swarm, 1, FIXED_SWARM, 1, 3);
 }
 
 #[test]
 fn the_reference_model_permits_every_credential_write_and_read() {
-    all_hold(Mix::Authorization, 1, FIXED_AUTHORIZATION, 1, 1);
+    assert_seeds_pass(Mix::Authorization, 1, FIXED_AUTHORIZATION, 1, 1);
 }
 
 #[test]
 fn regression_seeds_and_commit_seeds_pass() {
     let drawn = commit_seeds().into_iter();
     let drawn = drawn.flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
-    let cases: Vec<Case> = kept_cases().into_iter().chain(drawn).collect();
+    let cases: Vec<Case> = regression_cases().into_iter().chain(drawn).collect();
     let failures = run_many(&cases, 1, 3).failures;
     if !failures.is_empty() {
         fail_with(&failures);
@@ -116,7 +116,7 @@ fn regression_seeds_and_commit_seeds_pass() {
 fn runs_are_deterministic() {
     for mix in [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization] {
         let case = Case::new(mix, 7);
-        assert_eq!(case.run().counts, case.run().counts);
+        assert_eq!(case.run().coverage, case.run().coverage);
     }
 }
 
@@ -129,7 +129,7 @@ fn clocks_are_monotonic_and_never_wake_early_at_any_rate() {
     for _ in 0..10_000 {
         let before = clock.now(now).tick;
         if rng.chance(10) {
-            clock.run_at(rng.between(RIGHT / 2, RIGHT * 2), now);
+            clock.set_rate(rng.between(NOMINAL_RATE / 2, NOMINAL_RATE * 2), now);
         }
         now = Tick(now.0 + rng.below(1_000));
         assert!(clock.now(now).tick >= before);
@@ -140,7 +140,7 @@ fn clocks_are_monotonic_and_never_wake_early_at_any_rate() {
 }
 
 /// Asserts that the sabotage is detected within the given number of seeds.
-fn caught(mix: Mix, sabotage: Sabotage, within: u64) {
+fn assert_caught(mix: Mix, sabotage: Sabotage, within: u64) {
     for seed in 1..=within {
         if let Some(failure) = Case::new(mix, seed).sabotaged(sabotage).run().failure {
             println!("{sabotage:?} is caught by {} seed {seed}, {}", mix.name(), failure.text);
@@ -152,42 +152,42 @@ fn caught(mix: Mix, sabotage: Sabotage, within: u64) {
 
 #[test]
 fn skipped_syncs_are_caught() {
-    caught(Mix::Swarm, Sabotage::LyingDisks, 5);
+    assert_caught(Mix::Swarm, Sabotage::LyingDisks, 5);
 }
 
 #[test]
 fn forged_votes_are_caught() {
-    caught(Mix::Swarm, Sabotage::ForgedVotes, 20);
+    assert_caught(Mix::Swarm, Sabotage::ForgedVotes, 20);
 }
 
 #[test]
 fn forged_append_responses_are_caught() {
-    caught(Mix::Swarm, Sabotage::ForgedAppends, 20);
+    assert_caught(Mix::Swarm, Sabotage::ForgedAppends, 20);
 }
 
 #[test]
 fn renumbered_retries_are_caught() {
-    caught(Mix::Swarm, Sabotage::RenumberedRetries, 3);
+    assert_caught(Mix::Swarm, Sabotage::RenumberedRetries, 3);
 }
 
 #[test]
 fn disks_restored_from_a_backup_are_caught() {
-    caught(Mix::Swarm, Sabotage::RestoredDisks, 20);
+    assert_caught(Mix::Swarm, Sabotage::RestoredDisks, 20);
 }
 
 #[test]
 fn corrupted_reads_are_caught() {
-    caught(Mix::Standard, Sabotage::AlteredItems, 5);
+    assert_caught(Mix::Standard, Sabotage::AlteredItems, 5);
 }
 
 #[test]
 fn replicas_that_forget_a_session_are_caught() {
-    caught(Mix::Standard, Sabotage::ForgottenSessions, 5);
+    assert_caught(Mix::Standard, Sabotage::ForgottenSessions, 5);
 }
 
 #[test]
 fn unauthorized_deliveries_are_caught() {
-    caught(Mix::Standard, Sabotage::MixedUpReaders, 30);
+    assert_caught(Mix::Standard, Sabotage::MixedUpReaders, 30);
 }
 
 /// The server itself must detect the divergence before it has any effect.
@@ -203,12 +203,12 @@ fn server_reports_live_state_that_diverges_from_the_log() {
 }
 
 /// Returns the case specified by `SYNCNET_MIX`, `SYNCNET_SEED`, `SYNCNET_SABOTAGE` and `SYNCNET_FAULTS`.
-fn named_case() -> Option<Case> {
-    let seed = number("SYNCNET_SEED")?;
+fn case_from_env() -> Option<Case> {
+    let seed = env_number("SYNCNET_SEED")?;
     let mix = std::env::var("SYNCNET_MIX").unwrap_or_else(|_| "swarm".to_string());
-    let mut case = Case::new(Mix::named(&mix).expect("SYNCNET_MIX: standard, swarm, early or authorization"), seed);
+    let mut case = Case::new(Mix::from_name(&mix).expect("SYNCNET_MIX: standard, swarm, early or authorization"), seed);
     if let Ok(name) = std::env::var("SYNCNET_SABOTAGE") {
-        case.sabotage = Some(Sabotage::named(&name).expect("SYNCNET_SABOTAGE: the name of a sabotage"));
+        case.sabotage = Some(Sabotage::from_name(&name).expect("SYNCNET_SABOTAGE: the name of a sabotage"));
     }
     if let Ok(faults) = std::env::var("SYNCNET_FAULTS") {
         let numbers = faults.split(',').map(str::trim).filter(|number| !number.is_empty());
@@ -221,10 +221,10 @@ fn named_case() -> Option<Case> {
 /// Runs the case specified in the environment, with a trace if `SYNCNET_TRACE` is set.
 #[test]
 fn replay() {
-    let Some(mut case) = named_case() else { return };
+    let Some(mut case) = case_from_env() else { return };
     case.trace = std::env::var_os("SYNCNET_TRACE").is_some();
     let outcome = case.run();
-    print!("{}", outcome.counts.lines());
+    print!("{}", outcome.coverage.lines());
     if let Some(failure) = outcome.failure {
         fail_with(&[failure]);
     }
@@ -236,7 +236,7 @@ fn shrink() {
     if std::env::var_os("SYNCNET_SHRINK").is_none() {
         return;
     }
-    let Some(case) = named_case() else { return };
+    let Some(case) = case_from_env() else { return };
     match shrink::shrink(&case) {
         Some(shrunk) => println!("{}", shrunk.lines()),
         None => println!("this seed passes"),
@@ -247,15 +247,15 @@ fn shrink() {
 /// `scripts/simulate.sh`.
 #[test]
 fn many() {
-    let Some(count) = number("SYNCNET_SEEDS") else { return };
+    let Some(count) = env_number("SYNCNET_SEEDS") else { return };
     let mixes = match std::env::var("SYNCNET_MIX").as_deref() {
         Ok("both") | Err(_) => vec![Mix::Standard, Mix::Swarm],
-        Ok(name) => vec![Mix::named(name).expect("SYNCNET_MIX: standard, swarm, early, authorization or both")],
+        Ok(name) => vec![Mix::from_name(name).expect("SYNCNET_MIX: standard, swarm, early, authorization or both")],
     };
-    let from = number("SYNCNET_FROM").unwrap_or(1);
-    let threads = number("SYNCNET_JOBS").unwrap_or(1) as usize;
+    let from = env_number("SYNCNET_FROM").unwrap_or(1);
+    let threads = env_number("SYNCNET_JOBS").unwrap_or(1) as usize;
     for mix in mixes {
-        all_hold(mix, from, count, threads, 10);
+        assert_seeds_pass(mix, from, count, threads, 10);
     }
 }
 

@@ -4,8 +4,8 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::process::{Command, Output, Stdio};
 
-use syncnet::doors::native::encode_answer;
-use syncnet::talk::Answer;
+use syncnet::doors::native::encode_response;
+use syncnet::talk::Response;
 
 /// Returns a command that runs in `dir`, isolated from the user's settings.
 fn syncnetctl(dir: &tempfile::TempDir, args: &[&str]) -> Command {
@@ -20,7 +20,7 @@ fn run(args: &[&str]) -> Output {
 }
 
 /// Returns an address that nothing listens on, by binding a port and releasing it.
-fn nobody() -> String {
+fn unused_address() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.local_addr().unwrap().to_string()
 }
@@ -35,20 +35,20 @@ fn expect(output: &Output, code: i32, stdout: &str, stderr: &str) {
 
 #[test]
 fn status_is_unknown_when_no_server_responds() {
-    let nobody = nobody();
-    let expected = format!("{{\"cluster\":null,\"health\":\"unknown\",\"servers\":[{{\"id\":\"{nobody}\"");
-    expect(&run(&["status", "--json", "-s", &nobody]), 3, &expected, &nobody);
-    let output = run(&["status", "--simple", "-s", &nobody]);
-    expect(&output, 3, &format!("{nobody} offline\n"), "-s HOST:PORT");
-    let output = run(&["check", "-s", &nobody]);
-    expect(&output, 3, &format!("SYNCNET UNKNOWN - No server answers\n{nobody}: no connection"), "");
+    let address = unused_address();
+    let expected = format!("{{\"cluster\":null,\"health\":\"unknown\",\"servers\":[{{\"id\":\"{address}\"");
+    expect(&run(&["status", "--json", "-s", &address]), 3, &expected, &address);
+    let output = run(&["status", "--simple", "-s", &address]);
+    expect(&output, 3, &format!("{address} offline\n"), "-s HOST:PORT");
+    let output = run(&["check", "-s", &address]);
+    expect(&output, 3, &format!("SYNCNET UNKNOWN - No server answers\n{address}: no connection"), "");
     // Some monitoring programs merge stdout and stderr.
     assert!(output.stderr.is_empty());
     for bench in ["publish", "fanout", "idle"] {
-        expect(&run(&["bench", bench, "-s", &nobody]), 3, "", "no server answers");
+        expect(&run(&["bench", bench, "-s", &address]), 3, "", "no server answers");
     }
-    let output = run(&["status", "-s", &nobody]);
-    expect(&output, 3, "Summary: 0/1 servers online, 0 leader(s)\n", &nobody);
+    let output = run(&["status", "-s", &address]);
+    expect(&output, 3, "Summary: 0/1 servers online, 0 leader(s)\n", &address);
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn a_server_cannot_inject_escape_sequences() {
     let server = std::thread::spawn(move || {
         let text = "go\x1b[2J away".to_string();
         let mut bytes = Vec::new();
-        encode_answer(1, &Answer::Fatal { text }, &mut bytes);
+        encode_response(1, &Response::Fatal { text }, &mut bytes);
         let (mut stream, _) = listener.accept().unwrap();
         stream.write_all(&bytes).unwrap();
         // Read until the client disconnects: closing with unread input would reset the connection and discard the
@@ -86,7 +86,7 @@ fn usage_errors_raise_no_alarm_and_point_to_the_help() {
 #[test]
 fn send_with_an_id_needs_a_persistent_key() {
     let mut send = Command::new(env!("CARGO_BIN_EXE_syncnet"));
-    send.args(["send", "--id", "x", "--timeout", "0.1", "-u", "ann", "-s", &nobody(), "ops", "hi"]);
+    send.args(["send", "--id", "x", "--timeout", "0.1", "-u", "ann", "-s", &unused_address(), "ops", "hi"]);
     expect(&send.env_clear().output().unwrap(), 2, "", "SYNCNET_KEY_FILE");
 }
 
@@ -107,7 +107,7 @@ fn a_closed_pipe_is_not_an_error() {
 
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
-    let args = ["watch", "-i", "0.1", "-s", &nobody()];
+    let args = ["watch", "-i", "0.1", "-s", &unused_address()];
     let mut watch = syncnetctl(&dir, &args).stdout(writer).spawn().unwrap();
     assert_eq!(watch.wait().unwrap().code(), Some(0));
 }
@@ -115,7 +115,7 @@ fn a_closed_pipe_is_not_an_error() {
 #[test]
 fn an_idle_program_exits_when_its_pipe_closes() {
     let dir = tempfile::tempdir().unwrap();
-    let args = ["watch", "-i", "0.1", "-s", &nobody()];
+    let args = ["watch", "-i", "0.1", "-s", &unused_address()];
     let mut watch = syncnetctl(&dir, &args).stdout(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(watch.stdout.take().unwrap()).lines();
     assert!(lines.next().is_some());
@@ -123,7 +123,7 @@ fn an_idle_program_exits_when_its_pipe_closes() {
     assert_eq!(watch.wait().unwrap().code(), Some(0));
 
     let mut tail = Command::new(env!("CARGO_BIN_EXE_syncnet"));
-    tail.args(["tail", "-s", &nobody(), "ops"]).env_clear();
+    tail.args(["tail", "-s", &unused_address(), "ops"]).env_clear();
     let mut tail = tail.stdout(Stdio::piped()).spawn().unwrap();
     drop(tail.stdout.take());
     assert_eq!(tail.wait().unwrap().code(), Some(0));
@@ -132,7 +132,7 @@ fn an_idle_program_exits_when_its_pipe_closes() {
 #[test]
 fn watch_prints_changes_until_interrupted() {
     let dir = tempfile::tempdir().unwrap();
-    let args = ["watch", "-i", "0.1", "-s", &nobody()];
+    let args = ["watch", "-i", "0.1", "-s", &unused_address()];
     let mut watch = syncnetctl(&dir, &args).stdout(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(watch.stdout.take().unwrap()).lines();
     for kind in ["server", "leader none", "health UNKNOWN - No server answers"] {

@@ -34,161 +34,163 @@ mod watch;
 
 use std::time::{Duration, Instant};
 
-use disk::say;
-use faults::{ALL, Kind};
+use disk::print_uncaptured;
+use faults::{ALL, Fault};
 use syncnet::rng::Rng;
 use table::Table;
 use trial::{Mode, Trial};
 
 /// Injects these faults in order, and checks all guarantees.
-fn survives(servers: usize, mode: Mode, kinds: &[Kind]) {
-    let Some(mut trial) = Trial::begin(servers, mode) else {
+fn assert_survives(servers: usize, mode: Mode, kinds: &[Fault]) {
+    let Some(mut trial) = Trial::start(servers, mode) else {
         return;
     };
     let mut rng = Rng::new(1);
     for kind in kinds {
-        if let Some(episode) = trial.suffer(*kind, &mut rng) {
-            println!("{}: {:?}, healthy after {:?}", kind.name(), episode.gap, episode.healed);
+        if let Some(record) = trial.inject(*kind, &mut rng) {
+            println!("{}: {:?}, healthy after {:?}", kind.name(), record.gap, record.recovery);
         }
     }
-    trial.end();
+    trial.finish();
 }
 
 #[test]
 fn killed_servers_lose_nothing() {
-    survives(3, Mode::Usual, &[Kind::KillLeader, Kind::KillFollowers, Kind::RestartAll]);
+    assert_survives(3, Mode::Standard, &[Fault::KillLeader, Fault::KillFollowers, Fault::RestartAll]);
 }
 
 #[test]
 fn hung_servers_lose_nothing() {
-    survives(3, Mode::Usual, &[Kind::HangLeader, Kind::HangFollowers, Kind::ClientKilled]);
+    assert_survives(3, Mode::Standard, &[Fault::HangLeader, Fault::HangFollowers, Fault::ClientKilled]);
 }
 
 #[test]
 fn a_rolling_restart_loses_nothing() {
-    survives(3, Mode::Redirect, &[Kind::RollingRestart, Kind::KillLeader]);
+    assert_survives(3, Mode::Redirect, &[Fault::RollingRestart, Fault::KillLeader]);
 }
 
 #[test]
 fn partitions_lose_nothing() {
-    survives(3, Mode::Usual, &[Kind::Split, Kind::LeaderAlone, Kind::LeaderUnplugged]);
+    assert_survives(3, Mode::Standard, &[Fault::Split, Fault::LeaderIsolated, Fault::LeaderUnplugged]);
 }
 
 #[test]
 fn partial_partitions_lose_nothing() {
-    let kinds = [Kind::LeaderUnheard, Kind::LeaderDeaf, Kind::PairCut, Kind::LeaderPortCut];
-    survives(3, Mode::Usual, &kinds);
+    let kinds = [Fault::LeaderCannotSend, Fault::LeaderCannotReceive, Fault::PairCut, Fault::LeaderPortCut];
+    assert_survives(3, Mode::Standard, &kinds);
 }
 
 #[test]
 fn blocking_only_udp_or_only_tcp_loses_nothing() {
-    survives(3, Mode::Usual, &[Kind::DatagramsCut, Kind::TcpCut]);
+    assert_survives(3, Mode::Standard, &[Fault::DatagramsCut, Fault::TcpCut]);
 }
 
 #[test]
 fn bad_networks_lose_nothing() {
-    survives(3, Mode::Usual, &[Kind::Loss, Kind::SlowNetwork]);
+    assert_survives(3, Mode::Standard, &[Fault::Loss, Fault::SlowNetwork]);
 }
 
 #[test]
 fn corrupt_logs_lose_nothing() {
-    survives(3, Mode::Usual, &[Kind::TornEnd, Kind::FlippedBit]);
+    assert_survives(3, Mode::Standard, &[Fault::TornWrite, Fault::FlippedBit]);
 }
 
 #[test]
 fn bad_disks_lose_nothing() {
-    survives(3, Mode::Usual, &[Kind::SlowDisk, Kind::HungDisk, Kind::FullDisk]);
+    assert_survives(3, Mode::Standard, &[Fault::SlowDisk, Fault::HungDisk, Fault::FullDisk]);
 }
 
 #[test]
 fn a_server_without_descriptors_loses_nothing() {
-    survives(3, Mode::Usual, &[Kind::Descriptors]);
+    assert_survives(3, Mode::Standard, &[Fault::Descriptors]);
 }
 
 #[test]
 fn the_ring_election_loses_nothing() {
-    survives(3, Mode::Ring, &[Kind::KillLeader, Kind::PairCut, Kind::LeaderAlone]);
+    assert_survives(3, Mode::Ring, &[Fault::KillLeader, Fault::PairCut, Fault::LeaderIsolated]);
 }
 
 #[test]
 fn a_sticky_leader_loses_nothing() {
-    survives(3, Mode::Sticky, &[Kind::HangLeader, Kind::KillLeader, Kind::LeaderUnheard]);
+    assert_survives(3, Mode::Sticky, &[Fault::HangLeader, Fault::KillLeader, Fault::LeaderCannotSend]);
 }
 
 #[test]
 fn heartbeats_by_unicast_lose_nothing() {
-    survives(3, Mode::Unicast, &[Kind::KillLeader, Kind::SlowNetwork, Kind::DatagramsCut]);
+    assert_survives(3, Mode::Unicast, &[Fault::KillLeader, Fault::SlowNetwork, Fault::DatagramsCut]);
 }
 
 #[test]
 fn five_servers_lose_nothing() {
-    survives(5, Mode::Usual, &[Kind::KillLeader, Kind::Split, Kind::PairCut, Kind::KillFollowers]);
+    assert_survives(5, Mode::Standard, &[Fault::KillLeader, Fault::Split, Fault::PairCut, Fault::KillFollowers]);
 }
 
 /// Guards against silently skipping every test: if namespaces can be created, the rig must work.
 #[test]
 fn nothing_is_skipped_where_namespaces_are_available() {
-    let Some(why) = rig::missing() else { return };
+    let Some(reason) = rig::skip_reason() else { return };
     assert!(
-        rig::can("unshare", &["--net", "true"]).is_err(),
-        "network namespaces are available, but the tests cannot run: {why}"
+        rig::try_run("unshare", &["--net", "true"]).is_err(),
+        "network namespaces are available, but the tests cannot run: {reason}"
     );
 }
 
-fn number(name: &str) -> Option<u64> {
+fn env_number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.trim().parse().ok()
 }
 
 /// Number of faults after which a long run starts a new cluster.
-const FAULTS_A_CLUSTER: usize = 8;
+const FAULTS_PER_CLUSTER: usize = 8;
 
 /// Injects faults for `SYNCNET_MINUTES` into clusters of `SYNCNET_SERVERS` servers, using `SYNCNET_SEED`.
 /// `SYNCNET_ONLY` filters the faults by name. Run by `scripts/torture.sh`.
 #[test]
 fn long() {
-    let Some(minutes) = number("SYNCNET_MINUTES") else {
+    let Some(minutes) = env_number("SYNCNET_MINUTES") else {
         return;
     };
-    let (seed, servers) = (number("SYNCNET_SEED").unwrap_or(1), number("SYNCNET_SERVERS").unwrap_or(3));
+    let (seed, servers) = (env_number("SYNCNET_SEED").unwrap_or(1), env_number("SYNCNET_SERVERS").unwrap_or(3));
     let only = std::env::var("SYNCNET_ONLY").unwrap_or_default();
-    let wanted: Vec<Kind> = ALL.iter().filter(|(_, name)| name.contains(&only)).map(|(kind, _)| *kind).collect();
+    let wanted: Vec<Fault> = ALL.iter().filter(|(_, name)| name.contains(&only)).map(|(kind, _)| *kind).collect();
     assert!(!wanted.is_empty(), "no fault name contains {only:?}");
-    let (began, time) = (Instant::now(), Duration::from_secs(minutes * 60));
+    let (start, time) = (Instant::now(), Duration::from_secs(minutes * 60));
     let mut rng = Rng::new(seed);
     let mut table = Table::default();
     let mut can_freeze = false;
     // Draw from shuffled lists, so that everything occurs once before anything repeats.
-    let (mut kinds, mut modes): (Vec<Kind>, Vec<Mode>) = (Vec::new(), Vec::new());
-    while began.elapsed() < time {
+    let (mut kinds, mut modes): (Vec<Fault>, Vec<Mode>) = (Vec::new(), Vec::new());
+    while start.elapsed() < time {
         if modes.is_empty() {
             modes = Mode::ALL.to_vec();
             rng.shuffle(&mut modes);
         }
         let mode = modes.pop().expect("a non-empty list");
-        let mut trial = Trial::begin(servers as usize, mode).expect("the privileges to create network namespaces");
+        let mut trial = Trial::start(servers as usize, mode).expect("the privileges to create network namespaces");
         can_freeze |= trial.disks.can_freeze;
-        say(&format!("new cluster: {}", mode.name()));
+        print_uncaptured(&format!("new cluster: {}", mode.name()));
         table.clusters.push(mode);
-        for _ in 0..FAULTS_A_CLUSTER {
+        for _ in 0..FAULTS_PER_CLUSTER {
             if kinds.is_empty() {
                 kinds.clone_from(&wanted);
                 rng.shuffle(&mut kinds);
             }
             let kind = kinds.pop().expect("a non-empty list");
-            let at = began.elapsed().as_secs();
-            if let Some(episode) = trial.suffer(kind, &mut rng) {
-                let (gap, healed) = (episode.gap.as_millis(), episode.healed.as_millis());
-                let (minute, second, name, to) = (at / 60, at % 60, kind.name(), &episode.to);
-                say(&format!("{minute:3}:{second:02} {name:<42} gap {gap:>6} ms, healthy after {healed:>6} ms  {to}"));
-                table.episodes.push(episode);
+            let at = start.elapsed().as_secs();
+            if let Some(record) = trial.inject(kind, &mut rng) {
+                let (gap, healed) = (record.gap.as_millis(), record.recovery.as_millis());
+                let (minute, second, name, to) = (at / 60, at % 60, kind.name(), &record.targets);
+                print_uncaptured(&format!(
+                    "{minute:3}:{second:02} {name:<42} gap {gap:>6} ms, healthy after {healed:>6} ms  {to}"
+                ));
+                table.records.push(record);
             }
-            if began.elapsed() >= time {
+            if start.elapsed() >= time {
                 break;
             }
         }
-        trial.end();
+        trial.finish();
     }
-    say(&format!("\n{}", table.text()));
+    print_uncaptured(&format!("\n{}", table.text()));
     let missing = if only.is_empty() { table.missing(can_freeze) } else { Vec::new() };
     assert!(missing.is_empty(), "not covered in {minutes} minutes: {missing:#?}");
 }

@@ -30,7 +30,7 @@ const SCALES: [Scale; 3] = [
     Scale { members: 40, own_rooms: 40, hidden_rooms: 400, burst: 10, text_bytes: 128, body_bytes: 4_000 },
     Scale { members: 400, own_rooms: 400, hidden_rooms: 4_000, burst: 100, text_bytes: 1_280, body_bytes: 40_000 },
     Scale {
-        members: limits::PEOPLE_PER_ROOM_MAX,
+        members: limits::MEMBERS_PER_ROOM_MAX,
         own_rooms: 4_000,
         hidden_rooms: 40_000,
         burst: 1_000,

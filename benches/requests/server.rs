@@ -9,10 +9,10 @@ use syncnet::chat::State;
 use syncnet::chat::command::PasswordHash;
 use syncnet::cluster::message::{Entry, Record, Recovered};
 use syncnet::doors::Codec;
-use syncnet::doors::native::{Frame, decode_ask, encode_answer, encode_ask};
-use syncnet::log::{FoundItem, ItemRef, ReadAnswer, ReadFrom, ReadRequest};
-use syncnet::node::{Effect, Hashed, Input, Node, Setup};
-use syncnet::talk::{Act, Answer, Ask, Head, Numbered, Outcome};
+use syncnet::doors::native::{RequestFrame, decode_request, encode_request, encode_response};
+use syncnet::log::{EventRef, FoundEvent, ReadFrom, ReadRequest, ReadResponse};
+use syncnet::node::{Effect, HashResult, Input, Node, Setup};
+use syncnet::talk::{Operation, OperationHeader, Outcome, Request, Response, SequencedOperation};
 use syncnet::types::{Boot, ClientSeq, ConnId, DirectoryId, LogIndex, Now, Origin, Position, RoomId, Seq, Tick};
 use syncnet::{config, limits};
 
@@ -25,8 +25,8 @@ pub struct Server {
     node: Node,
     ms: u64,
     log: BTreeMap<LogIndex, Entry>,
-    items: BTreeMap<RoomId, Vec<ItemRef>>,
-    sessions: BTreeMap<ConnId, (Head, String)>,
+    events: BTreeMap<RoomId, Vec<EventRef>>,
+    sessions: BTreeMap<ConnId, (OperationHeader, String)>,
     connections: u64,
     /// The room of the last operation that returned one.
     pub room: RoomId,
@@ -51,8 +51,8 @@ impl Server {
             seed: 1,
         };
         let node = Node::new(setup, Now::default()).expect("an empty log");
-        let (log, items, sessions, room, message, longest) = Default::default();
-        let mut server = Server { node, ms: 0, log, items, sessions, connections: 0, room, message, longest };
+        let (log, events, sessions, room, message, longest) = Default::default();
+        let mut server = Server { node, ms: 0, log, events, sessions, connections: 0, room, message, longest };
         server.wait(5_000);
         server
     }
@@ -85,39 +85,41 @@ impl Server {
         self.run(vec![Input::ClientGone(conn)])
     }
 
-    pub fn head(&self, conn: ConnId) -> Head {
+    pub fn head(&self, conn: ConnId) -> OperationHeader {
         self.sessions[&conn].0
     }
 
     /// Performs operations that arrive in the same loop iteration.
-    pub fn perform(&mut self, conn: ConnId, acts: impl IntoIterator<Item = Act<'static>>) -> Duration {
+    pub fn perform(&mut self, conn: ConnId, operations: impl IntoIterator<Item = Operation<'static>>) -> Duration {
         let (head, name) = self.sessions.get_mut(&conn).expect("an open session");
         head.unacknowledged = ClientSeq(head.seq.0 + 1);
-        let number = |act: Act<'static>| {
+        let number = |operation: Operation<'static>| {
             head.seq = ClientSeq(head.seq.0 + 1);
             let user = name.clone().into();
-            if let Act::Rename { name: new } = &act {
+            if let Operation::Rename { name: new } = &operation {
                 *name = new.shown.to_string();
             }
-            Ask::Act(Numbered { head: *head, user, act })
+            Request::Act(SequencedOperation { head: *head, user, act: operation })
         };
-        let requests: Vec<Ask> = acts.into_iter().map(number).collect();
+        let requests: Vec<Request> = operations.into_iter().map(number).collect();
         self.send(conn, &requests)
     }
 
     /// Serves requests that arrive in the same loop iteration. Panics if one is rejected.
-    pub fn send(&mut self, conn: ConnId, requests: &[Ask]) -> Duration {
+    pub fn send(&mut self, conn: ConnId, requests: &[Request]) -> Duration {
         let mut frames = vec![Vec::new(); requests.len()];
-        requests.iter().zip(&mut frames).for_each(|(request, frame)| encode_ask(request, frame));
-        let began = cpu_time();
+        requests.iter().zip(&mut frames).for_each(|(request, frame)| encode_request(request, frame));
+        let started = cpu_time();
         for frame in &frames {
-            match decode_ask(2, &frame[4..]) {
-                Ok(Frame::Act(act, bytes)) => self.node.act(self.now(), conn, act, bytes),
-                Ok(Frame::Ask(request)) => self.node.step(self.now(), Input::Client(conn, request)),
+            match decode_request(2, &frame[4..]) {
+                Ok(RequestFrame::Act(operation, bytes)) => {
+                    self.node.submit_operation(self.now(), conn, operation, bytes)
+                }
+                Ok(RequestFrame::Ask(request)) => self.node.step(self.now(), Input::Client(conn, request)),
                 other => panic!("{other:?}"),
             }
         }
-        let admission = cpu_time() - began;
+        let admission = cpu_time() - started;
         self.longest = admission;
         admission + self.run(Vec::new())
     }
@@ -126,15 +128,15 @@ impl Server {
     fn run(&mut self, mut inputs: Vec<Input>) -> Duration {
         let mut spent = Duration::ZERO;
         loop {
-            let (began, mut effects, mut out) = (cpu_time(), Vec::new(), Vec::new());
+            let (started, mut effects, mut out) = (cpu_time(), Vec::new(), Vec::new());
             inputs.drain(..).for_each(|input| self.node.step(self.now(), input));
             while let Some(effect) = self.node.poll() {
                 if let Effect::Reply(_, response) = &effect {
-                    encode_answer(2, response, &mut out);
+                    encode_response(2, response, &mut out);
                 }
                 effects.push(effect);
             }
-            let step = cpu_time() - began;
+            let step = cpu_time() - started;
             (spent, self.longest) = (spent + step, self.longest.max(step));
             if self.node.state().applied() < self.node.cluster().commit() {
                 inputs.push(Input::Timer);
@@ -158,11 +160,11 @@ impl Server {
             }
             Effect::Hash(job, work) => {
                 let made = work.make.map(|_| PasswordHash(job.to_string().into()));
-                return Some(Input::Hashed(job, Hashed { is_right: true, made }));
+                return Some(Input::Hashed(job, HashResult { is_right: true, made }));
             }
             Effect::Read(request) => return Some(Input::Read(self.read(request))),
-            Effect::Index(items) => {
-                items.into_iter().for_each(|item| self.items.entry(item.room).or_default().push(item))
+            Effect::Index(events) => {
+                events.into_iter().for_each(|event| self.events.entry(event.room).or_default().push(event))
             }
             Effect::Reply(conn, response) => self.receive(conn, response),
             _ => {}
@@ -172,19 +174,20 @@ impl Server {
 
     /// Delivers one batch of a connection's subscribed events, reading from the log if necessary.
     pub fn deliver(&mut self, conn: ConnId) -> Duration {
-        self.node.pump(conn);
+        self.node.next_delivery(conn);
         let spent = self.run(Vec::new());
-        let bytes = self.node.pump(conn).expect("events to deliver").len();
-        self.node.taken(conn, bytes);
+        let bytes = self.node.next_delivery(conn).expect("events to deliver").len();
+        self.node.consume_delivery(conn, bytes);
         spent
     }
 
-    fn receive(&mut self, conn: ConnId, response: Answer) {
+    fn receive(&mut self, conn: ConnId, response: Response) {
         match response {
-            Answer::Opened { session, last, name } => {
-                self.sessions.insert(conn, (Head { session, seq: last, ..Head::default() }, name));
+            Response::Opened { session, last, name } => {
+                self.sessions
+                    .insert(conn, (OperationHeader { session, seq: last, ..OperationHeader::default() }, name));
             }
-            Answer::Acks(acks) => {
+            Response::Acks(acks) => {
                 for ack in acks {
                     match ack.outcome {
                         Outcome::Room { room, .. } => self.room = room,
@@ -194,13 +197,13 @@ impl Server {
                     }
                 }
             }
-            Answer::Refused { .. } | Answer::OpenRefused { .. } | Answer::Resend { .. } => panic!("{response:?}"),
+            Response::Refused { .. } | Response::OpenRefused { .. } | Response::Resend { .. } => panic!("{response:?}"),
             _ => {}
         }
     }
 
-    fn read(&self, request: ReadRequest) -> ReadAnswer {
-        let load = |&ItemRef { position, seq, index, part, .. }: &ItemRef| FoundItem {
+    fn read(&self, request: ReadRequest) -> ReadResponse {
+        let load = |&EventRef { position, seq, index, part, .. }: &EventRef| FoundEvent {
             position,
             seq,
             part,
@@ -209,12 +212,12 @@ impl Server {
         match request {
             ReadRequest::Items { token, room, from: ReadFrom::Position(start @ Position(1)), bytes_max } => {
                 // About the size of a short command.
-                let items = self.items[&room].iter().take(bytes_max / 64).map(load).collect();
-                ReadAnswer::Items { token, room, start, before: Seq(0), items }
+                let events = self.events[&room].iter().take(bytes_max / 64).map(load).collect();
+                ReadResponse::Items { token, room, start, before: Seq(0), items: events }
             }
             ReadRequest::Search { token, .. } => {
-                let hits = self.items[&self.message.0].iter().rev().take(limits::SEARCH_HITS);
-                ReadAnswer::Found { token, found: hits.map(|item| (item.room, load(item))).collect(), next: None }
+                let hits = self.events[&self.message.0].iter().rev().take(limits::SEARCH_HITS);
+                ReadResponse::Found { token, found: hits.map(|event| (event.room, load(event))).collect(), next: None }
             }
             other => panic!("{other:?}"),
         }

@@ -4,10 +4,10 @@ use std::hint::black_box;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use syncnet::doors::web::Conversation;
-use syncnet::doors::web::page::{Speaker, asked};
+use syncnet::doors::web::HttpProtocol;
+use syncnet::doors::web::page::{WebSocketState, asked};
 use syncnet::limits;
-use syncnet::talk::Auth;
+use syncnet::talk::AuthMode;
 use syncnet::types::Origin;
 
 use crate::{RUNS, Samples, Scale, cpu_time};
@@ -25,9 +25,9 @@ fn fill(template: &str, element: &str, bytes: usize) -> String {
 pub fn measure(scale: &Scale, samples: &mut Samples) {
     let mut sample = |label: &str, work: &dyn Fn()| {
         for _ in 0..RUNS {
-            let began = cpu_time();
+            let started = cpu_time();
             work();
-            samples.add(label, cpu_time() - began);
+            samples.add(label, cpu_time() - started);
         }
     };
     let nested = r#"{"":"#.repeat(100) + "0" + &"}".repeat(100);
@@ -51,11 +51,11 @@ pub fn measure(scale: &Scale, samples: &mut Samples) {
             format!("POST {path} HTTP/1.1\r\nX-GitHub-Event: push\r\nContent-Length: {}\r\n\r\n{body}", body.len());
         sample(&format!("HTTP: {label}"), &|| {
             let mut conversation =
-                Conversation::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), Auth::Open);
+                HttpProtocol::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), AuthMode::Open);
             let (mut rest, mut out) = (request.as_bytes(), Vec::new());
-            while let syncnet::doors::Next::Complete(said, used) = conversation.next(rest, 0, &mut out) {
+            while let syncnet::doors::DecodeResult::Complete(parsed, used) = conversation.next(rest, 0, &mut out) {
                 rest = &rest[used..];
-                if black_box(said).is_none() && used == 0 {
+                if black_box(parsed).is_none() && used == 0 {
                     break;
                 }
             }
@@ -67,7 +67,7 @@ pub fn measure(scale: &Scale, samples: &mut Samples) {
     ] {
         let request = fill(template, element, bytes.min(limits::CLIENT_FRAME_BYTES_MAX));
         sample(&format!("WebSocket: {label}"), &|| {
-            drop(black_box(asked::read(request.as_bytes(), &Speaker::default())))
+            drop(black_box(asked::read(request.as_bytes(), &WebSocketState::default())))
         });
     }
 }

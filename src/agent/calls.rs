@@ -5,8 +5,8 @@ use std::fmt;
 
 use crate::chat::admission;
 use crate::talk::{
-    AccountAsk, AccountTold, Act, Answer, Ask, Begin, Code, Hits, Item, Name, Outcome, RoomInfo, Search, ServerAddress,
-    StatusRow, Until,
+    AccountRequest, AccountResponse, ErrorCode, Hits, Name, Operation, Outcome, Request, Response, RoomEvent, RoomInfo,
+    Search, ServerAddress, StartAt, StatusRow, StopAt,
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId, Span, Tick};
 
@@ -61,7 +61,7 @@ pub fn room_name(text: &str) -> Name {
 
 /// A query from the application. It is resent on the next connection if there is no response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Question {
+pub enum Query {
     /// Look up a room by name.
     Lookup {
         /// The room's name.
@@ -90,7 +90,7 @@ pub enum Question {
     /// Measure the round-trip time.
     Ping,
     /// An account request.
-    Account(AccountAsk),
+    Account(AccountRequest),
 }
 
 /// A call from the application.
@@ -105,7 +105,7 @@ pub enum Call {
         /// Identifies the operation in events.
         ticket: Ticket,
         /// The operation.
-        act: Act<'static>,
+        act: Operation<'static>,
         /// Emit [`Event::TimedOut`] if it is not acknowledged by this time.
         deadline: Option<Tick>,
     },
@@ -114,16 +114,16 @@ pub enum Call {
         /// Identifies the query in events.
         ticket: Ticket,
         /// The query.
-        question: Question,
+        question: Query,
     },
     /// Subscribe to a room, replacing any earlier subscription to it.
     Subscribe {
         /// The room.
         room: RoomId,
         /// Where to start.
-        from: Begin,
+        from: StartAt,
         /// Where to end.
-        until: Until,
+        until: StopAt,
         /// Accept a server without a quorum.
         stale: bool,
     },
@@ -148,7 +148,7 @@ pub enum Input {
     /// Part of a response arrived.
     Heard,
     /// A response from the server.
-    Answer(Answer),
+    Answer(Response),
     /// The application has paused (`true`) or resumed consuming events. The connection is not read while it is paused.
     Held(bool),
     /// The deadline has passed.
@@ -166,7 +166,7 @@ pub enum Output {
         address: String,
     },
     /// Send this on the connection.
-    Send(Ask),
+    Send(Request),
     /// Close the connection or abort the attempt. No further input from it may be delivered.
     Disconnect,
     /// Pass this event to the application.
@@ -175,7 +175,7 @@ pub enum Output {
 
 /// The status of an operation that was not acknowledged in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Fate {
+pub enum DeliveryStatus {
     /// Never sent, because no server is reachable.
     Unreached,
     /// Never sent, because the server has no quorum.
@@ -241,7 +241,7 @@ pub enum Event {
     /// The session cannot be opened. Nothing is sent until [`Call::OpenAs`].
     OpenRefused {
         /// The error code.
-        code: Code,
+        code: ErrorCode,
         /// The error message.
         text: String,
     },
@@ -254,7 +254,7 @@ pub enum Event {
         /// The request's ticket.
         ticket: Ticket,
         /// The response.
-        told: AccountTold,
+        told: AccountResponse,
     },
     /// The outcome of an operation. Outcomes arrive in submission order.
     Done {
@@ -277,10 +277,10 @@ pub enum Event {
         /// The operation's ticket.
         ticket: Ticket,
         /// Whether it was sent.
-        fate: Fate,
+        fate: DeliveryStatus,
     },
     /// An event in a subscribed room. Each is delivered once, in order.
-    Item(Item<'static>),
+    Item(RoomEvent<'static>),
     /// A range of events in a subscribed room is permanently unavailable.
     Gap {
         /// The room.
@@ -302,7 +302,7 @@ pub enum Event {
         /// The room.
         room: RoomId,
         /// The error code.
-        code: Code,
+        code: ErrorCode,
         /// The error message.
         text: String,
     },
@@ -363,7 +363,7 @@ pub enum Event {
         /// The query's ticket.
         ticket: Ticket,
         /// The error code.
-        code: Code,
+        code: ErrorCode,
         /// The error message.
         text: String,
     },

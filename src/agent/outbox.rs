@@ -3,16 +3,16 @@
 
 use std::collections::VecDeque;
 
-use super::calls::{Fate, Ticket};
+use super::calls::{DeliveryStatus, Ticket};
 use crate::limits;
-use crate::talk::{Act, Amendment, Head, Numbered, Outcome};
+use crate::talk::{Amendment, Operation, OperationHeader, Outcome, SequencedOperation};
 use crate::types::{ClientSeq, Lamport, SessionId, Tick};
 
 /// A command with a sequence number. It was sent, or is about to be.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Sent {
+struct NumberedCommand {
     seq: ClientSeq,
-    item: Item,
+    submission: Submission,
     /// The session's name when it was numbered.
     user: String,
     /// Set if its outcome arrived before those of earlier commands.
@@ -21,9 +21,9 @@ struct Sent {
 
 /// An operation as the application submitted it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Item {
+struct Submission {
     ticket: Ticket,
-    act: Act<'static>,
+    act: Operation<'static>,
     deadline: Option<Tick>,
 }
 
@@ -35,7 +35,7 @@ pub struct Finished {
     /// Its sequence number.
     pub seq: ClientSeq,
     /// The operation.
-    pub act: Act<'static>,
+    pub act: Operation<'static>,
     /// Its outcome.
     pub outcome: Outcome,
 }
@@ -43,8 +43,8 @@ pub struct Finished {
 /// The queue of unacknowledged and unsent commands.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Outbox {
-    sent: VecDeque<Sent>,
-    waiting: VecDeque<Item>,
+    sent: VecDeque<NumberedCommand>,
+    waiting: VecDeque<Submission>,
     /// The last sequence number assigned.
     last: ClientSeq,
     /// How many entries of `sent` have been sent on this connection.
@@ -77,7 +77,7 @@ impl Outbox {
     /// Returns the text size of the oldest unacknowledged command.
     #[must_use]
     pub fn first_bytes(&self) -> usize {
-        self.sent.front().map_or(0, |sent| text_bytes(&sent.item.act))
+        self.sent.front().map_or(0, |sent| text_bytes(&sent.submission.act))
     }
 
     /// Returns the highest sequence number up to which all outcomes are known.
@@ -88,15 +88,15 @@ impl Outbox {
 
     /// Returns whether there is capacity for another command.
     #[must_use]
-    pub fn has_room(&self) -> bool {
+    pub fn has_capacity(&self) -> bool {
         self.waiting.len() < limits::CLIENT_WAITING_MAX && self.waiting_bytes < limits::CLIENT_WAITING_BYTES_MAX
     }
 
     /// Appends a command. The caller is responsible for checking capacity.
-    pub fn push(&mut self, ticket: Ticket, act: Act<'static>, deadline: Option<Tick>) {
-        self.waiting_bytes += text_bytes(&act);
+    pub fn push(&mut self, ticket: Ticket, operation: Operation<'static>, deadline: Option<Tick>) {
+        self.waiting_bytes += text_bytes(&operation);
         self.earliest = earlier(self.earliest, deadline);
-        self.waiting.push_back(Item { ticket, act, deadline });
+        self.waiting.push_back(Submission { ticket, act: operation, deadline });
     }
 
     /// Marks all numbered commands for resending on a new connection.
@@ -107,44 +107,44 @@ impl Outbox {
     /// Marks the commands from this number on for resending. Returns false if none of them was sent on this connection.
     pub fn rewind_to(&mut self, from: ClientSeq) -> bool {
         let at = self.sent.partition_point(|sent| sent.seq < from);
-        let back = at < self.cursor;
+        let is_rewound = at < self.cursor;
         self.cursor = self.cursor.min(at);
-        back
+        is_rewound
     }
 
     /// Returns the next operation that can be sent now.
-    pub fn next(&mut self, session: SessionId, name: &str, lamport: Lamport) -> Option<Numbered<'static>> {
+    pub fn next(&mut self, session: SessionId, name: &str, lamport: Lamport) -> Option<SequencedOperation<'static>> {
         while self.sent.get(self.cursor).is_some_and(|sent| sent.outcome.is_some()) {
             self.cursor += 1;
         }
         if self.cursor >= self.sent.len() {
-            self.number_one(name)?;
+            self.number_next(name)?;
         }
         let unacknowledged = self.sent.front().map_or(self.last.next(), |front| front.seq);
         let sent = self.sent.get(self.cursor)?;
         self.cursor += 1;
-        let head = Head { session, seq: sent.seq, unacknowledged, lamport };
-        Some(Numbered { head, user: sent.user.clone().into(), act: sent.item.act.clone() })
+        let head = OperationHeader { session, seq: sent.seq, unacknowledged, lamport };
+        Some(SequencedOperation { head, user: sent.user.clone().into(), act: sent.submission.act.clone() })
     }
 
     /// Assigns a sequence number to the first waiting command, if it can be sent.
-    fn number_one(&mut self, name: &str) -> Option<()> {
+    fn number_next(&mut self, name: &str) -> Option<()> {
         let first = self.waiting.front()?;
         let bytes = text_bytes(&first.act);
         // A command carries its user's name, which is unknown until a pending rename is returned with its outcome. An
         // outcome that arrived ahead of earlier ones has not changed the name yet.
         let last = self.sent.back();
-        let renaming = last.is_some_and(|sent| matches!(sent.item.act, Act::Rename { .. }));
+        let renaming = last.is_some_and(|sent| matches!(sent.submission.act, Operation::Rename { .. }));
         let full = self.sent.len() >= limits::SESSION_RESULTS_MAX
             || (!self.sent.is_empty() && self.sent_bytes + bytes > limits::CLIENT_INFLIGHT_BYTES_MAX);
         if renaming || full {
             return None;
         }
-        let item = self.waiting.pop_front()?;
+        let submission = self.waiting.pop_front()?;
         self.waiting_bytes -= bytes;
         self.sent_bytes += bytes;
         self.last = self.last.next();
-        self.sent.push_back(Sent { seq: self.last, item, user: name.to_string(), outcome: None });
+        self.sent.push_back(NumberedCommand { seq: self.last, submission, user: name.to_string(), outcome: None });
         Some(())
     }
 
@@ -161,8 +161,13 @@ impl Outbox {
         self.sent.front()?.outcome.as_ref()?;
         let sent = self.sent.pop_front()?;
         self.cursor = self.cursor.saturating_sub(1);
-        self.sent_bytes -= text_bytes(&sent.item.act);
-        Some(Finished { ticket: sent.item.ticket, seq: sent.seq, act: sent.item.act, outcome: sent.outcome? })
+        self.sent_bytes -= text_bytes(&sent.submission.act);
+        Some(Finished {
+            ticket: sent.submission.ticket,
+            seq: sent.seq,
+            act: sent.submission.act,
+            outcome: sent.outcome?,
+        })
     }
 
     /// Restarts numbering after the session was lost. Returns the tickets of the sent commands, whose outcomes will
@@ -171,7 +176,7 @@ impl Outbox {
         self.cursor = 0;
         self.sent_bytes = 0;
         self.last = ClientSeq(0);
-        self.sent.drain(..).map(|sent| sent.item.ticket).collect()
+        self.sent.drain(..).map(|sent| sent.submission.ticket).collect()
     }
 
     /// Returns a lower bound for the next deadline.
@@ -181,25 +186,25 @@ impl Outbox {
     }
 
     /// Returns the commands whose deadline has passed, each once. Unsent ones are dropped and get the status `unsent`.
-    pub fn expired(&mut self, now: Tick, unsent: Fate) -> Vec<(Ticket, Fate)> {
+    pub fn expired(&mut self, now: Tick, unsent: DeliveryStatus) -> Vec<(Ticket, DeliveryStatus)> {
         if self.earliest.is_none_or(|earliest| earliest > now) {
             return Vec::new();
         }
-        let is_due = |item: &Item| item.deadline.is_some_and(|deadline| deadline <= now);
+        let is_due = |submission: &Submission| submission.deadline.is_some_and(|deadline| deadline <= now);
         let mut expired = Vec::new();
-        for Sent { item, .. } in self.sent.iter_mut().filter(|sent| is_due(&sent.item)) {
-            item.deadline = None;
-            expired.push((item.ticket, Fate::Unknown));
+        for NumberedCommand { submission, .. } in self.sent.iter_mut().filter(|sent| is_due(&sent.submission)) {
+            submission.deadline = None;
+            expired.push((submission.ticket, DeliveryStatus::Unknown));
         }
-        self.waiting.retain(|item| {
-            if is_due(item) {
-                self.waiting_bytes -= text_bytes(&item.act);
-                expired.push((item.ticket, unsent));
+        self.waiting.retain(|submission| {
+            if is_due(submission) {
+                self.waiting_bytes -= text_bytes(&submission.act);
+                expired.push((submission.ticket, unsent));
             }
-            !is_due(item)
+            !is_due(submission)
         });
-        let items = self.sent.iter().map(|sent| &sent.item).chain(&self.waiting);
-        self.earliest = items.filter_map(|item| item.deadline).min();
+        let submissions = self.sent.iter().map(|sent| &sent.submission).chain(&self.waiting);
+        self.earliest = submissions.filter_map(|submission| submission.deadline).min();
         expired
     }
 }
@@ -209,15 +214,19 @@ fn earlier(a: Option<Tick>, b: Option<Tick>) -> Option<Tick> {
 }
 
 /// Returns the approximate memory size of an operation.
-fn text_bytes(act: &Act<'_>) -> usize {
-    match act {
-        Act::Post { text, .. } | Act::Topic { text, .. } => text.len(),
-        Act::Notify { notice, .. } => notice.len(),
-        Act::Create { room, .. } | Act::Join { room } => room.shown.len(),
-        Act::Rename { name } => name.shown.len(),
-        Act::Amend { amendment: Amendment::Text(text), .. } => text.len(),
-        Act::Gather { people, .. } => people.iter().map(|person| person.shown.len()).sum(),
-        Act::Leave { .. } | Act::Close | Act::Place { .. } | Act::Change { .. } | Act::Amend { .. } => 0,
+fn text_bytes(operation: &Operation<'_>) -> usize {
+    match operation {
+        Operation::Post { text, .. } | Operation::Topic { text, .. } => text.len(),
+        Operation::Notify { notice, .. } => notice.len(),
+        Operation::Create { room, .. } | Operation::Join { room } => room.shown.len(),
+        Operation::Rename { name } => name.shown.len(),
+        Operation::Amend { amendment: Amendment::Text(text), .. } => text.len(),
+        Operation::Gather { people, .. } => people.iter().map(|user| user.shown.len()).sum(),
+        Operation::Leave { .. }
+        | Operation::Close
+        | Operation::Place { .. }
+        | Operation::Change { .. }
+        | Operation::Amend { .. } => 0,
     }
 }
 
@@ -226,8 +235,8 @@ mod tests {
     use super::*;
     use crate::types::RoomId;
 
-    fn post(text: &str) -> Act<'_> {
-        Act::Post { room: RoomId(1), text: text.to_string().into(), dedup: None }
+    fn post(text: &str) -> Operation<'_> {
+        Operation::Post { room: RoomId(1), text: text.to_string().into(), dedup: None }
     }
 
     fn filled(count: u64) -> Outbox {
@@ -238,15 +247,15 @@ mod tests {
         outbox
     }
 
-    fn send_all(outbox: &mut Outbox) -> Vec<Head> {
+    fn send_all(outbox: &mut Outbox) -> Vec<OperationHeader> {
         let mut heads = Vec::new();
-        while let Some(act) = outbox.next(SessionId(9), "ann", Lamport(5)) {
-            heads.push(act.head);
+        while let Some(operation) = outbox.next(SessionId(9), "ann", Lamport(5)) {
+            heads.push(operation.head);
         }
         heads
     }
 
-    fn seqs(heads: &[Head]) -> Vec<u64> {
+    fn seqs(heads: &[OperationHeader]) -> Vec<u64> {
         heads.iter().map(|head| head.seq.0).collect()
     }
 
@@ -288,7 +297,7 @@ mod tests {
     #[test]
     fn commands_after_a_rename_wait_for_its_outcome() {
         let mut outbox = filled(1);
-        outbox.push(Ticket(2), Act::Rename { name: "bob".into() }, None);
+        outbox.push(Ticket(2), Operation::Rename { name: "bob".into() }, None);
         outbox.push(Ticket(3), post("as bob"), None);
         assert_eq!(seqs(&send_all(&mut outbox)), [1, 2]);
         outbox.acknowledge(ClientSeq(1), Outcome::Done);
@@ -300,7 +309,7 @@ mod tests {
     #[test]
     fn rename_acknowledged_out_of_order_still_blocks_later_commands() {
         let mut outbox = filled(1);
-        outbox.push(Ticket(2), Act::Rename { name: "bob".into() }, None);
+        outbox.push(Ticket(2), Operation::Rename { name: "bob".into() }, None);
         outbox.push(Ticket(3), post("as bob"), None);
         send_all(&mut outbox);
         outbox.acknowledge(ClientSeq(2), Outcome::Done);
@@ -334,8 +343,11 @@ mod tests {
         outbox.push(Ticket(2), post("b"), Some(Tick(20)));
         outbox.push(Ticket(3), post("c"), Some(Tick(30)));
         assert_eq!(outbox.deadline(), Some(Tick(10)));
-        assert_eq!(outbox.expired(Tick(9), Fate::NoQuorum), []);
-        assert_eq!(outbox.expired(Tick(20), Fate::NoQuorum), [(Ticket(1), Fate::Unknown), (Ticket(2), Fate::NoQuorum)]);
+        assert_eq!(outbox.expired(Tick(9), DeliveryStatus::NoQuorum), []);
+        assert_eq!(
+            outbox.expired(Tick(20), DeliveryStatus::NoQuorum),
+            [(Ticket(1), DeliveryStatus::Unknown), (Ticket(2), DeliveryStatus::NoQuorum)]
+        );
         assert_eq!(outbox.deadline(), Some(Tick(30)));
         assert_eq!(send_all(&mut outbox).len(), 1, "a command reported as unsent must never be sent");
     }

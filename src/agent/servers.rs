@@ -8,7 +8,7 @@ use crate::types::{ServerId, Span};
 
 /// A server that the client knows.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Known {
+struct KnownServer {
     address: String,
     /// The id of the server at that address, once it is known.
     id: Option<ServerId>,
@@ -16,8 +16,8 @@ struct Known {
 
 /// The known servers, and the position in the current round.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Servers {
-    known: Vec<Known>,
+pub struct ServerList {
+    known: Vec<KnownServer>,
     only: bool,
     rng: Rng,
     current: Option<usize>,
@@ -26,20 +26,20 @@ pub struct Servers {
     rounds: u32,
 }
 
-impl Servers {
+impl ServerList {
     /// Starts with the given addresses, in order or shuffled.
     #[must_use]
-    pub fn new(addresses: &[String], in_order: bool, only: bool, mut rng: Rng) -> Servers {
-        let mut known: Vec<Known> = Vec::new();
+    pub fn new(addresses: &[String], in_order: bool, only: bool, mut rng: Rng) -> ServerList {
+        let mut known: Vec<KnownServer> = Vec::new();
         for address in addresses {
             if known.len() < limits::CLIENT_SERVERS_MAX && !known.iter().any(|k| &k.address == address) {
-                known.push(Known { address: address.clone(), id: None });
+                known.push(KnownServer { address: address.clone(), id: None });
             }
         }
         if !in_order {
             rng.shuffle(&mut known);
         }
-        Servers { known, only, rng, current: None, preferred: None, attempts: 0, rounds: 0 }
+        ServerList { known, only, rng, current: None, preferred: None, attempts: 0, rounds: 0 }
     }
 
     #[must_use]
@@ -72,7 +72,7 @@ impl Servers {
     fn add(&mut self, other: &ServerAddress) -> Option<usize> {
         // Keep the address that the user gave for a server with a known id. It may be the only one that works from
         // here.
-        let same = |known: &Known| known.id == Some(other.id) || known.address == other.address;
+        let same = |known: &KnownServer| known.id == Some(other.id) || known.address == other.address;
         if let Some(at) = self.known.iter().position(same) {
             if let Some(known) = self.known.get_mut(at) {
                 known.id = Some(other.id);
@@ -82,7 +82,7 @@ impl Servers {
         if self.only || self.known.len() >= limits::CLIENT_SERVERS_MAX {
             return None;
         }
-        self.known.push(Known { address: other.address.clone(), id: Some(other.id) });
+        self.known.push(KnownServer { address: other.address.clone(), id: Some(other.id) });
         Some(self.known.len() - 1)
     }
 
@@ -93,12 +93,12 @@ impl Servers {
     }
 
     /// Returns whether that server is not permitted.
-    pub fn bars(&mut self, server: &ServerAddress) -> bool {
+    pub fn is_excluded(&mut self, server: &ServerAddress) -> bool {
         self.add(server).is_none()
     }
 
-    /// Returns the backoff delay if the round is over. Call it once before each [`Servers::choose`].
-    pub fn rest(&mut self) -> Option<Span> {
+    /// Returns the backoff delay if the round is over. Call it once before each [`ServerList::choose`].
+    pub fn backoff(&mut self) -> Option<Span> {
         if self.attempts < self.known.len().max(1) {
             return None;
         }
@@ -122,7 +122,7 @@ impl Servers {
     }
 
     /// Resets the backoff, because the current server works.
-    pub fn works(&mut self) {
+    pub fn reset_backoff(&mut self) {
         self.attempts = 0;
         self.rounds = 0;
     }
@@ -142,7 +142,7 @@ mod tests {
 
     #[test]
     fn tries_given_servers_in_order_before_discovered_ones() {
-        let mut servers = Servers::new(&addresses(&["b:1", "a:1"]), true, false, Rng::new(1));
+        let mut servers = ServerList::new(&addresses(&["b:1", "a:1"]), true, false, Rng::new(1));
         assert_eq!(servers.choose(), Some("b:1"));
         servers.learn(
             ServerId::new("s2").unwrap(),
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn only_option_ignores_discovered_servers() {
-        let mut servers = Servers::new(&addresses(&["a:1"]), true, true, Rng::new(1));
+        let mut servers = ServerList::new(&addresses(&["a:1"]), true, true, Rng::new(1));
         servers.choose();
         servers.learn(ServerId::new("s1").unwrap(), &[address("s3", "c:1")]);
         assert_eq!(servers.len(), 1);
@@ -165,26 +165,26 @@ mod tests {
 
     #[test]
     fn backs_off_after_the_first_round_up_to_a_limit() {
-        let mut servers = Servers::new(&addresses(&["a:1", "b:1"]), true, false, Rng::new(1));
-        let mut rests = Vec::new();
+        let mut servers = ServerList::new(&addresses(&["a:1", "b:1"]), true, false, Rng::new(1));
+        let mut delays = Vec::new();
         for _ in 0..40 {
-            if let Some(rest) = servers.rest() {
-                rests.push(rest);
+            if let Some(delay) = servers.backoff() {
+                delays.push(delay);
             }
             servers.choose();
         }
-        assert_eq!(rests.len(), 19);
-        assert!(rests[0] <= limits::CLIENT_BACKOFF_MIN);
-        assert!(rests.iter().all(|&rest| rest <= limits::CLIENT_BACKOFF_MAX));
-        assert!(rests[18] >= Span(limits::CLIENT_BACKOFF_MAX.0 / 2));
-        servers.works();
-        assert_eq!(servers.rest(), None);
+        assert_eq!(delays.len(), 19);
+        assert!(delays[0] <= limits::CLIENT_BACKOFF_MIN);
+        assert!(delays.iter().all(|&delay| delay <= limits::CLIENT_BACKOFF_MAX));
+        assert!(delays[18] >= Span(limits::CLIENT_BACKOFF_MAX.0 / 2));
+        servers.reset_backoff();
+        assert_eq!(servers.backoff(), None);
     }
 
     #[test]
     fn unordered_servers_are_shuffled_by_the_seed() {
         let all = addresses(&["a:1", "b:1", "c:1"]);
-        let first = |seed| Servers::new(&all, false, false, Rng::new(seed)).choose().map(str::to_string);
+        let first = |seed| ServerList::new(&all, false, false, Rng::new(seed)).choose().map(str::to_string);
         assert!((0..20).any(|seed| first(seed) != first(0)));
         assert_eq!(first(3), first(3));
     }

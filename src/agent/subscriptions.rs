@@ -5,41 +5,41 @@ use std::collections::BTreeMap;
 
 use super::calls::Event;
 use crate::limits;
-use crate::talk::{Ask, Begin, Code, Item, RoomInfo, Until};
+use crate::talk::{ErrorCode, Request, RoomEvent, RoomInfo, StartAt, StopAt};
 use crate::types::{Position, RoomId, Seq, Tick};
 
 /// How many times a room must be reported missing before that is accepted. A server that has just returned may not know
 /// the room yet.
-const MISSING_BELIEVED: u32 = 10;
+const MISSING_ROOM_ATTEMPTS: u32 = 10;
 
 /// The state of a subscription on this connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Stage {
+enum SubscriptionStage {
     /// Not requested yet. The request must not be sent before this time.
-    Unasked(Tick),
+    NotRequested(Tick),
     /// Requested with this id.
-    Asked(u64),
+    Requested(u64),
     /// Confirmed by the server.
-    Flowing,
+    Active,
 }
 
 /// A subscription to one room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Subscription {
-    from: Begin,
-    until: Until,
+    from: StartAt,
+    until: StopAt,
     stale: bool,
-    stage: Stage,
+    stage: SubscriptionStage,
     /// The next expected position. `None` before the first event.
     next: Option<Position>,
     /// Where an earlier subscription to the room would have continued. It is kept until the first event, so that
     /// requesting the last messages again after an outage misses none that arrived during it.
-    unseen: Option<Position>,
+    resume_at: Option<Position>,
     /// The number of the last message, if known. Used to report which messages a gap covers.
     seq: Option<Seq>,
     fresh: bool,
     /// Whether it was requested without the freshness requirement.
-    weakened: bool,
+    is_downgraded: bool,
     missing: u32,
     /// The position from which it was requested again because events were missing. If they are still missing, they are
     /// gone permanently.
@@ -48,19 +48,19 @@ struct Subscription {
 
 impl Subscription {
     /// Returns whether a gap at `next` is confirmed. The first time, it resubscribes from there instead.
-    fn believes(&mut self, now: Tick, next: Position) -> bool {
+    fn confirm_gap(&mut self, now: Tick, next: Position) -> bool {
         if self.gap_at != Some(next) {
             self.gap_at = Some(next);
-            self.stage = Stage::Unasked(now);
+            self.stage = SubscriptionStage::NotRequested(now);
             return false;
         }
-        self.stage == Stage::Flowing
+        self.stage == SubscriptionStage::Active
     }
 }
 
 /// The result of handling a response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum SubscribeResult {
     /// Emit these events.
     Tell(Vec<Event>),
     /// The server has no quorum, but the subscription needs one.
@@ -76,40 +76,40 @@ pub struct Subscriptions {
 /// Returns a starting point that yields the room's last `count` messages and misses nothing, however often the
 /// connection is lost before the first event.
 #[must_use]
-pub fn last(count: u32, info: &RoomInfo) -> Begin {
+pub fn last(count: u32, info: &RoomInfo) -> StartAt {
     if count == 0 {
-        Begin::Position(Position(info.position.0.saturating_add(1)))
+        StartAt::Position(Position(info.position.0.saturating_add(1)))
     } else if info.seq == Seq(0) {
-        Begin::AfterSeq(Seq(0))
+        StartAt::AfterSeq(Seq(0))
     } else {
-        Begin::Last(count)
+        StartAt::Last(count)
     }
 }
 
 impl Subscriptions {
     /// Adds a subscription. Returns false if there are too many.
-    pub fn add(&mut self, now: Tick, room: RoomId, from: Begin, until: Until, stale: bool) -> bool {
+    pub fn add(&mut self, now: Tick, room: RoomId, from: StartAt, until: StopAt, stale: bool) -> bool {
         let full = self.rooms.len() >= limits::SUBSCRIPTIONS_PER_CONNECTION_MAX && !self.rooms.contains_key(&room);
         if !full {
             let next = match from {
-                Begin::Position(position) => Some(position),
+                StartAt::Position(position) => Some(position),
                 _ => None,
             };
-            let earlier = self.rooms.get(&room).filter(|_| matches!(from, Begin::Last(_)));
+            let earlier = self.rooms.get(&room).filter(|_| matches!(from, StartAt::Last(_)));
             let subscription = Subscription {
                 from,
                 until,
                 stale,
-                stage: Stage::Unasked(now),
+                stage: SubscriptionStage::NotRequested(now),
                 next,
-                unseen: earlier.and_then(|earlier| earlier.next.or(earlier.unseen)),
+                resume_at: earlier.and_then(|earlier| earlier.next.or(earlier.resume_at)),
                 seq: match from {
-                    Begin::AfterSeq(seq) => Some(seq),
-                    Begin::Position(Position(0 | 1)) => Some(Seq(0)),
+                    StartAt::AfterSeq(seq) => Some(seq),
+                    StartAt::Position(Position(0 | 1)) => Some(Seq(0)),
                     _ => None,
                 },
                 fresh: true,
-                weakened: false,
+                is_downgraded: false,
                 missing: 0,
                 gap_at: None,
             };
@@ -131,20 +131,20 @@ impl Subscriptions {
 
     /// Returns whether any subscription needs a server with a quorum.
     #[must_use]
-    pub fn want_quorum(&self) -> bool {
+    pub fn need_quorum(&self) -> bool {
         self.rooms.values().any(|s| !s.stale)
     }
 
     /// Returns whether a response is outstanding.
     #[must_use]
-    pub fn await_answer(&self) -> bool {
-        self.rooms.values().any(|s| matches!(s.stage, Stage::Asked(_)) || s.until != Until::Forever)
+    pub fn awaits_response(&self) -> bool {
+        self.rooms.values().any(|s| matches!(s.stage, SubscriptionStage::Requested(_)) || s.until != StopAt::Forever)
     }
 
     /// Marks all subscriptions for resending on a new connection.
     pub fn rewind(&mut self) {
         for subscription in self.rooms.values_mut() {
-            subscription.stage = Stage::Unasked(Tick(0));
+            subscription.stage = SubscriptionStage::NotRequested(Tick(0));
         }
     }
 
@@ -152,7 +152,7 @@ impl Subscriptions {
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         let due = |s: &Subscription| match s.stage {
-            Stage::Unasked(at) => Some(at),
+            SubscriptionStage::NotRequested(at) => Some(at),
             _ => None,
         };
         self.rooms.values().filter_map(due).min()
@@ -160,17 +160,17 @@ impl Subscriptions {
 
     /// Returns the next request that is due, using `id` for it. A server without a quorum is asked only for what it
     /// has, because it would hold a request for fresh data until it times out.
-    pub fn ask(&mut self, now: Tick, id: u64, quorum: bool) -> Option<Ask> {
+    pub fn next_request(&mut self, now: Tick, id: u64, quorum: bool) -> Option<Request> {
         for (&room, subscription) in &mut self.rooms {
-            if matches!(subscription.stage, Stage::Unasked(at) if at <= now) {
-                subscription.stage = Stage::Asked(id);
-                let weakened = !quorum && subscription.until == Until::Now;
-                subscription.weakened = weakened;
-                return Some(Ask::Subscribe {
+            if matches!(subscription.stage, SubscriptionStage::NotRequested(at) if at <= now) {
+                subscription.stage = SubscriptionStage::Requested(id);
+                let is_downgraded = !quorum && subscription.until == StopAt::Now;
+                subscription.is_downgraded = is_downgraded;
+                return Some(Request::Subscribe {
                     id,
                     room,
-                    from: subscription.next.map_or(subscription.from, Begin::Position),
-                    until: if weakened { Until::Here } else { subscription.until },
+                    from: subscription.next.map_or(subscription.from, StartAt::Position),
+                    until: if is_downgraded { StopAt::Here } else { subscription.until },
                 });
             }
         }
@@ -178,59 +178,68 @@ impl Subscriptions {
     }
 
     /// Handles the response to a subscribe request.
-    pub fn subscribed(&mut self, now: Tick, id: u64, room: RoomId, exists: bool, fresh: bool, last_try: bool) -> Told {
-        let Some(subscription) = self.rooms.get_mut(&room).filter(|s| s.stage == Stage::Asked(id)) else {
-            return Told::Tell(Vec::new());
+    pub fn subscribed(
+        &mut self,
+        now: Tick,
+        id: u64,
+        room: RoomId,
+        exists: bool,
+        fresh: bool,
+        is_last_server: bool,
+    ) -> SubscribeResult {
+        let Some(subscription) = self.rooms.get_mut(&room).filter(|s| s.stage == SubscriptionStage::Requested(id))
+        else {
+            return SubscribeResult::Tell(Vec::new());
         };
-        if !fresh && !subscription.stale && !last_try {
-            return Told::NotFresh;
+        if !fresh && !subscription.stale && !is_last_server {
+            return SubscribeResult::NotFresh;
         }
-        subscription.fresh = fresh && !subscription.weakened;
+        subscription.fresh = fresh && !subscription.is_downgraded;
         if exists {
-            subscription.stage = Stage::Flowing;
+            subscription.stage = SubscriptionStage::Active;
             subscription.missing = 0;
-            return Told::Tell(Vec::new());
+            return SubscribeResult::Tell(Vec::new());
         }
         // An endless subscription waits for a fresh response, because this server may have been down when the room was
         // created.
-        subscription.missing += u32::from(fresh || subscription.until != Until::Forever);
-        if subscription.missing < MISSING_BELIEVED {
-            subscription.stage = Stage::Unasked(now.after(limits::CLIENT_BUSY_REST));
-            return Told::Tell(Vec::new());
+        subscription.missing += u32::from(fresh || subscription.until != StopAt::Forever);
+        if subscription.missing < MISSING_ROOM_ATTEMPTS {
+            subscription.stage = SubscriptionStage::NotRequested(now.after(limits::CLIENT_BUSY_RETRY_DELAY));
+            return SubscribeResult::Tell(Vec::new());
         }
         self.rooms.remove(&room);
-        Told::Tell(vec![refused(room, Code::NoSuchRoom, "no such room")])
+        SubscribeResult::Tell(vec![rejection_event(room, ErrorCode::NoSuchRoom, "no such room")])
     }
 
     /// Handles a rejection. Returns `None` if the id does not belong to a subscription.
-    pub fn refused(&mut self, now: Tick, id: u64, code: Code, text: &str) -> Option<Vec<Event>> {
-        let (&room, subscription) = self.rooms.iter_mut().find(|(_, s)| s.stage == Stage::Asked(id))?;
-        if code == Code::Busy {
-            subscription.stage = Stage::Unasked(now.after(limits::CLIENT_BUSY_REST));
+    pub fn on_rejected(&mut self, now: Tick, id: u64, code: ErrorCode, text: &str) -> Option<Vec<Event>> {
+        let (&room, subscription) = self.rooms.iter_mut().find(|(_, s)| s.stage == SubscriptionStage::Requested(id))?;
+        if code == ErrorCode::Busy {
+            subscription.stage = SubscriptionStage::NotRequested(now.after(limits::CLIENT_BUSY_RETRY_DELAY));
             return Some(Vec::new());
         }
         self.rooms.remove(&room);
-        Some(vec![refused(room, code, text)])
+        Some(vec![rejection_event(room, code, text)])
     }
 
     /// Handles a room event. Duplicates are dropped.
-    pub fn item(&mut self, now: Tick, item: Item<'static>) -> Vec<Event> {
+    pub fn item(&mut self, now: Tick, item: RoomEvent<'static>) -> Vec<Event> {
         let Some(subscription) = self.rooms.get_mut(&item.room) else {
             return Vec::new();
         };
         // Events from an earlier subscription may still arrive between the request and its response. They are usable if
         // there is a position to check them against.
-        if subscription.stage != Stage::Flowing && subscription.next.is_none() {
+        if subscription.stage != SubscriptionStage::Active && subscription.next.is_none() {
             return Vec::new();
         }
-        let unseen = subscription.unseen.take().filter(|&unseen| unseen < item.position);
-        let next = *subscription.next.get_or_insert(unseen.unwrap_or(item.position));
+        let resume_at = subscription.resume_at.take().filter(|&resume_at| resume_at < item.position);
+        let next = *subscription.next.get_or_insert(resume_at.unwrap_or(item.position));
         if item.position < next {
             return Vec::new();
         }
         let mut events = Vec::new();
         if item.position > next {
-            if !subscription.believes(now, next) {
+            if !subscription.confirm_gap(now, next) {
                 return Vec::new();
             }
             let last = if item.seq == Seq(0) { subscription.seq.unwrap_or_default() } else { item.seq.previous() };
@@ -246,7 +255,7 @@ impl Subscriptions {
             subscription.seq = Some(item.seq);
         }
         // A lagging server starts after its own last message, which may be before the requested one.
-        let known = matches!(subscription.from, Begin::AfterSeq(after) if Seq(0) < item.seq && item.seq <= after);
+        let known = matches!(subscription.from, StartAt::AfterSeq(after) if Seq(0) < item.seq && item.seq <= after);
         if !known {
             events.push(Event::Item(item));
         }
@@ -260,17 +269,19 @@ impl Subscriptions {
         };
         // As with events, a gap from an earlier subscription is usable if there is a position to check it against.
         let next = subscription.next;
-        if (subscription.stage != Stage::Flowing && next.is_none()) || next.is_some_and(|next| positions.1 < next) {
+        if (subscription.stage != SubscriptionStage::Active && next.is_none())
+            || next.is_some_and(|next| positions.1 < next)
+        {
             return Vec::new();
         }
         if let Some(next) = next
             && positions.0 > next
-            && !subscription.believes(now, next)
+            && !subscription.confirm_gap(now, next)
         {
             return Vec::new();
         }
         // A request for the last messages gets as many as exist, so there is no gap to report.
-        let asked_for = next.is_some() || !matches!(subscription.from, Begin::Last(_));
+        let is_reportable = next.is_some() || !matches!(subscription.from, StartAt::Last(_));
         let first = match (subscription.seq, seqs.0) {
             (Some(seq), first) => seq.next().max(first),
             (None, Seq(0)) => seqs.1.next(),
@@ -278,7 +289,7 @@ impl Subscriptions {
         };
         subscription.next = Some(positions.1.next());
         subscription.seq = Some(subscription.seq.unwrap_or_default().max(seqs.1));
-        if !asked_for {
+        if !is_reportable {
             return Vec::new();
         }
         vec![Event::Gap { room, positions: (next.unwrap_or(positions.0), positions.1), seqs: (first, seqs.1) }]
@@ -287,7 +298,7 @@ impl Subscriptions {
     /// Handles the end of a subscription.
     pub fn end(&mut self, room: RoomId) -> Vec<Event> {
         match self.rooms.get(&room) {
-            Some(s) if s.stage == Stage::Flowing && s.until != Until::Forever => {
+            Some(s) if s.stage == SubscriptionStage::Active && s.until != StopAt::Forever => {
                 let fresh = s.fresh;
                 self.rooms.remove(&room);
                 vec![Event::End { room, fresh }]
@@ -297,20 +308,20 @@ impl Subscriptions {
     }
 }
 
-fn refused(room: RoomId, code: Code, text: &str) -> Event {
+fn rejection_event(room: RoomId, code: ErrorCode, text: &str) -> Event {
     Event::SubscribeRefused { room, code, text: text.to_string() }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::talk::What;
+    use crate::talk::EventKind;
     use crate::types::{ClientSeq, Lamport, SessionId};
 
     const ROOM: RoomId = RoomId(1);
 
-    fn item(position: u64) -> Item<'static> {
-        Item {
+    fn item(position: u64) -> RoomEvent<'static> {
+        RoomEvent {
             room: ROOM,
             position: Position(position),
             seq: Seq(position),
@@ -319,19 +330,19 @@ mod tests {
             session: SessionId(0),
             client_seq: ClientSeq(0),
             user: "ann".into(),
-            what: What::Message("x".into()),
+            what: EventKind::Message("x".into()),
         }
     }
 
-    fn flowing(from: Begin) -> Subscriptions {
+    fn active_subscription(from: StartAt) -> Subscriptions {
         let mut subscriptions = Subscriptions::default();
-        subscriptions.add(Tick(0), ROOM, from, Until::Forever, false);
-        answer(&mut subscriptions, 1);
+        subscriptions.add(Tick(0), ROOM, from, StopAt::Forever, false);
+        confirm(&mut subscriptions, 1);
         subscriptions
     }
 
-    fn answer(subscriptions: &mut Subscriptions, id: u64) -> Option<Ask> {
-        let request = subscriptions.ask(Tick(0), id, true);
+    fn confirm(subscriptions: &mut Subscriptions, id: u64) -> Option<Request> {
+        let request = subscriptions.next_request(Tick(0), id, true);
         subscriptions.subscribed(Tick(0), id, ROOM, true, true, false);
         request
     }
@@ -347,58 +358,61 @@ mod tests {
 
     #[test]
     fn resumes_after_reconnect_without_duplicates_or_gaps() {
-        let mut subscriptions = flowing(Begin::Last(10));
+        let mut subscriptions = active_subscription(StartAt::Last(10));
         assert_eq!(positions(&subscriptions.item(Tick(0), item(7))), [7]);
         assert_eq!(positions(&subscriptions.item(Tick(0), item(8))), [8]);
         subscriptions.rewind();
-        let request = answer(&mut subscriptions, 2);
-        assert!(matches!(request, Some(Ask::Subscribe { from: Begin::Position(Position(9)), .. })), "{request:?}");
+        let request = confirm(&mut subscriptions, 2);
+        assert!(
+            matches!(request, Some(Request::Subscribe { from: StartAt::Position(Position(9)), .. })),
+            "{request:?}"
+        );
         assert_eq!(positions(&subscriptions.item(Tick(0), item(8))), [] as [u64; 0]);
         assert_eq!(positions(&subscriptions.item(Tick(0), item(9))), [9]);
     }
 
     #[test]
     fn requesting_the_last_messages_after_an_outage_includes_all_missed_ones() {
-        let mut subscriptions = flowing(Begin::Last(10));
+        let mut subscriptions = active_subscription(StartAt::Last(10));
         subscriptions.item(Tick(0), item(7));
         subscriptions.rewind();
-        subscriptions.add(Tick(0), ROOM, Begin::Last(2), Until::Forever, false);
-        answer(&mut subscriptions, 2);
+        subscriptions.add(Tick(0), ROOM, StartAt::Last(2), StopAt::Forever, false);
+        confirm(&mut subscriptions, 2);
         // Fifty events have arrived, and this would be the first of the last two.
         assert!(subscriptions.item(Tick(0), item(56)).is_empty());
-        let request = answer(&mut subscriptions, 3);
+        let request = confirm(&mut subscriptions, 3);
         assert!(
-            matches!(request, Some(Ask::Subscribe { from: Begin::Position(at), .. }) if at == Position(8)),
+            matches!(request, Some(Request::Subscribe { from: StartAt::Position(at), .. }) if at == Position(8)),
             "{request:?}"
         );
         assert_eq!(positions(&subscriptions.item(Tick(0), item(8))), [8]);
         // If fewer have arrived, the last messages start with one that was already seen.
-        subscriptions.add(Tick(0), ROOM, Begin::Last(2), Until::Forever, false);
-        answer(&mut subscriptions, 4);
+        subscriptions.add(Tick(0), ROOM, StartAt::Last(2), StopAt::Forever, false);
+        confirm(&mut subscriptions, 4);
         assert_eq!(positions(&subscriptions.item(Tick(0), item(8))), [8]);
     }
 
     #[test]
     fn endless_subscription_waits_for_a_fresh_response_about_a_missing_room() {
-        let refused = |until, fresh| {
+        let is_rejected = |until, fresh| {
             let mut subscriptions = Subscriptions::default();
-            subscriptions.add(Tick(0), ROOM, Begin::Last(10), until, false);
+            subscriptions.add(Tick(0), ROOM, StartAt::Last(10), until, false);
             let mut now = Tick(0);
             for id in 0..50 {
-                now = now.after(limits::CLIENT_BUSY_REST);
-                subscriptions.ask(now, id, true);
+                now = now.after(limits::CLIENT_BUSY_RETRY_DELAY);
+                subscriptions.next_request(now, id, true);
                 subscriptions.subscribed(now, id, ROOM, false, fresh, true);
             }
             subscriptions.is_empty()
         };
-        assert!(!refused(Until::Forever, false), "the server may have been down when the room was created");
-        assert!(refused(Until::Forever, true));
-        assert!(refused(Until::Now, false));
+        assert!(!is_rejected(StopAt::Forever, false), "the server may have been down when the room was created");
+        assert!(is_rejected(StopAt::Forever, true));
+        assert!(is_rejected(StopAt::Now, false));
     }
 
     #[test]
     fn drops_messages_before_the_requested_start() {
-        let mut subscriptions = flowing(Begin::AfterSeq(Seq(50)));
+        let mut subscriptions = active_subscription(StartAt::AfterSeq(Seq(50)));
         let mut shown = Vec::new();
         for position in 41..=52 {
             shown.extend(positions(&subscriptions.item(Tick(0), item(position))));
@@ -408,10 +422,10 @@ mod tests {
 
     #[test]
     fn missing_events_are_requested_again_before_a_gap_is_reported() {
-        let mut subscriptions = flowing(Begin::AfterSeq(Seq(0)));
+        let mut subscriptions = active_subscription(StartAt::AfterSeq(Seq(0)));
         subscriptions.item(Tick(0), item(1));
         assert!(subscriptions.item(Tick(0), item(4)).is_empty());
-        assert!(answer(&mut subscriptions, 2).is_some());
+        assert!(confirm(&mut subscriptions, 2).is_some());
         let events = subscriptions.item(Tick(0), item(4));
         assert_eq!(events[0], Event::Gap { room: ROOM, positions: (Position(2), Position(3)), seqs: (Seq(2), Seq(3)) });
         assert_eq!(positions(&events), [0, 4]);
@@ -432,7 +446,7 @@ mod tests {
 
     #[test]
     fn reports_a_gap_once_and_continues_after_it() {
-        let mut subscriptions = flowing(Begin::AfterSeq(Seq(3)));
+        let mut subscriptions = active_subscription(StartAt::AfterSeq(Seq(3)));
         let events = gap(&mut subscriptions, (0, 20), (4, 20));
         assert_eq!(seqs(&events), Some((4, 20)));
         assert!(gap(&mut subscriptions, (0, 20), (4, 20)).is_empty());
@@ -440,9 +454,9 @@ mod tests {
         assert_eq!(positions(&subscriptions.item(Tick(0), item(21))), [21]);
         // After a reconnect more events have been trimmed. Those already seen are not reported as lost.
         subscriptions.rewind();
-        let request = answer(&mut subscriptions, 2);
+        let request = confirm(&mut subscriptions, 2);
         assert!(
-            matches!(request, Some(Ask::Subscribe { from: Begin::Position(at), .. }) if at == Position(22)),
+            matches!(request, Some(Request::Subscribe { from: StartAt::Position(at), .. }) if at == Position(22)),
             "{request:?}"
         );
         let events = gap(&mut subscriptions, (22, 30), (0, 30));
@@ -455,7 +469,7 @@ mod tests {
 
     #[test]
     fn requesting_the_last_messages_reports_no_gap() {
-        let mut subscriptions = flowing(Begin::Last(10));
+        let mut subscriptions = active_subscription(StartAt::Last(10));
         assert!(gap(&mut subscriptions, (0, 20), (15, 20)).is_empty());
         assert_eq!(positions(&subscriptions.item(Tick(0), item(21))), [21]);
         assert_eq!(seqs(&gap(&mut subscriptions, (22, 25), (0, 25))), Some((22, 25)));
@@ -463,10 +477,10 @@ mod tests {
 
     #[test]
     fn events_missing_before_a_gap_are_requested_again() {
-        let mut subscriptions = flowing(Begin::AfterSeq(Seq(0)));
+        let mut subscriptions = active_subscription(StartAt::AfterSeq(Seq(0)));
         subscriptions.item(Tick(0), item(1));
         assert!(gap(&mut subscriptions, (4, 9), (0, 9)).is_empty());
-        assert!(answer(&mut subscriptions, 2).is_some());
+        assert!(confirm(&mut subscriptions, 2).is_some());
         assert_eq!(positions(&subscriptions.item(Tick(0), item(2))), [2]);
         assert_eq!(positions(&subscriptions.item(Tick(0), item(3))), [3]);
         assert_eq!(seqs(&gap(&mut subscriptions, (4, 9), (0, 9))), Some((4, 9)));
@@ -475,8 +489,8 @@ mod tests {
     #[test]
     fn ignores_a_gap_from_an_earlier_subscription() {
         let mut subscriptions = Subscriptions::default();
-        subscriptions.add(Tick(0), ROOM, Begin::AfterSeq(Seq(90)), Until::Forever, false);
-        subscriptions.ask(Tick(0), 1, true);
+        subscriptions.add(Tick(0), ROOM, StartAt::AfterSeq(Seq(90)), StopAt::Forever, false);
+        subscriptions.next_request(Tick(0), 1, true);
         assert!(gap(&mut subscriptions, (1, 50), (1, 50)).is_empty());
         subscriptions.subscribed(Tick(0), 1, ROOM, true, true, false);
         assert_eq!(positions(&subscriptions.item(Tick(0), item(91))), [91]);
@@ -493,32 +507,32 @@ mod tests {
             seq: Seq(0),
             ..RoomInfo::default()
         };
-        assert_eq!(last(10, &info), Begin::AfterSeq(Seq(0)));
-        assert_eq!(last(0, &info), Begin::Position(Position(1)));
+        assert_eq!(last(10, &info), StartAt::AfterSeq(Seq(0)));
+        assert_eq!(last(0, &info), StartAt::Position(Position(1)));
         info.seq = Seq(3);
-        assert_eq!(last(10, &info), Begin::Last(10));
+        assert_eq!(last(10, &info), StartAt::Last(10));
     }
 
     #[test]
     fn retries_if_the_server_does_not_know_the_room_yet() {
-        let mut subscriptions = flowing(Begin::Last(1));
+        let mut subscriptions = active_subscription(StartAt::Last(1));
         subscriptions.rewind();
-        subscriptions.ask(Tick(0), 2, true);
+        subscriptions.next_request(Tick(0), 2, true);
         let verdict = subscriptions.subscribed(Tick(0), 2, ROOM, false, true, false);
-        assert_eq!(verdict, Told::Tell(Vec::new()));
-        assert_eq!(subscriptions.ask(Tick(0), 3, true), None);
-        assert!(subscriptions.ask(Tick(0).after(limits::CLIENT_BUSY_REST), 3, true).is_some());
+        assert_eq!(verdict, SubscribeResult::Tell(Vec::new()));
+        assert_eq!(subscriptions.next_request(Tick(0), 3, true), None);
+        assert!(subscriptions.next_request(Tick(0).after(limits::CLIENT_BUSY_RETRY_DELAY), 3, true).is_some());
     }
 
     #[test]
     fn end_event_reports_freshness() {
         let mut subscriptions = Subscriptions::default();
-        subscriptions.add(Tick(0), ROOM, Begin::Last(1), Until::Now, false);
-        subscriptions.ask(Tick(0), 1, true);
+        subscriptions.add(Tick(0), ROOM, StartAt::Last(1), StopAt::Now, false);
+        subscriptions.next_request(Tick(0), 1, true);
         let verdict = subscriptions.subscribed(Tick(0), 1, ROOM, true, false, false);
-        assert_eq!(verdict, Told::NotFresh);
+        assert_eq!(verdict, SubscribeResult::NotFresh);
         subscriptions.rewind();
-        subscriptions.ask(Tick(0), 2, true);
+        subscriptions.next_request(Tick(0), 2, true);
         subscriptions.subscribed(Tick(0), 2, ROOM, true, false, true);
         assert_eq!(subscriptions.end(ROOM), [Event::End { room: ROOM, fresh: false }]);
         assert!(subscriptions.is_empty());

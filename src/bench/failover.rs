@@ -10,71 +10,71 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, Sender, after, bounded, select};
 
 use super::gaps::Gaps;
-use super::own::{LEADER, Own};
-use super::pace::{Pace, SECOND};
-use super::report::Report;
-use super::{Setup, Trouble, complain, seconds};
+use super::own::{LEADER, LocalCluster};
+use super::pace::{RateSchedule, SECOND};
+use super::report::BenchReport;
+use super::{BenchContext, BenchError, print_error, seconds};
 use crate::agent::calls::{Event, Options, Ticket, room_name};
 use crate::cli::bench::Failover;
 use crate::client::key;
 use crate::client::link::Client;
 use crate::programs;
 use crate::programs::time::{now_ms, rfc3339};
-use crate::talk::{Act, Outcome};
-use crate::tls::trust::Trust;
+use crate::talk::{Operation, Outcome};
+use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 
 const ROOM: &str = "bench-failover";
-/// Recovery is complete once an acknowledgment arrives at least `AGAIN` after the failure and the latest one is at most
-/// `NEAR` old.
-const AGAIN: u64 = SECOND;
-const NEAR: u64 = SECOND / 5;
+/// Recovery is complete once an acknowledgment arrives at least `RECOVERY_TIME` after the failure and the latest one is at most
+/// `MAX_ACK_AGE` old.
+const RECOVERY_TIME: u64 = SECOND;
+const MAX_ACK_AGE: u64 = SECOND / 5;
 /// The interval for polling the writer's statistics.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The timeout for steps that normally take about a second.
-const PATIENCE: Duration = Duration::from_secs(60);
-/// A gap counts as a pause if it lasts at least `PAUSE_MIN` nanoseconds and at least `PAUSE_TIMES` times the message
+const TIMEOUT: Duration = Duration::from_secs(60);
+/// A gap counts as a pause if it lasts at least `PAUSE_MIN` nanoseconds and at least `PAUSE_FACTOR` times the message
 /// interval.
 const PAUSE_MIN: u64 = 50_000_000;
-const PAUSE_TIMES: f64 = 10.0;
+const PAUSE_FACTOR: f64 = 10.0;
 
 /// The statistics collected by the writer.
 #[derive(Clone, Debug, Default)]
-struct Record {
+struct WriterStats {
     gaps: Gaps,
     submitted: u64,
     /// Messages that were not sent because the in-flight limit was reached.
-    held_back: u64,
+    skipped: u64,
     /// The end time and duration of each completed pause.
     pauses: Vec<(u64, u64)>,
-    wrong: Vec<String>,
+    errors: Vec<String>,
 }
 
 /// A client that posts at a constant rate on its own thread.
-struct Writer {
-    record: Arc<Mutex<Record>>,
+struct FailoverWriter {
+    stats: Arc<Mutex<WriterStats>>,
     stop: Sender<()>,
     thread: Option<JoinHandle<()>>,
     start: Instant,
 }
 
-impl Writer {
-    fn start(options: Options, trust: Trust, rate: f64) -> Result<Writer, Trouble> {
-        let failed = Trouble::failed;
+impl FailoverWriter {
+    fn start(options: Options, trust: TlsConnector, rate: f64) -> Result<FailoverWriter, BenchError> {
+        let failed = BenchError::failed;
         let (client, events) = Client::start(options, trust).map_err(failed)?;
-        let record = Arc::new(Mutex::new(Record::default()));
+        let stats = Arc::new(Mutex::new(WriterStats::default()));
         let (stop, stopped) = bounded(1);
         let start = Instant::now();
-        let mut writing = Writing { client, events, record: Arc::clone(&record), start, rate, last: None };
+        let mut worker = WriterThread { client, events, stats: Arc::clone(&stats), start, rate, last: None };
         let thread = std::thread::Builder::new()
             .name("bench-writer".to_string())
-            .spawn(move || writing.run(&stopped))
+            .spawn(move || worker.run(&stopped))
             .map_err(failed)?;
-        Ok(Writer { record, stop, thread: Some(thread), start })
+        Ok(FailoverWriter { stats, stop, thread: Some(thread), start })
     }
 
-    fn record(&self) -> MutexGuard<'_, Record> {
-        lock(&self.record)
+    fn stats(&self) -> MutexGuard<'_, WriterStats> {
+        lock(&self.stats)
     }
 
     fn now(&self) -> u64 {
@@ -82,31 +82,31 @@ impl Writer {
     }
 
     /// Waits until acknowledgments have been flowing again for a while after `since`.
-    fn flows(&self, since: u64, interrupts: &Receiver<()>) -> Result<(), Trouble> {
-        let deadline = Instant::now() + PATIENCE;
+    fn wait_for_acks(&self, since: u64, interrupts: &Receiver<()>) -> Result<(), BenchError> {
+        let deadline = Instant::now() + TIMEOUT;
         loop {
-            if interrupts.recv_timeout(LOOK).is_ok() {
-                return Err(Trouble::interrupted());
+            if interrupts.recv_timeout(POLL_INTERVAL).is_ok() {
+                return Err(BenchError::interrupted());
             }
-            let record = self.record();
-            if let Some(wrong) = record.wrong.first() {
-                return Err(Trouble::wrong(wrong.clone()));
+            let stats = self.stats();
+            if let Some(error) = stats.errors.first() {
+                return Err(BenchError::unexpected(error.clone()));
             }
             let now = self.now();
-            if record.gaps.last().is_some_and(|last| last > since + AGAIN && last + NEAR > now) {
+            if stats.gaps.last().is_some_and(|last| last > since + RECOVERY_TIME && last + MAX_ACK_AGE > now) {
                 return Ok(());
             }
-            drop(record);
+            drop(stats);
             if Instant::now() > deadline {
-                return Err(Trouble::silent("no acknowledgments received for one minute"));
+                return Err(BenchError::no_response("no acknowledgments received for one minute"));
             }
         }
     }
 
     /// Stops the writer once all submitted messages are acknowledged, and returns its statistics.
-    fn finish(mut self) -> Record {
+    fn finish(mut self) -> WriterStats {
         self.end();
-        self.record().clone()
+        self.stats().clone()
     }
 
     fn end(&mut self) {
@@ -117,9 +117,9 @@ impl Writer {
     }
 }
 
-fn lock(record: &Mutex<Record>) -> MutexGuard<'_, Record> {
+fn lock(stats: &Mutex<WriterStats>) -> MutexGuard<'_, WriterStats> {
     // The statistics cannot be left inconsistent, so poisoning can be ignored.
-    record.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+    stats.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
 fn nanoseconds(since: Instant) -> u64 {
@@ -127,37 +127,37 @@ fn nanoseconds(since: Instant) -> u64 {
 }
 
 /// The state of the writer's thread.
-struct Writing {
+struct WriterThread {
     client: Client,
     events: Receiver<Event>,
-    record: Arc<Mutex<Record>>,
+    stats: Arc<Mutex<WriterStats>>,
     start: Instant,
     rate: f64,
     /// The last acknowledged message.
     last: Option<Ticket>,
 }
 
-impl Writing {
+impl WriterThread {
     fn run(&mut self, stopped: &Receiver<()>) {
         let Some(room) = self.room(stopped) else { return };
-        let mut pace = Pace::new(nanoseconds(self.start), self.rate);
+        let mut schedule = RateSchedule::new(nanoseconds(self.start), self.rate);
         let mut stopping: Option<Instant> = None;
         loop {
             let now = nanoseconds(self.start);
-            while stopping.is_none() && pace.take(now).is_some() {
+            while stopping.is_none() && schedule.take(now).is_some() {
                 self.submit(room);
             }
             {
-                let record = lock(&self.record);
-                let quiet = record.gaps.count() == record.submitted;
-                let given_up = stopping.is_some_and(|since| since.elapsed() > PATIENCE);
-                if stopping.is_some() && (quiet || given_up || !record.wrong.is_empty()) {
+                let stats = lock(&self.stats);
+                let all_acknowledged = stats.gaps.count() == stats.submitted;
+                let timed_out = stopping.is_some_and(|since| since.elapsed() > TIMEOUT);
+                if stopping.is_some() && (all_acknowledged || timed_out || !stats.errors.is_empty()) {
                     break;
                 }
             }
             let wait = match stopping {
-                None => Duration::from_nanos(pace.due().saturating_sub(now)),
-                Some(_) => LOOK,
+                None => Duration::from_nanos(schedule.due().saturating_sub(now)),
+                Some(_) => POLL_INTERVAL,
             };
             select! {
                 recv(self.events) -> event => match event {
@@ -173,7 +173,7 @@ impl Writing {
 
     fn room(&mut self, stopped: &Receiver<()>) -> Option<RoomId> {
         let room = ROOM.to_string();
-        self.client.submit(Act::Create { room: room_name(&room), or_find: true }, None).ok()?;
+        self.client.submit(Operation::Create { room: room_name(&room), or_find: true }, None).ok()?;
         loop {
             select! {
                 recv(self.events) -> event => match event.ok()? {
@@ -188,38 +188,38 @@ impl Writing {
     fn submit(&mut self, room: RoomId) {
         let text = "a message of syncnetctl bench failover".to_string();
         let dedup = None;
-        let done = self.client.try_submit(Act::Post { room, text: text.into(), dedup }, None);
-        let mut record = lock(&self.record);
+        let done = self.client.try_submit(Operation::Post { room, text: text.into(), dedup }, None);
+        let mut stats = lock(&self.stats);
         match done {
-            Ok(Some(_)) => record.submitted += 1,
-            Ok(None) => record.held_back += 1,
-            Err(ended) => record.wrong.push(ended.to_string()),
+            Ok(Some(_)) => stats.submitted += 1,
+            Ok(None) => stats.skipped += 1,
+            Err(ended) => stats.errors.push(ended.to_string()),
         }
     }
 
     fn event(&mut self, event: Event) {
         let now = nanoseconds(self.start);
-        let mut record = lock(&self.record);
+        let mut stats = lock(&self.stats);
         match event {
             Event::Done { ticket, outcome: Outcome::Posted { .. }, .. } => {
                 if self.last.is_some_and(|last| ticket <= last) {
-                    record.wrong.push(format!("message {} was acknowledged again or out of order", ticket.0));
+                    stats.errors.push(format!("message {} was acknowledged again or out of order", ticket.0));
                 }
                 self.last = Some(ticket);
-                let usual = (PAUSE_TIMES / self.rate * SECOND as f64) as u64;
-                if let Some(gap) = record.gaps.acknowledged(now).filter(|gap| *gap >= usual.max(PAUSE_MIN)) {
-                    record.pauses.push((now, gap));
+                let usual = (PAUSE_FACTOR / self.rate * SECOND as f64) as u64;
+                if let Some(gap) = stats.gaps.record_ack(now).filter(|gap| *gap >= usual.max(PAUSE_MIN)) {
+                    stats.pauses.push((now, gap));
                 }
             }
-            Event::Done { outcome, .. } => record.wrong.push(format!("a message was rejected: {outcome:?}")),
-            Event::OpenRefused { text, .. } => record.wrong.push(format!("request rejected: {text}")),
-            Event::Unknown { .. } => record.wrong.push("the result of a message is unknown".to_string()),
+            Event::Done { outcome, .. } => stats.errors.push(format!("a message was rejected: {outcome:?}")),
+            Event::OpenRefused { text, .. } => stats.errors.push(format!("request rejected: {text}")),
+            Event::Unknown { .. } => stats.errors.push("the result of a message is unknown".to_string()),
             _ => {}
         }
     }
 }
 
-fn options(setup: &Setup<'_>, servers: Vec<String>, only: bool) -> Options {
+fn options(setup: &BenchContext<'_>, servers: Vec<String>, only: bool) -> Options {
     let (key, _) = key::load(setup.settings.key_file.as_deref());
     Options {
         is_guess: false,
@@ -235,129 +235,139 @@ fn options(setup: &Setup<'_>, servers: Vec<String>, only: bool) -> Options {
 }
 
 /// Runs the failover benchmark.
-pub fn run(setup: Setup<'_>, asked: &Failover, json: bool) -> Result<Report, Trouble> {
-    let interrupts = programs::interrupts(|| ()).map_err(Trouble::failed)?;
-    let (mut report, records) = if setup.settings.explicit {
-        let (report, record) = watch(&setup, asked, &interrupts, json)?;
-        (report, vec![record])
+pub fn run(setup: BenchContext<'_>, args: &Failover, json: bool) -> Result<BenchReport, BenchError> {
+    let interrupts = programs::interrupts(|| ()).map_err(BenchError::failed)?;
+    let (mut report, all_stats) = if setup.settings.explicit {
+        let (report, stats) = watch(&setup, args, &interrupts, json)?;
+        (report, vec![stats])
     } else {
-        harm(&setup, asked, &interrupts)?
+        run_local(&setup, args, &interrupts)?
     };
-    let sum = |of: fn(&Record) -> u64| records.iter().map(of).sum::<u64>();
-    let (submitted, acknowledged) = (sum(|record| record.submitted), sum(|record| record.gaps.count()));
-    report.messages(acknowledged, sum(|record| record.gaps.last().unwrap_or(0)));
-    let mut wrong = records.iter().flat_map(|record| &record.wrong).peekable();
-    if acknowledged != submitted && wrong.peek().is_none() {
+    let sum = |of: fn(&WriterStats) -> u64| all_stats.iter().map(of).sum::<u64>();
+    let (submitted, acknowledged) = (sum(|stats| stats.submitted), sum(|stats| stats.gaps.count()));
+    report.messages(acknowledged, sum(|stats| stats.gaps.last().unwrap_or(0)));
+    let mut error = all_stats.iter().flat_map(|stats| &stats.errors).peekable();
+    if acknowledged != submitted && error.peek().is_none() {
         let missing = submitted - acknowledged;
         report.problem(format!("{missing} of {submitted} messages were not acknowledged"));
     }
-    for wrong in wrong {
-        report.problem(wrong.clone());
+    for error in error {
+        report.problem(error.clone());
     }
-    let held_back = sum(|record| record.held_back);
-    if held_back > 0 {
+    let skipped = sum(|stats| stats.skipped);
+    if skipped > 0 {
         report.warning(format!(
-            "{held_back} messages were not sent, because the limit of unacknowledged messages was reached"
+            "{skipped} messages were not sent, because the limit of unacknowledged messages was reached"
         ));
     }
     Ok(report)
 }
 
 /// Starts a local cluster and repeatedly fails its leader. Ctrl-C stops it and reports the completed runs.
-fn harm(setup: &Setup<'_>, asked: &Failover, interrupts: &Receiver<()>) -> Result<(Report, Vec<Record>), Trouble> {
-    let mut own = Own::start(&setup.processors)?;
-    setup.progress.say("starting three servers");
-    let mut records = Vec::new();
-    for run in 1..=asked.runs {
-        setup.progress.say(&format!("run {run} of {}", asked.runs));
-        match lose(setup, asked, &mut own, interrupts) {
-            Err(trouble) if trouble == Trouble::interrupted() && !records.is_empty() => break,
-            record => records.push(record?),
+fn run_local(
+    setup: &BenchContext<'_>,
+    args: &Failover,
+    interrupts: &Receiver<()>,
+) -> Result<(BenchReport, Vec<WriterStats>), BenchError> {
+    let mut cluster = LocalCluster::start(&setup.processors)?;
+    setup.progress.show("starting three servers");
+    let mut all_stats = Vec::new();
+    for run in 1..=args.runs {
+        setup.progress.show(&format!("run {run} of {}", args.runs));
+        match fail_leader_once(setup, args, &mut cluster, interrupts) {
+            Err(error) if error == BenchError::interrupted() && !all_stats.is_empty() => break,
+            stats => all_stats.push(stats?),
         }
     }
     setup.progress.end();
-    let mut report = Report::bare("failover", "bench");
-    let how = if asked.hang { "stopped" } else { "killed" };
-    let at = if asked.at_leader { "the leader" } else { "a follower" };
+    let mut report = BenchReport::without_usage("failover", "bench");
+    let failure = if args.hang { "stopped" } else { "killed" };
+    let at = if args.at_leader { "the leader" } else { "a follower" };
     report.setup(&format!(
-        "{} runs, 3 servers, leader {how}, {} messages per second from a client connected to {at}",
-        records.len(),
-        asked.rate
+        "{} runs, 3 servers, leader {failure}, {} messages per second from a client connected to {at}",
+        all_stats.len(),
+        args.rate
     ));
-    let gaps: Vec<u64> = records.iter().map(|record| record.gaps.longest()).collect();
+    let gaps: Vec<u64> = all_stats.iter().map(|stats| stats.gaps.longest()).collect();
     report.gaps(&gaps);
-    Ok((report, records))
+    Ok((report, all_stats))
 }
 
 /// Performs one run. It uses a new writer, because the previous one has moved to another server and would stay there.
-fn lose(setup: &Setup<'_>, asked: &Failover, own: &mut Own, interrupts: &Receiver<()>) -> Result<Record, Trouble> {
-    own.settle(interrupts)?;
-    let mut servers = own.addresses.clone();
-    if asked.at_leader {
+fn fail_leader_once(
+    setup: &BenchContext<'_>,
+    args: &Failover,
+    cluster: &mut LocalCluster,
+    interrupts: &Receiver<()>,
+) -> Result<WriterStats, BenchError> {
+    cluster.wait_until_healthy(interrupts)?;
+    let mut servers = cluster.addresses.clone();
+    if args.at_leader {
         servers.reverse();
     }
-    let writer = Writer::start(options(setup, servers, true), Trust::off(), asked.rate)?;
-    writer.flows(writer.now(), interrupts)?;
+    let writer = FailoverWriter::start(options(setup, servers, true), TlsConnector::off(), args.rate)?;
+    writer.wait_for_acks(writer.now(), interrupts)?;
     let lost = writer.now();
-    writer.record().gaps.forget();
-    if asked.hang {
-        own.hang(LEADER, true);
+    writer.stats().gaps.reset_longest();
+    if args.hang {
+        cluster.set_paused(LEADER, true);
     } else {
-        own.kill(LEADER);
+        cluster.kill(LEADER);
     }
-    writer.flows(lost, interrupts)?;
+    writer.wait_for_acks(lost, interrupts)?;
     // Stop before the old leader returns, because transferring leadership back causes another gap.
-    let record = writer.finish();
-    if asked.hang {
-        own.hang(LEADER, false);
+    let stats = writer.finish();
+    if args.hang {
+        cluster.set_paused(LEADER, false);
     } else {
-        own.launch(LEADER)?;
+        cluster.launch(LEADER)?;
     }
-    Ok(record)
+    Ok(stats)
 }
 
 /// Observes a cluster that is disrupted externally.
 fn watch(
-    setup: &Setup<'_>,
-    asked: &Failover,
+    setup: &BenchContext<'_>,
+    args: &Failover,
     interrupts: &Receiver<()>,
     json: bool,
-) -> Result<(Report, Record), Trouble> {
-    let writer = Writer::start(options(setup, setup.settings.servers.clone(), false), setup.trust.clone(), asked.rate)?;
-    let end = asked.seconds.map(|span| Instant::now() + seconds(span));
-    let (mut told, mut waits) = (0, false);
-    while end.is_none_or(|end| Instant::now() < end) && interrupts.recv_timeout(LOOK).is_err() {
-        let (pauses, last, wrong) = {
-            let record = writer.record();
-            let new = record.pauses.get(told..).unwrap_or_default().to_vec();
-            (new, record.gaps.last(), record.wrong.first().cloned())
+) -> Result<(BenchReport, WriterStats), BenchError> {
+    let writer =
+        FailoverWriter::start(options(setup, setup.settings.servers.clone(), false), setup.trust.clone(), args.rate)?;
+    let end = args.seconds.map(|span| Instant::now() + seconds(span));
+    let (mut printed, mut is_waiting) = (0, false);
+    while end.is_none_or(|end| Instant::now() < end) && interrupts.recv_timeout(POLL_INTERVAL).is_err() {
+        let (pauses, last, error) = {
+            let stats = writer.stats();
+            let new = stats.pauses.get(printed..).unwrap_or_default().to_vec();
+            (new, stats.gaps.last(), stats.errors.first().cloned())
         };
-        if let Some(wrong) = wrong {
-            return Err(Trouble::wrong(wrong));
+        if let Some(error) = error {
+            return Err(BenchError::unexpected(error));
         }
         for (_, gap) in &pauses {
-            tell(json, *gap);
+            print_pause(json, *gap);
         }
-        told += pauses.len();
+        printed += pauses.len();
         let silent = writer.now().saturating_sub(last.unwrap_or(0)) > SECOND;
-        if silent && !waits {
-            complain("no acknowledgment for one second; waiting");
+        if silent && !is_waiting {
+            print_error("no acknowledgment for one second; waiting");
         }
-        waits = silent;
+        is_waiting = silent;
     }
-    let record = writer.finish();
-    let mut report = Report::bare("failover", "");
-    report.setup(&format!("{} messages per second", asked.rate));
-    let pauses: Vec<u64> = record.pauses.iter().map(|(_, gap)| *gap).collect();
+    let stats = writer.finish();
+    let mut report = BenchReport::without_usage("failover", "");
+    report.setup(&format!("{} messages per second", args.rate));
+    let pauses: Vec<u64> = stats.pauses.iter().map(|(_, gap)| *gap).collect();
     report.gaps(&pauses);
-    if record.gaps.count() == 0 {
-        return Err(Trouble::silent("no server responded; run syncnetctl status"));
+    if stats.gaps.count() == 0 {
+        return Err(BenchError::no_response("no server responded; run syncnetctl status"));
     }
-    Ok((report, record))
+    Ok((report, stats))
 }
 
 /// Prints a pause that has just ended.
-fn tell(json: bool, gap: u64) {
+fn print_pause(json: bool, gap: u64) {
     let time = rfc3339(now_ms());
     let gap = gap as f64 / 1e6;
     let line = if json {

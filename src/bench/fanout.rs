@@ -1,205 +1,209 @@
 //! The fan-out benchmark: one writer and many readers in one room. Messages are posted at a fixed rate, or as fast as
 //! they reach all readers.
 
-use super::crew::{Cluster, subscribe, unsubscribe};
+use super::crew::{TargetCluster, subscribe, unsubscribe};
 use super::frames::Delivered;
 use super::meter::Meter;
 use super::net::{Load, Net, decode};
-use super::pace::{Cut, Pace, SECOND};
-use super::report::{Latencies, Report};
-use super::window::{Window, Wrong};
-use super::writers::{Texts, WINDOW_MAX, Writers, stamp_of};
-use super::{Setup, Trouble};
+use super::pace::{Interruption, RateSchedule, SECOND};
+use super::report::{BenchReport, Latencies};
+use super::window::{DeliveryError, DeliveryWindow};
+use super::writers::{MessageSpec, WINDOW_MAX, Writers, stamp_of};
+use super::{BenchContext, BenchError};
 use crate::cli::bench::Fanout;
-use crate::talk::{Answer, What};
+use crate::talk::{EventKind, Response};
 use crate::types::{Position, RoomId};
 
 /// The timeout for the final deliveries.
-const PATIENCE: u64 = 60 * SECOND;
+const DRAIN_TIMEOUT: u64 = 60 * SECOND;
 /// Without a rate limit there are millions of deliveries per second, so only one in this many is timed. At a fixed
 /// rate, all are.
-const TIMED: u64 = 61;
+const LATENCY_SAMPLE_INTERVAL: u64 = 61;
 /// One in this many deliveries is fully decoded and compared with what was sent.
-const DECODED: u64 = 1021;
+const VERIFY_SAMPLE_INTERVAL: u64 = 1021;
 
 /// The state of a fan-out run.
-struct Heard {
+struct FanoutLoad {
     writers: Writers,
-    window: Window,
+    window: DeliveryWindow,
     room: RoomId,
     /// The position of the first message.
     first: Position,
     size: usize,
-    timed: u64,
+    sample_interval: u64,
     deliveries: u64,
     last: u64,
     latencies: Latencies,
 }
 
-impl Heard {
+impl FanoutLoad {
     /// Returns the number of messages that have reached every reader.
-    fn everywhere(&self) -> u64 {
+    fn fully_delivered(&self) -> u64 {
         self.window.lowest().0 - self.first.0
     }
 
-    fn delivered(&mut self, reader: usize, body: &[u8], now: u64) -> Result<(), Trouble> {
-        let Some(item) = Delivered::of(body).filter(|item| item.room == self.room) else {
+    fn on_delivery(&mut self, reader: usize, body: &[u8], now: u64) -> Result<(), BenchError> {
+        let Some(event) = Delivered::parse(body).filter(|event| event.room == self.room) else {
             return match decode(body)? {
-                Answer::Gap { positions, .. } => Err(Trouble::wrong(format!(
+                Response::Gap { positions, .. } => Err(BenchError::unexpected(format!(
                     "a reader fell behind: positions up to {} are no longer retained",
                     positions.1
                 ))),
                 _ => Ok(()),
             };
         };
-        self.window.reach(reader, item.position).map_err(|wrong| {
-            Trouble::wrong(match wrong {
-                Wrong::Lost(from) => {
+        self.window.record(reader, event.position).map_err(|error| {
+            BenchError::unexpected(match error {
+                DeliveryError::Lost(from) => {
                     format!(
                         "reader {} received position {} but missed positions starting at {from}",
                         reader + 1,
-                        item.position
+                        event.position
                     )
                 }
-                Wrong::Repeated(position) => format!("reader {} received position {position} twice", reader + 1),
+                DeliveryError::Repeated(position) => {
+                    format!("reader {} received position {position} twice", reader + 1)
+                }
             })
         })?;
         self.deliveries += 1;
         self.last = now;
-        if self.deliveries.is_multiple_of(self.timed) {
-            let due = item.message().and_then(|(_, text)| stamp_of(text));
-            let due = due.ok_or_else(|| foreign(item.position))?;
+        if self.deliveries.is_multiple_of(self.sample_interval) {
+            let due = event.message().and_then(|(_, text)| stamp_of(text));
+            let due = due.ok_or_else(|| unexpected_message(event.position))?;
             self.latencies.record(now.saturating_sub(due));
         }
-        if self.deliveries.is_multiple_of(DECODED) {
+        if self.deliveries.is_multiple_of(VERIFY_SAMPLE_INTERVAL) {
             let as_sent = match decode(body)? {
-                Answer::Item(full) => {
-                    full.position == item.position
+                Response::Item(full) => {
+                    full.position == event.position
                         && full.user.starts_with("bench-")
-                        && matches!(&full.what, What::Message(text) if text.len() == self.size && stamp_of(text.as_bytes()).is_some())
+                        && matches!(&full.what, EventKind::Message(text) if text.len() == self.size && stamp_of(text.as_bytes()).is_some())
                 }
                 _ => false,
             };
             if !as_sent {
-                return Err(foreign(item.position));
+                return Err(unexpected_message(event.position));
             }
         }
         Ok(())
     }
 }
 
-fn foreign(position: impl std::fmt::Display) -> Trouble {
-    Trouble::wrong(format!("unexpected message at position {position} of bench-fanout; is another benchmark running?"))
+fn unexpected_message(position: impl std::fmt::Display) -> BenchError {
+    BenchError::unexpected(format!(
+        "unexpected message at position {position} of bench-fanout; is another benchmark running?"
+    ))
 }
 
-impl Load for Heard {
-    fn hear(&mut self, link: usize, body: &[u8], now: u64) -> Result<(), Trouble> {
+impl Load for FanoutLoad {
+    fn hear(&mut self, link: usize, body: &[u8], now: u64) -> Result<(), BenchError> {
         let writers = self.writers.len();
         if link >= writers {
-            return self.delivered(link - writers, body, now);
+            return self.on_delivery(link - writers, body, now);
         }
         let (first, before) = (self.first, self.writers.acknowledged);
-        let mut wanted = Position(first.0 + before);
-        self.writers.hear(link, body, now, |posted| {
-            if posted.position != wanted {
-                return Err(foreign(posted.position));
+        let mut expected = Position(first.0 + before);
+        self.writers.on_response(link, body, now, |posted| {
+            if posted.position != expected {
+                return Err(unexpected_message(posted.position));
             }
-            wanted = wanted.next();
+            expected = expected.next();
             Ok(())
         })
     }
 
     fn fill(&mut self, link: usize, _now: u64, out: &mut Vec<u8>) {
-        self.writers.post_again(link, out);
+        self.writers.resend(link, out);
     }
 }
 
 /// Runs the fan-out benchmark.
-pub fn run(mut setup: Setup<'_>, asked: &Fanout) -> Result<Report, Trouble> {
-    let cluster = Cluster::find(&setup)?;
+pub fn run(mut setup: BenchContext<'_>, args: &Fanout) -> Result<BenchReport, BenchError> {
+    let cluster = TargetCluster::discover(&setup)?;
     let mut net = Net::start(setup.trust.clone())?;
-    let texts = Texts { rooms: vec!["bench-fanout".to_string()], size: asked.size, stamped: true };
+    let texts = MessageSpec { rooms: vec!["bench-fanout".to_string()], size: args.size, stamped: true };
     let writers = Writers::open(&mut net, &setup, &cluster, 1, &texts)?;
-    let (Some(room), Some(before)) = (writers.room(), writers.before.first().copied()) else {
-        return Err(Trouble::failed("cannot create the benchmark room"));
+    let (Some(room), Some(before)) = (writers.room(), writers.start_positions.first().copied()) else {
+        return Err(BenchError::failed("cannot create the benchmark room"));
     };
-    setup.progress.say(&format!("connecting {} readers", asked.readers));
-    let readers = cluster.connect(&mut net, asked.readers)?;
+    setup.progress.show(&format!("connecting {} readers", args.readers));
+    let readers = cluster.connect(&mut net, args.readers)?;
     let first = before.next();
     subscribe(&mut net, &readers, room, first)?;
     let meter = Meter::start(&cluster, setup.timeout, &setup.trust);
 
     let start = net.now();
-    let mut end = Net::end_of(start, asked.seconds);
-    let mut load = Heard {
+    let mut end = Net::end_of(start, args.seconds);
+    let mut load = FanoutLoad {
         writers,
-        window: Window::new(asked.readers, first),
+        window: DeliveryWindow::new(args.readers, first),
         room,
         first,
-        size: asked.size,
-        timed: if asked.rate.is_some() { 1 } else { TIMED },
+        size: args.size,
+        sample_interval: if args.rate.is_some() { 1 } else { LATENCY_SAMPLE_INTERVAL },
         deliveries: 0,
         last: start,
         latencies: Latencies::new(),
     };
-    let mut pace = asked.rate.map(|rate| Pace::new(start, rate));
-    let mut cut = Cut::default();
+    let mut schedule = args.rate.map(|rate| RateSchedule::new(start, rate));
+    let mut interruption = Interruption::default();
     setup.progress.begin();
     loop {
         let now = net.now();
-        if net.interrupted() && cut.make(now, &mut end, &mut pace) {
+        if net.interrupted() && interruption.on_interrupt(now, &mut end, &mut schedule) {
             break;
         }
-        let over = now >= end && pace.as_ref().is_none_or(|pace| pace.due() >= end);
+        let is_done = now >= end && schedule.as_ref().is_none_or(|schedule| schedule.due() >= end);
         let mut wake = None;
-        if !over {
-            if let Some(pace) = &mut pace {
-                if load.writers.keep_pace(&mut net, pace, end)? {
-                    wake = Some(pace.due());
+        if !is_done {
+            if let Some(schedule) = &mut schedule {
+                if load.writers.post_due(&mut net, schedule, end)? {
+                    wake = Some(schedule.due());
                 }
             } else {
-                let free = asked.outstanding.saturating_sub(load.writers.sent - load.everywhere());
+                let free = args.outstanding.saturating_sub(load.writers.sent - load.fully_delivered());
                 let free = free.min(WINDOW_MAX.saturating_sub(load.writers.outstanding(0)));
                 if free > 0 {
                     net.send(0, |out| (0..free).for_each(|_| load.writers.post(0, now, out)))?;
                 }
             }
         }
-        if over && load.writers.is_quiet() && load.everywhere() == load.writers.sent {
+        if is_done && load.writers.all_acknowledged() && load.fully_delivered() == load.writers.sent {
             break;
         }
-        if now > end.saturating_add(PATIENCE) {
+        if now > end.saturating_add(DRAIN_TIMEOUT) {
             break;
         }
-        load.writers.nudge(&mut net, now)?;
-        net.turn(wake, &mut load)?;
+        load.writers.resend_on_timeout(&mut net, now)?;
+        net.poll_once(wake, &mut load)?;
         setup.progress.tick(load.deliveries, "deliveries");
     }
     setup.progress.end();
-    let spent = meter.stop();
-    let how = match asked.rate {
+    let usage = meter.stop();
+    let mode = match args.rate {
         Some(rate) => format!("{rate} messages per second"),
-        None => format!("{} messages outstanding", asked.outstanding),
+        None => format!("{} messages outstanding", args.outstanding),
     };
-    let mut report = Report::new("fanout", &cluster, spent);
-    report.setup(&format!("{} readers, {} bytes, {how}", asked.readers, asked.size));
+    let mut report = BenchReport::new("fanout", &cluster, usage);
+    report.setup(&format!("{} readers, {} bytes, {mode}", args.readers, args.size));
     report.messages(load.writers.acknowledged, load.last.saturating_sub(start));
     report.deliveries(load.deliveries);
-    let of = match load.timed {
+    let description = match load.sample_interval {
         1 => "from send to delivery".to_string(),
-        timed => format!("from send to delivery, sampled 1 in {timed}"),
+        sample_interval => format!("from send to delivery, sampled 1 in {sample_interval}"),
     };
-    report.latency(&of, &load.latencies);
-    if asked.rate.is_some() {
+    report.latency(&description, &load.latencies);
+    if args.rate.is_some() {
         report.late(&load.writers.late);
     }
-    report.repeated(load.writers.repeated);
-    report.unposted(cut.unposted);
-    let posts = load.writers.sent + pace.map_or(0, |pace| pace.left(end));
-    let wanted = posts * asked.readers as u64;
-    if load.deliveries != wanted || load.writers.acknowledged != posts {
+    report.resent(load.writers.resent);
+    report.unposted(interruption.unposted);
+    let posts = load.writers.sent + schedule.map_or(0, |schedule| schedule.remaining(end));
+    let expected = posts * args.readers as u64;
+    if load.deliveries != expected || load.writers.acknowledged != posts {
         report.problem(format!(
-            "{} of {wanted} deliveries and {} of {posts} acknowledgments received",
+            "{} of {expected} deliveries and {} of {posts} acknowledgments received",
             load.deliveries, load.writers.acknowledged
         ));
         return Ok(report);

@@ -6,10 +6,10 @@
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 use crate::wire::{frame, varint};
 
-/// The variant tags of `Ask::Act`, `Answer::Acks` and `Answer::Item`.
+/// The variant tags of `Request::Act`, `Response::Acks` and `Response::Item`.
 const COMMAND: u8 = 3;
 const ACKS: u8 = 3;
-const ITEM: u8 = 12;
+const EVENT: u8 = 12;
 /// The kind and version of a post, which precede its length.
 const POST: [u8; 4] = [1, 0, 1, 0];
 /// The size of the kind, version and length.
@@ -17,7 +17,7 @@ const ENVELOPE_BYTES: usize = 8;
 
 /// A message to post.
 #[derive(Clone, Copy, Debug)]
-pub struct Post<'a> {
+pub struct RawPost<'a> {
     /// The posting session.
     pub session: SessionId,
     /// The sequence number within the session.
@@ -35,14 +35,15 @@ pub struct Post<'a> {
 }
 
 /// Appends the frame for a post.
-pub fn push_post(post: &Post<'_>, out: &mut Vec<u8>) {
+pub fn push_post(post: &RawPost<'_>, out: &mut Vec<u8>) {
     let numbers = [post.session.0, post.seq.0, post.unacknowledged.0, post.lamport.0, post.room.0];
     let texts = [post.user.as_bytes(), post.text];
-    let bytes_of = |text: &&[u8]| varint::bytes(text.len() as u64) + text.len();
+    let bytes_of = |text: &&[u8]| varint::encoded_len(text.len() as u64) + text.len();
     // The extra byte after the text encodes "no idempotency key".
-    let body = numbers.iter().map(|n| varint::bytes(*n)).sum::<usize>() + texts.iter().map(bytes_of).sum::<usize>() + 1;
+    let body =
+        numbers.iter().map(|n| varint::encoded_len(*n)).sum::<usize>() + texts.iter().map(bytes_of).sum::<usize>() + 1;
     let command = (ENVELOPE_BYTES + body) as u64;
-    let length = 1 + varint::bytes(command) + ENVELOPE_BYTES + body;
+    let length = 1 + varint::encoded_len(command) + ENVELOPE_BYTES + body;
     out.reserve(frame::LENGTH_BYTES + length);
     out.extend_from_slice(&(length as u32).to_le_bytes());
     out.push(COMMAND);
@@ -61,7 +62,7 @@ pub fn push_post(post: &Post<'_>, out: &mut Vec<u8>) {
 
 /// The acknowledgment of a post.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Posted {
+pub struct PostAck {
     /// The post's sequence number within the session.
     pub seq: ClientSeq,
     /// The room that was posted to.
@@ -74,9 +75,9 @@ pub struct Posted {
     pub lamport: Lamport,
 }
 
-/// Calls `tell` for each post acknowledgment in a frame body. Returns false if the frame contains anything else, in
+/// Calls `on_ack` for each post acknowledgment in a frame body. Returns false if the frame contains anything else, in
 /// which case the preceding acknowledgments have already been reported.
-pub fn each_posted(body: &[u8], mut tell: impl FnMut(Posted)) -> bool {
+pub fn for_each_ack(body: &[u8], mut on_ack: impl FnMut(PostAck)) -> bool {
     let Some((&ACKS, mut rest)) = body.split_first() else {
         return false;
     };
@@ -84,16 +85,16 @@ pub fn each_posted(body: &[u8], mut tell: impl FnMut(Posted)) -> bool {
         return false;
     };
     for _ in 0..count {
-        let Some(posted) = posted(&mut rest) else { return false };
-        tell(posted);
+        let Some(post_ack) = take_ack(&mut rest) else { return false };
+        on_ack(post_ack);
     }
     rest.is_empty()
 }
 
-fn posted(rest: &mut &[u8]) -> Option<Posted> {
+fn take_ack(rest: &mut &[u8]) -> Option<PostAck> {
     let seq = varint::take(rest)?;
     let 0 = varint::take(rest)? else { return None };
-    let posted = Posted {
+    let post_ack = PostAck {
         seq: ClientSeq(seq),
         room: RoomId(varint::take(rest)?),
         message: Seq(varint::take(rest)?),
@@ -101,7 +102,7 @@ fn posted(rest: &mut &[u8]) -> Option<Posted> {
         lamport: Lamport(varint::take(rest)?),
     };
     let _time = varint::take(rest)?;
-    Some(posted)
+    Some(post_ack)
 }
 
 /// A room event of which only the room and position have been decoded.
@@ -117,8 +118,8 @@ pub struct Delivered<'a> {
 impl<'a> Delivered<'a> {
     /// Parses a frame body. Returns `None` if it is not a room event.
     #[must_use]
-    pub fn of(body: &'a [u8]) -> Option<Delivered<'a>> {
-        let (&ITEM, mut rest) = body.split_first()? else {
+    pub fn parse(body: &'a [u8]) -> Option<Delivered<'a>> {
+        let (&EVENT, mut rest) = body.split_first()? else {
             return None;
         };
         let room = RoomId(varint::take(&mut rest)?);
@@ -135,22 +136,25 @@ impl<'a> Delivered<'a> {
         let _number = varint::take(&mut rest)?;
         let _user = varint::take_bytes(&mut rest)?;
         let 0 = varint::take(&mut rest)? else { return None };
-        let said = varint::take_bytes(&mut rest)?;
-        rest.is_empty().then_some((session, said))
+        let text = varint::take_bytes(&mut rest)?;
+        rest.is_empty().then_some((session, text))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::doors::native::{encode_answer, encode_ask};
-    use crate::talk::{Ack, Act, Answer, Ask, Code, Head, Item, Numbered, Outcome, What};
+    use crate::doors::native::{encode_request, encode_response};
+    use crate::talk::{
+        Ack, ErrorCode, EventKind, Operation, OperationHeader, Outcome, Request, Response, RoomEvent,
+        SequencedOperation,
+    };
 
     const NUMBERS: [u64; 8] = [0, 7, 250, 251, 65_535, 65_536, u32::MAX as u64 + 1, u64::MAX];
 
-    fn body(response: &Answer) -> Vec<u8> {
+    fn body(response: &Response) -> Vec<u8> {
         let mut out = Vec::new();
-        encode_answer(1, response, &mut out);
+        encode_response(1, response, &mut out);
         out.split_off(frame::LENGTH_BYTES)
     }
 
@@ -160,20 +164,20 @@ mod tests {
             let next = NUMBERS[(at + 1) % NUMBERS.len()];
             for length in [0, 1, 200, 230, 250, 251, 1000, 65_535, 70_000] {
                 let text = "x".repeat(length);
-                let act = Numbered {
-                    head: Head {
+                let operation = SequencedOperation {
+                    head: OperationHeader {
                         session: SessionId(n),
                         seq: ClientSeq(next),
                         unacknowledged: ClientSeq(n),
                         lamport: Lamport(next),
                     },
                     user: "bench-1".into(),
-                    act: Act::Post { room: RoomId(n), text: text.clone().into(), dedup: None },
+                    act: Operation::Post { room: RoomId(n), text: text.clone().into(), dedup: None },
                 };
-                let mut wanted = Vec::new();
-                encode_ask(&Ask::Act(act), &mut wanted);
+                let mut expected = Vec::new();
+                encode_request(&Request::Act(operation), &mut expected);
                 let mut out = Vec::new();
-                let post = Post {
+                let post = RawPost {
                     session: SessionId(n),
                     seq: ClientSeq(next),
                     unacknowledged: ClientSeq(n),
@@ -183,7 +187,7 @@ mod tests {
                     text: text.as_bytes(),
                 };
                 push_post(&post, &mut out);
-                assert_eq!(out, wanted, "{n} {length}");
+                assert_eq!(out, expected, "{n} {length}");
             }
         }
     }
@@ -203,32 +207,32 @@ mod tests {
 
     #[test]
     fn acknowledgment_decoding_matches_the_native_protocol() {
-        let bytes = body(&Answer::Acks(NUMBERS.map(ack).to_vec()));
-        let mut told = Vec::new();
-        assert!(each_posted(&bytes, |posted| told.push(posted)));
-        let wanted = NUMBERS.map(|n| Posted {
+        let bytes = body(&Response::Acks(NUMBERS.map(ack).to_vec()));
+        let mut received = Vec::new();
+        assert!(for_each_ack(&bytes, |post_ack| received.push(post_ack)));
+        let expected = NUMBERS.map(|n| PostAck {
             seq: ClientSeq(n),
             room: RoomId(n),
             message: Seq(n),
             position: Position(n),
             lamport: Lamport(n),
         });
-        assert_eq!(told, wanted);
+        assert_eq!(received, expected);
         for end in 0..bytes.len() {
-            assert!(!each_posted(&bytes[..end], |_| {}), "{end}");
+            assert!(!for_each_ack(&bytes[..end], |_| {}), "{end}");
         }
-        let refused = Ack { seq: ClientSeq(2), outcome: Outcome::Refused(Code::NoSuchRoom) };
-        told.clear();
-        let bytes = body(&Answer::Acks(vec![ack(1), refused, ack(3)]));
-        assert!(!each_posted(&bytes, |posted| told.push(posted)));
-        assert_eq!(told.len(), 1);
-        assert!(!each_posted(&body(&Answer::Pong { id: 1 }), |_| {}));
+        let rejected = Ack { seq: ClientSeq(2), outcome: Outcome::Refused(ErrorCode::NoSuchRoom) };
+        received.clear();
+        let bytes = body(&Response::Acks(vec![ack(1), rejected, ack(3)]));
+        assert!(!for_each_ack(&bytes, |post_ack| received.push(post_ack)));
+        assert_eq!(received.len(), 1);
+        assert!(!for_each_ack(&body(&Response::Pong { id: 1 }), |_| {}));
     }
 
     #[test]
     fn event_decoding_matches_the_native_protocol() {
         for n in NUMBERS {
-            let mut item = Item {
+            let mut event = RoomEvent {
                 room: RoomId(n),
                 position: Position(n),
                 seq: Seq(n),
@@ -237,20 +241,20 @@ mod tests {
                 session: SessionId(n),
                 client_seq: ClientSeq(n),
                 user: "ann".into(),
-                what: What::Message("hello".repeat(100).into()),
+                what: EventKind::Message("hello".repeat(100).into()),
             };
-            let bytes = body(&Answer::Item(item.clone()));
-            let read = Delivered::of(&bytes).unwrap();
+            let bytes = body(&Response::Item(event.clone()));
+            let read = Delivered::parse(&bytes).unwrap();
             assert_eq!((read.room, read.position), (RoomId(n), Position(n)));
             assert_eq!(read.message(), Some((SessionId(n), "hello".repeat(100).as_bytes())));
             for end in 0..bytes.len() {
-                assert_eq!(Delivered::of(&bytes[..end]).and_then(|read| read.message()), None);
+                assert_eq!(Delivered::parse(&bytes[..end]).and_then(|read| read.message()), None);
             }
-            item.what = What::Joined;
-            let bytes = body(&Answer::Item(item));
-            let read = Delivered::of(&bytes).unwrap();
+            event.what = EventKind::Joined;
+            let bytes = body(&Response::Item(event));
+            let read = Delivered::parse(&bytes).unwrap();
             assert_eq!((read.position, read.message()), (Position(n), None));
         }
-        assert_eq!(Delivered::of(&body(&Answer::Pong { id: 1 })), None);
+        assert_eq!(Delivered::parse(&body(&Response::Pong { id: 1 })), None);
     }
 }

@@ -10,7 +10,7 @@ pub struct Gaps {
 
 impl Gaps {
     /// Records an acknowledgment. Returns the time since the previous one.
-    pub fn acknowledged(&mut self, at: u64) -> Option<u64> {
+    pub fn record_ack(&mut self, at: u64) -> Option<u64> {
         let gap = self.last.map(|last| at.saturating_sub(last));
         self.longest = self.longest.max(gap.unwrap_or(0));
         self.last = Some(at);
@@ -19,7 +19,7 @@ impl Gaps {
     }
 
     /// Resets the longest gap, so that only gaps ending from now on count.
-    pub fn forget(&mut self) {
+    pub fn reset_longest(&mut self) {
         self.longest = 0;
     }
 
@@ -63,11 +63,11 @@ mod tests {
     fn tracks_the_longest_gap() {
         let mut gaps = Gaps::default();
         assert_eq!((gaps.longest(), gaps.last()), (0, None));
-        let told: Vec<Option<u64>> = [10, 12, 40, 41].map(|at| gaps.acknowledged(at)).to_vec();
-        assert_eq!(told, [None, Some(2), Some(28), Some(1)]);
+        let observed: Vec<Option<u64>> = [10, 12, 40, 41].map(|at| gaps.record_ack(at)).to_vec();
+        assert_eq!(observed, [None, Some(2), Some(28), Some(1)]);
         assert_eq!((gaps.longest(), gaps.last(), gaps.count()), (28, Some(41), 4));
-        gaps.forget();
-        gaps.acknowledged(50);
+        gaps.reset_longest();
+        gaps.record_ack(50);
         assert_eq!(gaps.longest(), 9, "a gap that ends after the reset counts in full");
     }
 

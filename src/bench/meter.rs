@@ -3,15 +3,15 @@
 
 use std::time::Instant;
 
-use super::crew::Cluster;
+use super::crew::TargetCluster;
 use crate::machine;
-use crate::status::ask::{Asker, ask_usage};
-use crate::tls::trust::Trust;
+use crate::status::ask::{StatusClient, query_usage};
+use crate::tls::trust::TlsConnector;
 use crate::types::{Span, Usage};
 
 /// The resources that a process used during a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Spent {
+pub struct ProcessUsage {
     /// User CPU time in microseconds.
     pub user_us: u64,
     /// System CPU time in microseconds.
@@ -28,9 +28,9 @@ pub struct Spent {
     pub turns_us: (u64, u64),
 }
 
-impl Spent {
-    fn between(before: &Usage, from: &Usage, after: &Usage) -> Spent {
-        Spent {
+impl ProcessUsage {
+    fn between(before: &Usage, from: &Usage, after: &Usage) -> ProcessUsage {
+        ProcessUsage {
             user_us: after.user_us.saturating_sub(from.user_us),
             system_us: after.system_us.saturating_sub(from.system_us),
             before_bytes: before.resident_bytes,
@@ -50,31 +50,31 @@ impl Spent {
 
 /// The resource usage of all processes in a run.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Bill {
+pub struct RunUsage {
     /// The duration of the run in seconds.
     pub seconds: f64,
     /// Each server's id, address and usage. The usage is `None` if the server did not report it.
-    pub servers: Vec<(String, String, Option<Spent>)>,
+    pub servers: Vec<(String, String, Option<ProcessUsage>)>,
     /// The load generator's usage.
-    pub generator: Spent,
+    pub generator: ProcessUsage,
 }
 
 /// A measurement in progress.
 pub struct Meter {
     servers: Vec<(String, String)>,
     timeout: Span,
-    trust: Trust,
+    trust: TlsConnector,
     before: Vec<Option<Usage>>,
     from: Vec<Option<Usage>>,
     own: Usage,
-    begun: Instant,
+    started: Instant,
 }
 
 impl Meter {
     /// Starts measuring.
     #[must_use]
-    pub fn start(cluster: &Cluster, timeout: Span, trust: &Trust) -> Meter {
-        let before = ask_all(&cluster.servers, timeout, trust);
+    pub fn start(cluster: &TargetCluster, timeout: Span, trust: &TlsConnector) -> Meter {
+        let before = query_all(&cluster.servers, timeout, trust);
         Meter {
             servers: cluster.servers.clone(),
             timeout,
@@ -82,40 +82,40 @@ impl Meter {
             from: before.clone(),
             before,
             own: machine::usage(),
-            begun: Instant::now(),
+            started: Instant::now(),
         }
     }
 
     /// Restarts the CPU time measurement but keeps the memory baseline.
-    pub fn rest(&mut self) {
-        self.from = ask_all(&self.servers, self.timeout, &self.trust);
+    pub fn reset_cpu_baseline(&mut self) {
+        self.from = query_all(&self.servers, self.timeout, &self.trust);
         self.own = machine::usage();
-        self.begun = Instant::now();
+        self.started = Instant::now();
     }
 
     /// Stops measuring and returns the usage.
     #[must_use]
-    pub fn stop(self) -> Bill {
-        let seconds = self.begun.elapsed().as_secs_f64();
+    pub fn stop(self) -> RunUsage {
+        let seconds = self.started.elapsed().as_secs_f64();
         let own = machine::usage();
-        let after = ask_all(&self.servers, self.timeout, &self.trust);
-        let spent = self.before.iter().zip(&self.from).zip(&after);
-        let spent = spent.map(|((before, from), after)| match (before, from, after) {
+        let after = query_all(&self.servers, self.timeout, &self.trust);
+        let used = self.before.iter().zip(&self.from).zip(&after);
+        let used = used.map(|((before, from), after)| match (before, from, after) {
             // A restarted server has reset its counters.
             (Some(before), Some(from), Some(after)) if total(after) >= total(from) => {
-                Some(Spent::between(before, from, after))
+                Some(ProcessUsage::between(before, from, after))
             }
             _ => None,
         });
-        Bill {
+        RunUsage {
             seconds,
             servers: self
                 .servers
                 .iter()
-                .zip(spent)
-                .map(|((id, address), spent)| (id.clone(), address.clone(), spent))
+                .zip(used)
+                .map(|((id, address), used)| (id.clone(), address.clone(), used))
                 .collect(),
-            generator: Spent::between(&self.own, &self.own, &own),
+            generator: ProcessUsage::between(&self.own, &self.own, &own),
         }
     }
 }
@@ -124,7 +124,8 @@ fn total(usage: &Usage) -> u64 {
     usage.user_us + usage.system_us
 }
 
-fn ask_all(servers: &[(String, String)], timeout: Span, trust: &Trust) -> Vec<Option<Usage>> {
-    let ask = |(_, address): &(String, String)| ask_usage(address, timeout, &Asker::guest(trust.clone())).ok();
-    servers.iter().map(ask).collect()
+fn query_all(servers: &[(String, String)], timeout: Span, trust: &TlsConnector) -> Vec<Option<Usage>> {
+    let request =
+        |(_, address): &(String, String)| query_usage(address, timeout, &StatusClient::guest(trust.clone())).ok();
+    servers.iter().map(request).collect()
 }

@@ -30,69 +30,69 @@ use std::fmt;
 use std::io::{IsTerminal, Write};
 use std::time::{Duration, Instant};
 
-use crate::cli::bench::{Bench, Kind};
+use crate::cli::bench::{Bench, Workload};
 use crate::client::settings::Settings;
 use crate::machine;
 use crate::programs;
 use crate::programs::render;
-use crate::tls::trust::Trust;
+use crate::tls::trust::TlsConnector;
 use crate::types::Span;
 
 /// An error that ends a run early.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Trouble {
+pub struct BenchError {
     /// The error message.
     pub text: String,
     /// The exit code.
     pub code: u8,
 }
 
-impl Trouble {
-    fn new(code: u8, text: String) -> Trouble {
-        Trouble { text, code }
+impl BenchError {
+    fn new(code: u8, text: String) -> BenchError {
+        BenchError { text, code }
     }
 
     /// A server is unreachable.
-    fn unreached(address: &str, error: &std::io::Error) -> Trouble {
-        Trouble::new(programs::UNREACHED, format!("cannot connect to {address}: {error}"))
+    fn unreachable(address: &str, error: &std::io::Error) -> BenchError {
+        BenchError::new(programs::EXIT_UNREACHABLE, format!("cannot connect to {address}: {error}"))
     }
 
     /// A server did not respond.
-    fn silent(text: &str) -> Trouble {
-        Trouble::new(programs::UNREACHED, text.to_string())
+    fn no_response(text: &str) -> BenchError {
+        BenchError::new(programs::EXIT_UNREACHABLE, text.to_string())
     }
 
     /// A server rejected a request.
-    fn refused(text: &str) -> Trouble {
-        Trouble::new(programs::REFUSED, format!("request rejected: {text}"))
+    fn rejected(text: &str) -> BenchError {
+        BenchError::new(programs::EXIT_REJECTED, format!("request rejected: {text}"))
     }
 
     /// A connection was lost.
-    fn gone(text: &str) -> Trouble {
-        Trouble::new(programs::REFUSED, format!("connection lost: {text}"))
+    fn connection_lost(text: &str) -> BenchError {
+        BenchError::new(programs::EXIT_REJECTED, format!("connection lost: {text}"))
     }
 
     /// A server sent something unexpected.
-    fn wrong(text: String) -> Trouble {
-        Trouble::new(programs::REFUSED, text)
+    fn unexpected(text: String) -> BenchError {
+        BenchError::new(programs::EXIT_REJECTED, text)
     }
 
     /// The user pressed Ctrl-C before there was anything to report.
-    fn interrupted() -> Trouble {
-        Trouble::failed("interrupted")
+    fn interrupted() -> BenchError {
+        BenchError::failed("interrupted")
     }
 
     /// A local failure, such as running out of a system resource.
-    fn failed(cause: impl fmt::Display) -> Trouble {
-        Trouble::new(programs::REFUSED, cause.to_string())
+    fn failed(cause: impl fmt::Display) -> BenchError {
+        BenchError::new(programs::EXIT_REJECTED, cause.to_string())
     }
 }
 
 /// Settings shared by all benchmarks.
-struct Setup<'a> {
+struct BenchContext<'a> {
     settings: &'a Settings,
     timeout: Span,
-    trust: Trust,
+    trust: TlsConnector,
     /// The CPUs that this process could run on before it was pinned.
     processors: Vec<u16>,
     progress: Progress,
@@ -100,25 +100,25 @@ struct Setup<'a> {
 
 /// Runs a benchmark and returns the exit code.
 #[must_use]
-pub fn run(bench: &Bench, settings: &Settings, timeout: Span, trust: Trust) -> u8 {
+pub fn run(bench: &Bench, settings: &Settings, timeout: Span, trust: TlsConnector) -> u8 {
     let all = machine::processors();
     if let Some(processors) = &bench.pin
         && let Err(error) = machine::pin(processors)
     {
-        complain(&format!("--pin: {error}"));
-        return programs::MISUSED;
+        print_error(&format!("--pin: {error}"));
+        return programs::EXIT_USAGE;
     }
-    let setup = Setup { settings, timeout, trust, processors: all, progress: Progress::new() };
+    let setup = BenchContext { settings, timeout, trust, processors: all, progress: Progress::new() };
     let done = match &bench.kind {
-        Kind::Publish(publish) => publish::run(setup, publish),
-        Kind::Fanout(fanout) => fanout::run(setup, fanout),
-        Kind::Idle(idle) => idle::run(setup, idle),
-        Kind::Failover(failover) => failover::run(setup, failover, bench.json),
+        Workload::Publish(publish) => publish::run(setup, publish),
+        Workload::Fanout(fanout) => fanout::run(setup, fanout),
+        Workload::Idle(idle) => idle::run(setup, idle),
+        Workload::Failover(failover) => failover::run(setup, failover, bench.json),
     };
     let report = match done {
         Ok(report) => report,
         Err(trouble) => {
-            complain(&trouble.text);
+            print_error(&trouble.text);
             return trouble.code;
         }
     };
@@ -130,50 +130,50 @@ pub fn run(bench: &Bench, settings: &Settings, timeout: Span, trust: Trust) -> u
     report.exit_code()
 }
 
-fn complain(text: &str) {
+fn print_error(text: &str) {
     // The text may come from a server, so sanitize it.
-    let _ = writeln!(std::io::stderr(), "syncnetctl: {}", render::clean(text));
+    let _ = writeln!(std::io::stderr(), "syncnetctl: {}", render::sanitize(text));
 }
 
 /// A progress line on the terminal.
 struct Progress {
     terminal: bool,
-    begun: Instant,
-    told: u64,
+    started: Instant,
+    last_second: u64,
     count: u64,
 }
 
 impl Progress {
     fn new() -> Progress {
-        Progress { terminal: std::io::stderr().is_terminal(), begun: Instant::now(), told: 0, count: 0 }
+        Progress { terminal: std::io::stderr().is_terminal(), started: Instant::now(), last_second: 0, count: 0 }
     }
 
     /// Marks the start of the load.
     fn begin(&mut self) {
-        self.begun = Instant::now();
+        self.started = Instant::now();
     }
 
     /// Shows the status of a potentially slow setup step.
-    fn say(&self, text: &str) {
+    fn show(&self, text: &str) {
         if self.terminal {
             let _ = write!(std::io::stderr(), "\r\x1b[K{text}");
         }
     }
 
     /// Updates the displayed rate once per second, given the total `count` so far.
-    fn tick(&mut self, count: u64, what: &str) {
-        let seconds = self.begun.elapsed().as_secs();
-        if !self.terminal || seconds == self.told {
+    fn tick(&mut self, count: u64, unit: &str) {
+        let seconds = self.started.elapsed().as_secs();
+        if !self.terminal || seconds == self.last_second {
             return;
         }
-        let rate = (count - self.count) / (seconds - self.told).max(1);
-        self.say(&format!("{seconds} s: {} {what}/s", report::thousands(rate)));
-        (self.told, self.count) = (seconds, count);
+        let rate = (count - self.count) / (seconds - self.last_second).max(1);
+        self.show(&format!("{seconds} s: {} {unit}/s", report::thousands(rate)));
+        (self.last_second, self.count) = (seconds, count);
     }
 
     /// Clears the progress line.
     fn end(&self) {
-        self.say("");
+        self.show("");
     }
 }
 

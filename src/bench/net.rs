@@ -15,13 +15,13 @@ use rustix::time::{
     Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, timerfd_create, timerfd_settime,
 };
 
-use super::{Trouble, seconds};
-use crate::doors::native::{VERSIONS, decode_answer, encode_ask};
+use super::{BenchError, seconds};
+use crate::doors::native::{VERSIONS, decode_response, encode_request};
 use crate::limits;
 use crate::programs;
-use crate::talk::{Answer, Ask};
-use crate::tls::stream::Stream;
-use crate::tls::trust::Trust;
+use crate::talk::{Request, Response};
+use crate::tls::stream::MaybeTlsStream;
+use crate::tls::trust::TlsConnector;
 use crate::types::Span;
 use crate::wire::frame::{Split, split};
 
@@ -32,11 +32,11 @@ const EVENTS: usize = 4096;
 /// The timer's poll token. Connections use their index.
 const TIMER: Token = Token(usize::MAX);
 /// The longest wait per iteration, so that Ctrl-C and deadlines are noticed.
-const TURN: Duration = Duration::from_millis(50);
+const MAX_POLL_WAIT: Duration = Duration::from_millis(50);
 /// The maximum number of concurrent requests during setup.
-const WAVE: usize = 256;
+const SETUP_BATCH: usize = 256;
 /// The timeout for a setup request.
-const PATIENCE: Duration = Duration::from_secs(30);
+const SETUP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A benchmark's workload, which handles incoming frames and produces outgoing ones.
 pub trait Load {
@@ -44,7 +44,7 @@ pub trait Load {
     ///
     /// # Errors
     /// Fails if the frame is unexpected, which ends the run.
-    fn hear(&mut self, link: usize, body: &[u8], now: u64) -> Result<(), Trouble>;
+    fn hear(&mut self, link: usize, body: &[u8], now: u64) -> Result<(), BenchError>;
 
     /// Called after a connection's input for this iteration has been handled. Anything appended to `out` is sent
     /// immediately.
@@ -52,10 +52,10 @@ pub trait Load {
 }
 
 /// A connection to a server.
-struct Link {
-    stream: Stream<TcpStream>,
+struct BenchConnection {
+    stream: MaybeTlsStream<TcpStream>,
     /// A partially received frame.
-    rest: Vec<u8>,
+    partial: Vec<u8>,
     out: Vec<u8>,
     sent: usize,
     writable: bool,
@@ -65,10 +65,10 @@ struct Link {
 
 /// The poll loop and all its connections.
 pub struct Net {
-    trust: Trust,
+    trust: TlsConnector,
     poll: Poll,
     events: Events,
-    links: Vec<Link>,
+    links: Vec<BenchConnection>,
     buffer: Vec<u8>,
     ready: Vec<usize>,
     timer: OwnedFd,
@@ -83,8 +83,8 @@ impl Net {
     ///
     /// # Errors
     /// Fails if a system resource is exhausted.
-    pub fn start(trust: Trust) -> Result<Net, Trouble> {
-        let net = programs::interrupts(|| ()).and_then(Net::new).map_err(Trouble::failed)?;
+    pub fn start(trust: TlsConnector) -> Result<Net, BenchError> {
+        let net = programs::interrupts(|| ()).and_then(Net::new).map_err(BenchError::failed)?;
         Ok(Net { trust, ..net })
     }
 
@@ -95,7 +95,7 @@ impl Net {
         let timer = timerfd_create(TimerfdClockId::Monotonic, flags)?;
         poll.registry().register(&mut SourceFd(&timer.as_raw_fd()), TIMER, Interest::READABLE)?;
         Ok(Net {
-            trust: Trust::off(),
+            trust: TlsConnector::off(),
             poll,
             events: Events::with_capacity(EVENTS),
             links: Vec::new(),
@@ -132,20 +132,22 @@ impl Net {
     ///
     /// # Errors
     /// Fails if the server is unreachable.
-    pub fn connect(&mut self, address: &str) -> Result<usize, Trouble> {
+    pub fn connect(&mut self, address: &str) -> Result<usize, BenchError> {
         let timeout = Duration::from_micros(limits::CLIENT_CONNECT_TIMEOUT.0);
         let mut last = io::Error::from(ErrorKind::NotFound);
-        let addresses = address.to_socket_addrs().map_err(|error| Trouble::unreached(address, &error))?;
+        let addresses = address.to_socket_addrs().map_err(|error| BenchError::unreachable(address, &error))?;
         for socket in addresses {
             // During a burst, a connection may have to wait until the server has accepted the earlier ones.
             match Blocking::connect_timeout(&socket, timeout.saturating_mul(5)) {
                 Ok(stream) => {
-                    return self.add(stream, address).map_err(|error| Trouble::failed(format!("{address}: {error}")));
+                    return self
+                        .add(stream, address)
+                        .map_err(|error| BenchError::failed(format!("{address}: {error}")));
                 }
                 Err(error) => last = error,
             }
         }
-        Err(Trouble::unreached(address, &last))
+        Err(BenchError::unreachable(address, &last))
     }
 
     fn add(&mut self, stream: Blocking, address: &str) -> io::Result<usize> {
@@ -156,7 +158,14 @@ impl Net {
         let both = Interest::READABLE | Interest::WRITABLE;
         self.poll.registry().register(&mut stream, Token(link), both)?;
         let stream = self.trust.connect(stream, address)?;
-        self.links.push(Link { stream, rest: Vec::new(), out: Vec::new(), sent: 0, writable: true, listed: false });
+        self.links.push(BenchConnection {
+            stream,
+            partial: Vec::new(),
+            out: Vec::new(),
+            sent: 0,
+            writable: true,
+            listed: false,
+        });
         Ok(link)
     }
 
@@ -165,11 +174,11 @@ impl Net {
     ///
     /// # Errors
     /// Fails if `load` returns an error or a connection is lost.
-    pub fn turn(&mut self, wake: Option<u64>, load: &mut impl Load) -> Result<(), Trouble> {
-        let timeout = if self.ready.is_empty() && !self.set_timer(wake)? { TURN } else { Duration::ZERO };
+    pub fn poll_once(&mut self, wake: Option<u64>, load: &mut impl Load) -> Result<(), BenchError> {
+        let timeout = if self.ready.is_empty() && !self.set_timer(wake)? { MAX_POLL_WAIT } else { Duration::ZERO };
         match self.poll.poll(&mut self.events, Some(timeout)) {
             Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            result => result.map_err(Trouble::failed)?,
+            result => result.map_err(BenchError::failed)?,
         }
         self.interrupted |= self.interrupts.try_recv().is_ok();
         for event in &self.events {
@@ -204,7 +213,7 @@ impl Net {
     ///
     /// # Errors
     /// Fails if the connection is lost.
-    pub fn send(&mut self, link: usize, fill: impl FnOnce(&mut Vec<u8>)) -> Result<(), Trouble> {
+    pub fn send(&mut self, link: usize, fill: impl FnOnce(&mut Vec<u8>)) -> Result<(), BenchError> {
         let Some(link) = self.links.get_mut(link) else {
             return Ok(());
         };
@@ -214,7 +223,7 @@ impl Net {
 
     /// Arms the timer for `wake`, or returns true if that time has passed. Poll timeouts have millisecond resolution,
     /// which is far too coarse for a fixed message rate.
-    fn set_timer(&mut self, wake: Option<u64>) -> Result<bool, Trouble> {
+    fn set_timer(&mut self, wake: Option<u64>) -> Result<bool, BenchError> {
         let Some(wake) = wake else { return Ok(false) };
         let left = wake.saturating_sub(self.now());
         if left == 0 {
@@ -232,7 +241,7 @@ impl Net {
                 tv_nsec: (left % 1_000_000_000) as _,
             },
         };
-        timerfd_settime(&self.timer, TimerfdTimerFlags::empty(), &at).map_err(Trouble::failed)?;
+        timerfd_settime(&self.timer, TimerfdTimerFlags::empty(), &at).map_err(BenchError::failed)?;
         Ok(false)
     }
 
@@ -241,76 +250,80 @@ impl Net {
     ///
     /// # Errors
     /// Fails if a request is rejected, a connection is lost or a response times out.
-    pub fn ask<T>(
+    pub fn request_all<T>(
         &mut self,
         links: &[usize],
-        question: impl Fn(usize) -> Ask,
-        pick: impl FnMut(usize, Answer) -> Option<T>,
-    ) -> Result<Vec<T>, Trouble> {
-        let mut asking = Asking { answers: links.iter().map(|_| None).collect(), links, missing: 0, pick };
-        for (wave, ids) in links.chunks(WAVE).enumerate() {
-            asking.missing = ids.len();
+        request: impl Fn(usize) -> Request,
+        pick: impl FnMut(usize, Response) -> Option<T>,
+    ) -> Result<Vec<T>, BenchError> {
+        let mut pending = PendingResponses { answers: links.iter().map(|_| None).collect(), links, missing: 0, pick };
+        for (batch, ids) in links.chunks(SETUP_BATCH).enumerate() {
+            pending.missing = ids.len();
             for (n, &id) in ids.iter().enumerate() {
-                let question = question(wave * WAVE + n);
-                self.send(id, |out| encode_ask(&question, out))?;
+                let request = request(batch * SETUP_BATCH + n);
+                self.send(id, |out| encode_request(&request, out))?;
             }
-            let deadline = Instant::now() + PATIENCE;
-            while asking.missing > 0 {
-                self.turn(None, &mut asking)?;
+            let deadline = Instant::now() + SETUP_TIMEOUT;
+            while pending.missing > 0 {
+                self.poll_once(None, &mut pending)?;
                 if self.interrupted() {
-                    return Err(Trouble::interrupted());
+                    return Err(BenchError::interrupted());
                 }
                 if Instant::now() > deadline {
-                    return Err(Trouble::silent("timed out waiting for a server; run syncnetctl status"));
+                    return Err(BenchError::no_response("timed out waiting for a server; run syncnetctl status"));
                 }
             }
         }
-        Ok(asking.answers.into_iter().flatten().collect())
+        Ok(pending.answers.into_iter().flatten().collect())
     }
 }
 
-impl Link {
-    /// Reads once and calls `tell` with the body of each complete frame. Returns whether the socket is drained.
-    fn read(&mut self, buffer: &mut [u8], mut tell: impl FnMut(&[u8]) -> Result<(), Trouble>) -> Result<bool, Trouble> {
-        let held = self.rest.len();
-        let (front, room) = buffer.split_at_mut(held.min(buffer.len()));
-        front.copy_from_slice(&self.rest);
-        let got = match self.stream.read(room) {
-            Ok(0) => return Err(Trouble::gone("closed by the server")),
-            Ok(got) => got,
+impl BenchConnection {
+    /// Reads once and calls `on_body` with the body of each complete frame. Returns whether the socket is drained.
+    fn read(
+        &mut self,
+        buffer: &mut [u8],
+        mut on_body: impl FnMut(&[u8]) -> Result<(), BenchError>,
+    ) -> Result<bool, BenchError> {
+        let held = self.partial.len();
+        let (front, spare) = buffer.split_at_mut(held.min(buffer.len()));
+        front.copy_from_slice(&self.partial);
+        let received = match self.stream.read(spare) {
+            Ok(0) => return Err(BenchError::connection_lost("closed by the server")),
+            Ok(received) => received,
             Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
                 return Ok(error.kind() == ErrorKind::WouldBlock);
             }
-            Err(error) => return Err(Trouble::gone(&error.to_string())),
+            Err(error) => return Err(BenchError::connection_lost(&error.to_string())),
         };
         // Per epoll(7), a short read means that the stream is drained, and later data triggers a new event, so a second
         // read would be wasted. With TLS, however, a read returns at most one record.
-        let drained = got < room.len() && !self.stream.is_tls();
-        let mut bytes = buffer.get(..held + got).unwrap_or_default();
+        let drained = received < spare.len() && !self.stream.is_tls();
+        let mut bytes = buffer.get(..held + received).unwrap_or_default();
         loop {
             match split(bytes, limits::CLIENT_FRAME_BYTES_MAX) {
                 Split::Complete { body, consumed } => {
-                    tell(body)?;
+                    on_body(body)?;
                     bytes = bytes.get(consumed..).unwrap_or_default();
                 }
                 Split::Incomplete => break,
                 Split::TooLong(length) => {
-                    return Err(Trouble::wrong(format!("a server sent an oversized frame of {length} bytes")));
+                    return Err(BenchError::unexpected(format!("a server sent an oversized frame of {length} bytes")));
                 }
             }
         }
-        self.rest.clear();
-        self.rest.extend_from_slice(bytes);
+        self.partial.clear();
+        self.partial.extend_from_slice(bytes);
         Ok(drained)
     }
 
-    fn flush(&mut self) -> Result<(), Trouble> {
-        while self.writable && (self.sent < self.out.len() || self.stream.holds()) {
+    fn flush(&mut self) -> Result<(), BenchError> {
+        while self.writable && (self.sent < self.out.len() || self.stream.has_buffered_output()) {
             match self.stream.write(self.out.get(self.sent..).unwrap_or_default()) {
                 Ok(n) => self.sent += n,
                 Err(error) if error.kind() == ErrorKind::WouldBlock => self.writable = false,
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) => return Err(Trouble::gone(&error.to_string())),
+                Err(error) => return Err(BenchError::connection_lost(&error.to_string())),
             }
         }
         if self.sent == self.out.len() {
@@ -322,23 +335,23 @@ impl Link {
 }
 
 /// Waits for one response on each of a set of connections.
-struct Asking<'a, T, P> {
+struct PendingResponses<'a, T, P> {
     links: &'a [usize],
     answers: Vec<Option<T>>,
     missing: usize,
     pick: P,
 }
 
-impl<T, P: FnMut(usize, Answer) -> Option<T>> Load for Asking<'_, T, P> {
-    fn hear(&mut self, link: usize, body: &[u8], _now: u64) -> Result<(), Trouble> {
+impl<T, P: FnMut(usize, Response) -> Option<T>> Load for PendingResponses<'_, T, P> {
+    fn hear(&mut self, link: usize, body: &[u8], _now: u64) -> Result<(), BenchError> {
         let response = decode(body)?;
         // The connection indexes are in ascending order.
         let Ok(at) = self.links.binary_search(&link) else {
             return Ok(());
         };
         if let Some(answer) = (self.pick)(at, response)
-            && let Some(place) = self.answers.get_mut(at)
-            && place.replace(answer).is_none()
+            && let Some(slot) = self.answers.get_mut(at)
+            && slot.replace(answer).is_none()
         {
             self.missing = self.missing.saturating_sub(1);
         }
@@ -350,15 +363,15 @@ impl<T, P: FnMut(usize, Answer) -> Option<T>> Load for Asking<'_, T, P> {
 ///
 /// # Errors
 /// Fails if the response is malformed or is a rejection.
-pub fn decode(body: &[u8]) -> Result<Answer, Trouble> {
+pub fn decode(body: &[u8]) -> Result<Response, BenchError> {
     // The responses used here are the same in all protocol versions.
-    let decoded = decode_answer(VERSIONS.1, body);
-    let decoded = decoded.map_err(|error| Trouble::wrong(format!("invalid server response: {error}")))?;
-    match decoded.answer().ok_or_else(|| Trouble::wrong("unknown response type".to_string()))? {
-        Answer::Fatal { text } | Answer::Refused { text, .. } | Answer::OpenRefused { text, .. } => {
-            Err(Trouble::refused(&text))
+    let decoded = decode_response(VERSIONS.1, body);
+    let decoded = decoded.map_err(|error| BenchError::unexpected(format!("invalid server response: {error}")))?;
+    match decoded.into_response().ok_or_else(|| BenchError::unexpected("unknown response type".to_string()))? {
+        Response::Fatal { text } | Response::Refused { text, .. } | Response::OpenRefused { text, .. } => {
+            Err(BenchError::rejected(&text))
         }
-        Answer::Redirect { leader } => Err(Trouble::refused(&format!(
+        Response::Redirect { leader } => Err(BenchError::rejected(&format!(
             "this cluster redirects commands to the leader; connect only to {} with -s {}",
             leader.id, leader.address
         ))),
@@ -376,7 +389,7 @@ mod tests {
     struct Counted(Vec<usize>);
 
     impl Load for Counted {
-        fn hear(&mut self, _: usize, body: &[u8], _: u64) -> Result<(), Trouble> {
+        fn hear(&mut self, _: usize, body: &[u8], _: u64) -> Result<(), BenchError> {
             self.0.push(body.len());
             Ok(())
         }
@@ -401,18 +414,18 @@ mod tests {
                 server.write_all(part).unwrap();
                 // Let the receiver read this part first, or both parts would arrive together.
                 for _ in 0..20 {
-                    net.turn(Some(0), &mut counted).unwrap();
+                    net.poll_once(Some(0), &mut counted).unwrap();
                 }
             }
             while counted.0.len() < lengths.len() {
-                net.turn(None, &mut counted).unwrap();
+                net.poll_once(None, &mut counted).unwrap();
             }
             assert_eq!(counted.0, lengths, "{cut}");
-            assert!(net.links[link].rest.is_empty());
+            assert!(net.links[link].partial.is_empty());
         }
         server.write_all(&u32::MAX.to_le_bytes()).unwrap();
-        let trouble = std::iter::from_fn(|| net.turn(None, &mut counted).err()).next();
-        assert!(trouble.unwrap().text.contains("4294967295 bytes"));
+        let error = std::iter::from_fn(|| net.poll_once(None, &mut counted).err()).next();
+        assert!(error.unwrap().text.contains("4294967295 bytes"));
     }
 
     #[test]
@@ -422,12 +435,12 @@ mod tests {
         net.connect(&listener.local_addr().unwrap().to_string()).unwrap();
         drop(listener.accept().unwrap());
         let mut load = Counted::default();
-        let trouble = loop {
-            if let Err(trouble) = net.turn(None, &mut load) {
-                break trouble;
+        let error = loop {
+            if let Err(error) = net.poll_once(None, &mut load) {
+                break error;
             }
         };
-        assert!(trouble.text.contains("connection"), "{}", trouble.text);
+        assert!(error.text.contains("connection"), "{}", error.text);
     }
 
     #[test]
@@ -437,14 +450,14 @@ mod tests {
         let mut net = Net::new(interrupts).unwrap();
         let link = net.connect(&listener.local_addr().unwrap().to_string()).unwrap();
         interrupt.send(()).unwrap();
-        net.turn(Some(0), &mut Counted::default()).unwrap();
+        net.poll_once(Some(0), &mut Counted::default()).unwrap();
         assert!(net.interrupted());
         let mut pong = Vec::new();
-        crate::doors::native::encode_answer(1, &Answer::Pong { id: 1 }, &mut pong);
+        crate::doors::native::encode_response(1, &Response::Pong { id: 1 }, &mut pong);
         listener.accept().unwrap().0.write_all(&pong).unwrap();
-        let is_pong = |_, response| matches!(response, Answer::Pong { .. }).then_some(());
-        let answers = net.ask(&[link], |_| Ask::Ping { id: 1 }, is_pong);
-        assert_eq!(answers, Ok(vec![()]));
+        let is_pong = |_, response| matches!(response, Response::Pong { .. }).then_some(());
+        let responses = net.request_all(&[link], |_| Request::Ping { id: 1 }, is_pong);
+        assert_eq!(responses, Ok(vec![()]));
     }
 
     #[test]
@@ -453,7 +466,7 @@ mod tests {
         let wake = net.now() + 3_000_000;
         let mut load = Counted::default();
         while net.now() < wake {
-            net.turn(Some(wake), &mut load).unwrap();
+            net.poll_once(Some(wake), &mut load).unwrap();
         }
         assert!(net.armed.is_none() || net.now() >= wake);
     }

@@ -10,23 +10,23 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::Receiver;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::Trouble;
+use super::BenchError;
 use crate::machine;
-use crate::status::ask::{Asker, survey};
-use crate::status::demo::daemon;
-use crate::status::health::{Health, judge};
-use crate::tls::trust::Trust;
+use crate::status::ask::{StatusClient, survey};
+use crate::status::demo::daemon_path;
+use crate::status::health::{Health, evaluate};
+use crate::tls::trust::TlsConnector;
 use crate::types::Span;
 
 const SERVERS: usize = 3;
 /// Below the ephemeral port range.
 const PORTS: std::ops::Range<u64> = 12_000..30_000;
 /// How long to wait for the cluster to become healthy.
-const PATIENCE: Duration = Duration::from_secs(60);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 const TIMEOUT: Span = Span::from_ms(1_000);
 
 /// A running local cluster.
-pub struct Own {
+pub struct LocalCluster {
     directory: PathBuf,
     program: PathBuf,
     /// The client `host:port` of each server, in ring order.
@@ -36,50 +36,50 @@ pub struct Own {
     processors: Vec<u16>,
 }
 
-impl Own {
+impl LocalCluster {
     /// Starts the cluster on the given CPUs, using the `syncnetd` next to this executable.
     ///
     /// # Errors
     /// Fails if the executable, the ports or the directory are unavailable.
-    pub fn start(processors: &[u16]) -> Result<Own, Trouble> {
-        let program = daemon().map_err(Trouble::failed)?;
+    pub fn start(processors: &[u16]) -> Result<LocalCluster, BenchError> {
+        let program = daemon_path().map_err(BenchError::failed)?;
         let name = format!("syncnet-bench-{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0));
         let directory = std::env::temp_dir().join(name);
-        let ports = ports(4 * SERVERS)?;
+        let ports = free_ports(4 * SERVERS)?;
         let addresses = ports.iter().take(SERVERS).map(|port| format!("127.0.0.1:{port}"));
-        let mut own = Own {
+        let mut cluster = LocalCluster {
             addresses: addresses.collect(),
             children: (0..SERVERS).map(|_| None).collect(),
             directory,
             program,
             processors: processors.to_vec(),
         };
-        let made = fs::create_dir(&own.directory)
-            .and_then(|()| fs::write(own.directory.join("cluster.toml"), configuration(&ports)));
-        made.map_err(|error| own.trouble(&error))?;
+        let created = fs::create_dir(&cluster.directory)
+            .and_then(|()| fs::write(cluster.directory.join("cluster.toml"), configuration(&ports)));
+        created.map_err(|error| cluster.io_error(&error))?;
         for n in 0..SERVERS {
-            own.launch(n)?;
+            cluster.launch(n)?;
         }
-        Ok(own)
+        Ok(cluster)
     }
 
-    fn trouble(&self, error: &std::io::Error) -> Trouble {
-        Trouble::failed(format!("{}: {error}", self.directory.display()))
+    fn io_error(&self, error: &std::io::Error) -> BenchError {
+        BenchError::failed(format!("{}: {error}", self.directory.display()))
     }
 
     /// Starts a server, appending to its log file.
     ///
     /// # Errors
     /// Fails if the process cannot be spawned.
-    pub fn launch(&mut self, n: usize) -> Result<(), Trouble> {
+    pub fn launch(&mut self, n: usize) -> Result<(), BenchError> {
         let id = format!("server{}", n + 1);
         let log = File::options()
             .create(true)
             .append(true)
             .open(self.directory.join(format!("{id}.log")))
-            .map_err(|error| self.trouble(&error))?;
+            .map_err(|error| self.io_error(&error))?;
         // A child inherits the CPU affinity of the spawning thread, but only the load generator should be pinned.
-        let own = machine::processors();
+        let own_affinity = machine::processors();
         let _ = machine::pin(&self.processors);
         let child = Command::new(&self.program)
             .current_dir(&self.directory)
@@ -88,10 +88,10 @@ impl Own {
             .stdout(Stdio::null())
             .stderr(log)
             .spawn();
-        let _ = machine::pin(&own);
-        let child = child.map_err(|error| Trouble::failed(format!("{}: {error}", self.program.display())))?;
-        if let Some(place) = self.children.get_mut(n) {
-            *place = Some(child);
+        let _ = machine::pin(&own_affinity);
+        let child = child.map_err(|error| BenchError::failed(format!("{}: {error}", self.program.display())))?;
+        if let Some(slot) = self.children.get_mut(n) {
+            *slot = Some(child);
         }
         Ok(())
     }
@@ -106,9 +106,9 @@ impl Own {
     }
 
     /// Pauses or resumes a server.
-    pub fn hang(&self, n: usize, hang: bool) {
+    pub fn set_paused(&self, n: usize, paused: bool) {
         if let Some(child) = self.children.get(n).and_then(Option::as_ref) {
-            let signal = if hang { Signal::STOP } else { Signal::CONT };
+            let signal = if paused { Signal::STOP } else { Signal::CONT };
             let _ = kill_process(Pid::from_child(child), signal);
         }
     }
@@ -117,34 +117,34 @@ impl Own {
     ///
     /// # Errors
     /// Fails on a timeout or an interrupt.
-    pub fn settle(&self, interrupts: &Receiver<()>) -> Result<(), Trouble> {
-        let deadline = Instant::now() + PATIENCE;
+    pub fn wait_until_healthy(&self, interrupts: &Receiver<()>) -> Result<(), BenchError> {
+        let deadline = Instant::now() + STARTUP_TIMEOUT;
         loop {
-            let survey = survey(&self.addresses, TIMEOUT, &Asker::guest(Trust::off()));
-            let verdict = judge(&survey.rows);
+            let survey = survey(&self.addresses, TIMEOUT, &StatusClient::guest(TlsConnector::off()));
+            let verdict = evaluate(&survey.rows);
             let preferred = format!("server{SERVERS}");
-            let leads =
+            let preferred_leads =
                 survey.rows.iter().filter_map(|row| row.answer.as_ref()?.leader).all(|id| id.as_str() == preferred);
-            if verdict.health == Health::Healthy && leads {
+            if verdict.health == Health::Healthy && preferred_leads {
                 return Ok(());
             }
             if Instant::now() > deadline {
                 let log = fs::read_to_string(self.directory.join("server1.log")).unwrap_or_default();
                 let end: Vec<&str> = log.lines().rev().take(3).collect();
-                return Err(Trouble::silent(&format!(
+                return Err(BenchError::no_response(&format!(
                     "the benchmark cluster did not become healthy within one minute: {verdict}; last lines \
                          of server1's log, newest first: {}",
                     end.join(" / ")
                 )));
             }
             if interrupts.recv_timeout(Duration::from_millis(50)).is_ok() {
-                return Err(Trouble::interrupted());
+                return Err(BenchError::interrupted());
             }
         }
     }
 }
 
-impl Drop for Own {
+impl Drop for LocalCluster {
     fn drop(&mut self) {
         for n in 0..self.children.len() {
             self.kill(n);
@@ -154,13 +154,13 @@ impl Drop for Own {
 }
 
 /// Finds free ports. Each stays bound until the last one is found, so that all are distinct.
-fn ports(count: usize) -> Result<Vec<u16>, Trouble> {
+fn free_ports(count: usize) -> Result<Vec<u16>, BenchError> {
     let mut held = Vec::new();
     for _ in 0..10_000 {
         if held.len() == count {
             break;
         }
-        let random = getrandom::u64().map_err(Trouble::failed)?;
+        let random = getrandom::u64().map_err(BenchError::failed)?;
         let port = u16::try_from(PORTS.start + random % (PORTS.end - PORTS.start)).unwrap_or(u16::MAX);
         let sockets =
             TcpListener::bind(("127.0.0.1", port)).and_then(|tcp| Ok((tcp, UdpSocket::bind(("127.0.0.1", port))?)));
@@ -169,7 +169,7 @@ fn ports(count: usize) -> Result<Vec<u16>, Trouble> {
         }
     }
     if held.len() < count {
-        return Err(Trouble::failed("no free ports"));
+        return Err(BenchError::failed("no free ports"));
     }
     Ok(held.into_iter().map(|(port, _)| port).collect())
 }
@@ -207,21 +207,21 @@ mod tests {
         let (processors, all) = (machine::processors(), allowed("thread-self"));
         machine::pin(&processors[..1]).unwrap();
         let pinned = allowed("thread-self");
-        let mut own = Own {
+        let mut cluster = LocalCluster {
             directory: tempfile::tempdir().unwrap().keep(),
             program: "/bin/false".into(),
             addresses: Vec::new(),
             children: vec![None],
             processors,
         };
-        own.launch(0).unwrap();
-        let child = own.children[0].as_ref().unwrap().id().to_string();
+        cluster.launch(0).unwrap();
+        let child = cluster.children[0].as_ref().unwrap().id().to_string();
         assert_eq!((allowed(&child), allowed("thread-self")), (all, pinned));
     }
 
     #[test]
     fn generated_configuration_is_valid() {
-        let ports = ports(4 * SERVERS).unwrap();
+        let ports = free_ports(4 * SERVERS).unwrap();
         let parsed = crate::config::parse(&configuration(&ports), std::path::Path::new("cluster.toml")).unwrap();
         assert_eq!(parsed.config.servers.len(), SERVERS);
         assert_eq!(parsed.config.servers[LEADER].client_port, ports[LEADER]);

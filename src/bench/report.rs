@@ -5,9 +5,9 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
-use super::crew::Cluster;
+use super::crew::TargetCluster;
 use super::gaps::median;
-use super::meter::{Bill, Spent};
+use super::meter::{ProcessUsage, RunUsage};
 use crate::programs;
 
 /// Above this CPU utilization, the load generator itself is the bottleneck.
@@ -45,7 +45,7 @@ fn ms(ms: f64) -> f64 {
     (ms * 1000.0).round() / 1000.0
 }
 
-fn three(n: f64) -> f64 {
+fn round3(n: f64) -> f64 {
     (n * 1000.0).round() / 1000.0
 }
 
@@ -59,7 +59,7 @@ struct Latency {
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct Process {
+struct ProcessReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -74,30 +74,30 @@ struct Process {
     processor: Option<u16>,
     /// The 99.9th percentile and maximum duration of recent event loop iterations.
     #[serde(skip_serializing_if = "Option::is_none")]
-    turns_ms: Option<Turns>,
+    turns_ms: Option<IterationTimes>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize)]
-struct Turns {
+struct IterationTimes {
     p99_9: f64,
     max: f64,
 }
 
-impl Process {
-    fn new(spent: Option<&Spent>) -> Process {
-        Process {
+impl ProcessReport {
+    fn new(used: Option<&ProcessUsage>) -> ProcessReport {
+        ProcessReport {
             id: None,
             address: None,
-            user_s: spent.map(|spent| three(spent.user_us as f64 / 1e6)),
-            system_s: spent.map(|spent| three(spent.system_us as f64 / 1e6)),
-            memory_before: spent.map(|spent| spent.before_bytes),
-            memory_after: spent.map(|spent| spent.after_bytes),
+            user_s: used.map(|used| round3(used.user_us as f64 / 1e6)),
+            system_s: used.map(|used| round3(used.system_us as f64 / 1e6)),
+            memory_before: used.map(|used| used.before_bytes),
+            memory_after: used.map(|used| used.after_bytes),
             bytes_per_connection: None,
-            processors: spent.map(|spent| spent.processors.clone()),
-            processor: spent.map(|spent| spent.processor),
-            turns_ms: spent.filter(|spent| spent.turns_us.1 > 0).map(|spent| Turns {
-                p99_9: ms(spent.turns_us.0 as f64 / 1e3),
-                max: ms(spent.turns_us.1 as f64 / 1e3),
+            processors: used.map(|used| used.processors.clone()),
+            processor: used.map(|used| used.processor),
+            turns_ms: used.filter(|used| used.turns_us.1 > 0).map(|used| IterationTimes {
+                p99_9: ms(used.turns_us.0 as f64 / 1e3),
+                max: ms(used.turns_us.1 as f64 / 1e3),
             }),
         }
     }
@@ -105,7 +105,7 @@ impl Process {
 
 /// The result of a benchmark. `setup`, `problems` and `warnings` appear verbatim in the JSON output.
 #[derive(Clone, Debug, Serialize)]
-pub struct Report {
+pub struct BenchReport {
     bench: &'static str,
     cluster: String,
     setup: String,
@@ -130,7 +130,7 @@ pub struct Report {
     gap_median_ms: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     gap_worst_ms: Option<f64>,
-    servers: Vec<Process>,
+    servers: Vec<ProcessReport>,
     /// The total CPU time of all servers in seconds, if all of them reported it.
     servers_cpu_s: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -138,54 +138,54 @@ pub struct Report {
     #[serde(skip_serializing_if = "Option::is_none")]
     cpu_s_per_million_deliveries: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    generator: Option<Process>,
+    generator: Option<ProcessReport>,
     #[serde(skip_serializing_if = "Option::is_none")]
     generator_busy: Option<f64>,
     problems: Vec<String>,
     warnings: Vec<String>,
 }
 
-impl Report {
+impl BenchReport {
     /// Creates a report that includes resource usage.
     #[must_use]
-    pub fn new(bench: &'static str, cluster: &Cluster, bill: Bill) -> Report {
-        let mut report = Report::bare(bench, &cluster.name);
-        report.seconds = three(bill.seconds);
-        let busy = bill.generator.seconds() / bill.seconds.max(0.001);
-        report.generator = Some(Process::new(Some(&bill.generator)));
-        report.generator_busy = Some(three(busy));
+    pub fn new(bench: &'static str, cluster: &TargetCluster, usage: RunUsage) -> BenchReport {
+        let mut report = BenchReport::without_usage(bench, &cluster.name);
+        report.seconds = round3(usage.seconds);
+        let busy = usage.generator.seconds() / usage.seconds.max(0.001);
+        report.generator = Some(ProcessReport::new(Some(&usage.generator)));
+        report.generator_busy = Some(round3(busy));
         if busy > BUSY_MAX {
             report.warnings.push(format!(
                 "the load generator used {:.0}% of a CPU: it was the bottleneck, not the servers",
                 busy * 100.0
             ));
         }
-        let silent: Vec<&str> =
-            bill.servers.iter().filter(|(.., spent)| spent.is_none()).map(|(id, ..)| id.as_str()).collect();
-        if !silent.is_empty() {
-            let silent = silent.join(", ");
+        let unreported: Vec<&str> =
+            usage.servers.iter().filter(|(.., used)| used.is_none()).map(|(id, ..)| id.as_str()).collect();
+        if !unreported.is_empty() {
+            let unreported = unreported.join(", ");
             report.warnings.push(format!(
-                "{silent}: resource usage not reported; the server is down, was restarted, or runs an older version"
+                "{unreported}: resource usage not reported; the server is down, was restarted, or runs an older version"
             ));
         }
-        let all = || bill.servers.iter().filter_map(|(.., spent)| spent.as_ref());
-        report.servers_cpu_s = silent.is_empty().then(|| three(all().map(Spent::seconds).sum()));
+        let all = || usage.servers.iter().filter_map(|(.., used)| used.as_ref());
+        report.servers_cpu_s = unreported.is_empty().then(|| round3(all().map(ProcessUsage::seconds).sum()));
         let local = cluster.servers.iter().filter(|(_, address)| is_local(address)).count();
-        let processors = bill.generator.processors.len();
-        let apart = all().all(|spent| spent.processors.iter().all(|n| !bill.generator.processors.contains(n)));
+        let processors = usage.generator.processors.len();
+        let apart = all().all(|used| used.processors.iter().all(|n| !usage.generator.processors.contains(n)));
         if local > 0 && !apart {
             report.warnings.push(format!(
                 "the load generator and {local} servers share {processors} CPUs on this machine: latencies may \
                  include scheduling delays (see --pin)"
             ));
         }
-        report.servers = bill
+        report.servers = usage
             .servers
             .into_iter()
-            .map(|(id, address, spent)| Process {
+            .map(|(id, address, used)| ProcessReport {
                 id: Some(id),
                 address: Some(address),
-                ..Process::new(spent.as_ref())
+                ..ProcessReport::new(used.as_ref())
             })
             .collect();
         report
@@ -193,8 +193,8 @@ impl Report {
 
     /// Creates a report without resource usage.
     #[must_use]
-    pub fn bare(bench: &'static str, cluster: &str) -> Report {
-        Report {
+    pub fn without_usage(bench: &'static str, cluster: &str) -> BenchReport {
+        BenchReport {
             bench,
             cluster: cluster.to_string(),
             setup: String::new(),
@@ -227,16 +227,16 @@ impl Report {
 
     /// Records that `count` messages were acknowledged, the last one `ns` nanoseconds after the start.
     pub fn messages(&mut self, count: u64, ns: u64) {
-        self.seconds = three(ns as f64 / 1e9);
+        self.seconds = round3(ns as f64 / 1e9);
         self.messages = Some(count);
-        self.messages_per_s = Some(per(count as f64, self.seconds));
+        self.messages_per_s = Some(per_second(count as f64, self.seconds));
         self.cpu_s_per_million_messages = self.per_million(count);
     }
 
     /// Records the number of deliveries to readers.
     pub fn deliveries(&mut self, count: u64) {
         self.deliveries = Some(count);
-        self.deliveries_per_s = Some(per(count as f64, self.seconds));
+        self.deliveries_per_s = Some(per_second(count as f64, self.seconds));
         self.cpu_s_per_million_deliveries = self.per_million(count);
         // The servers' CPU time includes the fan-out, so a per-message cost would be misleading.
         self.cpu_s_per_million_messages = None;
@@ -244,12 +244,12 @@ impl Report {
 
     fn per_million(&self, count: u64) -> Option<f64> {
         let cpu = self.servers_cpu_s.filter(|_| count > 0)?;
-        Some(three(cpu / count as f64 * 1e6))
+        Some(round3(cpu / count as f64 * 1e6))
     }
 
-    /// Records the latency distribution. `of` describes what was measured.
-    pub fn latency(&mut self, of: &str, latencies: &Latencies) {
-        self.latency_of = of.to_string();
+    /// Records the latency distribution. `description` describes what was measured.
+    pub fn latency(&mut self, description: &str, latencies: &Latencies) {
+        self.latency_of = description.to_string();
         self.latency_ms = latencies.summary();
     }
 
@@ -274,11 +274,12 @@ impl Report {
 
     /// Records an idle run with `connections` spread across `targets`.
     pub fn idle(&mut self, connections: usize, targets: &[String], elapsed: Duration) {
-        self.seconds = three(elapsed.as_secs_f64());
+        self.seconds = round3(elapsed.as_secs_f64());
         // The connections are spread about evenly.
         let each = (connections / targets.len().max(1)).max(1);
         let all = targets.len() >= self.servers.len();
-        let loaded = |server: &&mut Process| all || server.address.as_ref().is_some_and(|own| targets.contains(own));
+        let loaded =
+            |server: &&mut ProcessReport| all || server.address.as_ref().is_some_and(|own| targets.contains(own));
         for server in self.servers.iter_mut().filter(loaded) {
             let memory = server.memory_before.zip(server.memory_after);
             server.bytes_per_connection = memory.map(|(before, after)| {
@@ -289,7 +290,7 @@ impl Report {
     }
 
     /// Warns that messages were resent because a server lost them.
-    pub fn repeated(&mut self, count: u64) {
+    pub fn resent(&mut self, count: u64) {
         if count > 0 {
             self.warning(format!(
                 "{count} messages were resent because a server lost them: the leader changed or a peer link failed"
@@ -317,7 +318,7 @@ impl Report {
     /// Returns the process exit code.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
-        if self.problems.is_empty() { programs::OK } else { programs::REFUSED }
+        if self.problems.is_empty() { programs::EXIT_OK } else { programs::EXIT_REJECTED }
     }
 
     /// Formats the report as a single-line JSON object, without a trailing newline.
@@ -385,7 +386,7 @@ impl Latency {
     }
 }
 
-impl Process {
+impl ProcessReport {
     fn text(&self) -> String {
         let (Some(user), Some(system)) = (self.user_s, self.system_s) else {
             return "resource usage not reported".to_string();
@@ -397,7 +398,7 @@ impl Process {
         if let Some(bytes) = self.bytes_per_connection {
             text += &format!(", {bytes} bytes per connection");
         }
-        if let Some(Turns { p99_9, max }) = self.turns_ms {
+        if let Some(IterationTimes { p99_9, max }) = self.turns_ms {
             text += &format!(", loop iteration p99.9 {p99_9} ms, max {max} ms");
         }
         if let Some((all, last)) = self.processors.as_ref().zip(self.processor) {
@@ -416,8 +417,8 @@ fn list(numbers: &[u16]) -> String {
     numbers.join(",")
 }
 
-fn per(count: f64, seconds: f64) -> f64 {
-    three(count / seconds.max(0.001))
+fn per_second(count: f64, seconds: f64) -> f64 {
+    round3(count / seconds.max(0.001))
 }
 
 /// Returns whether an address is local, by checking whether it can be bound.
@@ -445,8 +446,8 @@ pub fn thousands(n: u64) -> String {
 mod tests {
     use super::*;
 
-    fn spent(processors: &[u16]) -> Spent {
-        Spent {
+    fn sample_usage(processors: &[u16]) -> ProcessUsage {
+        ProcessUsage {
             user_us: 1_500_000,
             system_us: 500_000,
             before_bytes: 10 << 20,
@@ -457,26 +458,26 @@ mod tests {
         }
     }
 
-    fn cluster(address: &str) -> Cluster {
-        Cluster {
+    fn cluster(address: &str) -> TargetCluster {
+        TargetCluster {
             name: "test".to_string(),
             servers: vec![("server1".to_string(), address.to_string())],
             targets: vec![address.to_string()],
         }
     }
 
-    fn report(address: &str, own: &[u16], seconds: f64, server: Option<Spent>) -> Report {
-        let bill = Bill {
+    fn report(address: &str, own: &[u16], seconds: f64, server: Option<ProcessUsage>) -> BenchReport {
+        let usage = RunUsage {
             seconds,
             servers: vec![("server1".to_string(), address.to_string(), server)],
-            generator: Spent { turns_us: (0, 0), ..spent(own) },
+            generator: ProcessUsage { turns_us: (0, 0), ..sample_usage(own) },
         };
-        Report::new("publish", &cluster(address), bill)
+        BenchReport::new("publish", &cluster(address), usage)
     }
 
     #[test]
     fn formats_as_text_and_json() {
-        let mut report = report("127.0.0.1:8000", &[0], 10.0, Some(spent(&[1])));
+        let mut report = report("127.0.0.1:8000", &[0], 10.0, Some(sample_usage(&[1])));
         let mut latencies = Latencies::new();
         for n in 1..=1000 {
             latencies.record(n * 1000);
@@ -515,15 +516,15 @@ total server CPU      2.000 s
 
     #[test]
     fn warns_about_conditions_that_distort_results() {
-        let warned = |report: &Report, what: &str| report.warnings.iter().any(|text| text.contains(what));
-        let busy = report("192.0.2.1:1", &[0], 2.1, Some(spent(&[1])));
+        let warned = |report: &BenchReport, what: &str| report.warnings.iter().any(|text| text.contains(what));
+        let busy = report("192.0.2.1:1", &[0], 2.1, Some(sample_usage(&[1])));
         assert!(warned(&busy, "it was the bottleneck"), "{:?}", busy.warnings);
-        let shared = report("127.0.0.1:1", &[0, 1], 10.0, Some(spent(&[0, 1])));
+        let shared = report("127.0.0.1:1", &[0, 1], 10.0, Some(sample_usage(&[0, 1])));
         assert!(warned(&shared, "share 2 CPUs"), "{:?}", shared.warnings);
         assert!(is_local("0.0.0.0:1") && is_local("localhost:1") && !is_local("192.0.2.1:1"));
-        let apart = report("127.0.0.1:1", &[0], 10.0, Some(spent(&[1])));
+        let apart = report("127.0.0.1:1", &[0], 10.0, Some(sample_usage(&[1])));
         assert_eq!(apart.warnings, Vec::<String>::new());
-        let far = report("192.0.2.1:1", &[0, 1], 10.0, Some(spent(&[0, 1])));
+        let far = report("192.0.2.1:1", &[0, 1], 10.0, Some(sample_usage(&[0, 1])));
         assert_eq!(far.warnings, Vec::<String>::new());
         let mut old = report("192.0.2.1:1", &[0], 10.0, None);
         old.messages(10, 1_000_000_000);
@@ -537,7 +538,7 @@ total server CPU      2.000 s
 
     #[test]
     fn reports_gaps_and_memory_per_connection() {
-        let mut report = report("192.0.2.1:1", &[0], 10.0, Some(spent(&[1])));
+        let mut report = report("192.0.2.1:1", &[0], 10.0, Some(sample_usage(&[1])));
         report.gaps(&[3_000_000, 1_000_000, 2_000_000]);
         assert!(report.table().contains("median 2.0, worst 3.0"), "{}", report.table());
         let targets = ["192.0.2.1:1".to_string(), "192.0.2.2:1".to_string()];

@@ -6,7 +6,7 @@ use crate::types::Position;
 
 /// Counts how many readers have received each position.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Window {
+pub struct DeliveryWindow {
     readers: u32,
     /// The next expected position of each reader.
     next: Vec<Position>,
@@ -18,18 +18,18 @@ pub struct Window {
 
 /// An out-of-order delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wrong {
+pub enum DeliveryError {
     /// Earlier events are missing, starting at this position.
     Lost(Position),
     /// This position was already delivered.
     Repeated(Position),
 }
 
-impl Window {
+impl DeliveryWindow {
     /// Creates a window for `readers` readers that all start at `first`.
     #[must_use]
-    pub fn new(readers: usize, first: Position) -> Window {
-        Window {
+    pub fn new(readers: usize, first: Position) -> DeliveryWindow {
+        DeliveryWindow {
             readers: u32::try_from(readers).unwrap_or(u32::MAX),
             next: vec![first; readers],
             lowest: first,
@@ -41,14 +41,14 @@ impl Window {
     ///
     /// # Errors
     /// Fails if it is not the reader's next expected position.
-    pub fn reach(&mut self, reader: usize, position: Position) -> Result<(), Wrong> {
+    pub fn record(&mut self, reader: usize, position: Position) -> Result<(), DeliveryError> {
         let Some(next) = self.next.get_mut(reader) else {
             return Ok(());
         };
         if position != *next {
             return Err(match position > *next {
-                true => Wrong::Lost(*next),
-                false => Wrong::Repeated(position),
+                true => DeliveryError::Lost(*next),
+                false => DeliveryError::Repeated(position),
             });
         }
         *next = position.next();
@@ -80,26 +80,26 @@ mod tests {
 
     #[test]
     fn position_completes_when_all_readers_have_it() {
-        let mut window = Window::new(2, Position(5));
+        let mut window = DeliveryWindow::new(2, Position(5));
         for position in 5..8 {
-            window.reach(0, Position(position)).unwrap();
+            window.record(0, Position(position)).unwrap();
         }
         assert_eq!(window.lowest(), Position(5));
-        window.reach(1, Position(5)).unwrap();
+        window.record(1, Position(5)).unwrap();
         assert_eq!(window.lowest(), Position(6));
-        window.reach(1, Position(6)).unwrap();
-        window.reach(1, Position(7)).unwrap();
+        window.record(1, Position(6)).unwrap();
+        window.record(1, Position(7)).unwrap();
         assert_eq!((window.lowest(), window.reached.len()), (Position(8), 0));
     }
 
     #[test]
     fn detects_lost_and_duplicate_deliveries() {
-        let mut window = Window::new(2, Position(1));
-        assert_eq!(window.reach(0, Position(2)), Err(Wrong::Lost(Position(1))));
-        window.reach(0, Position(1)).unwrap();
-        assert_eq!(window.reach(0, Position(1)), Err(Wrong::Repeated(Position(1))));
-        assert_eq!(window.reach(0, Position(3)), Err(Wrong::Lost(Position(2))));
-        window.reach(1, Position(1)).unwrap();
+        let mut window = DeliveryWindow::new(2, Position(1));
+        assert_eq!(window.record(0, Position(2)), Err(DeliveryError::Lost(Position(1))));
+        window.record(0, Position(1)).unwrap();
+        assert_eq!(window.record(0, Position(1)), Err(DeliveryError::Repeated(Position(1))));
+        assert_eq!(window.record(0, Position(3)), Err(DeliveryError::Lost(Position(2))));
+        window.record(1, Position(1)).unwrap();
         assert_eq!(window.lowest(), Position(2));
     }
 }

@@ -2,14 +2,14 @@
 
 use std::collections::VecDeque;
 
-use super::crew::{Cluster, Session, close, rooms};
-use super::frames::{Posted, each_posted};
+use super::crew::{BenchSession, TargetCluster, close, find_or_create_rooms};
+use super::frames::{PostAck, for_each_ack};
 use super::net::{Net, decode};
-use super::pace::Pace;
+use super::pace::RateSchedule;
 use super::report::Latencies;
-use super::{Setup, Trouble};
+use super::{BenchContext, BenchError};
 use crate::limits;
-use crate::talk::{Answer, Outcome};
+use crate::talk::{Outcome, Response};
 use crate::types::{ClientSeq, Position, RoomId};
 
 /// The size of the prefix that holds a message's due time.
@@ -18,7 +18,7 @@ pub const STAMP_BYTES: usize = 16;
 /// One posting connection.
 struct Writer {
     link: usize,
-    session: Session,
+    session: BenchSession,
     /// The due times of the unacknowledged posts.
     due: VecDeque<u64>,
     /// The sequence number of the first post.
@@ -28,9 +28,9 @@ struct Writer {
     /// The due times of messages that have not been posted yet.
     waiting: Vec<u64>,
     /// The sequence number to resend from, because a server may have lost those posts.
-    again: Option<ClientSeq>,
+    resend_from: Option<ClientSeq>,
     /// The last resent sequence number. Acknowledgments up to it may arrive twice.
-    repeated: ClientSeq,
+    last_resent: ClientSeq,
 }
 
 impl Writer {
@@ -45,22 +45,22 @@ pub struct Writers {
     list: Vec<Writer>,
     rooms: Vec<RoomId>,
     /// Each room's position before the first post.
-    pub before: Vec<Position>,
+    pub start_positions: Vec<Position>,
     text: Vec<u8>,
     stamped: bool,
     next: usize,
     /// Whether a due message is blocked by the in-flight limit.
-    held: bool,
+    is_blocked: bool,
     /// The number of messages posted.
     pub sent: u64,
     /// The number of messages acknowledged.
     pub acknowledged: u64,
     /// The number of messages resent because a server lost them.
-    pub repeated: u64,
+    pub resent: u64,
     /// When the last acknowledgment arrived.
     pub last: u64,
     /// The start of the resend timer: the last acknowledgment, the first post after an idle period, or the last resend.
-    since: u64,
+    resend_timer_start: u64,
     /// The time from when a post was due until its acknowledgment.
     pub latencies: Latencies,
     /// How late the load generator itself posted due messages.
@@ -68,11 +68,11 @@ pub struct Writers {
 }
 
 /// All unacknowledged posts are resent after this long without an acknowledgment.
-const NUDGE_AFTER: u64 = limits::CLIENT_RESEND_AFTER.0 * 1000;
+const RESEND_AFTER: u64 = limits::CLIENT_RESEND_AFTER.0 * 1000;
 
 /// Describes the messages to post.
 #[derive(Clone, Debug)]
-pub struct Texts {
+pub struct MessageSpec {
     /// The room names.
     pub rooms: Vec<String>,
     /// The message size in bytes.
@@ -88,18 +88,18 @@ impl Writers {
     /// Fails if a server is unreachable or rejects a request.
     pub fn open(
         net: &mut Net,
-        setup: &Setup<'_>,
-        cluster: &Cluster,
+        setup: &BenchContext<'_>,
+        cluster: &TargetCluster,
         count: usize,
-        texts: &Texts,
-    ) -> Result<Writers, Trouble> {
+        spec: &MessageSpec,
+    ) -> Result<Writers, BenchError> {
         let links = cluster.connect(net, count)?;
-        let mut sessions = Session::open(net, setup, &links)?;
+        let mut sessions = BenchSession::open(net, setup, &links)?;
         let first = links.first().copied().zip(sessions.first_mut());
         let Some((link, session)) = first else {
-            return Err(Trouble::failed("no connection was established"));
+            return Err(BenchError::failed("no connection was established"));
         };
-        let found = rooms(net, link, session, &texts.rooms)?;
+        let found = find_or_create_rooms(net, link, session, &spec.rooms)?;
         let list = links.into_iter().zip(sessions).enumerate();
         let list = list.map(|(n, (link, session))| Writer {
             link,
@@ -109,22 +109,22 @@ impl Writers {
             // Each writer starts with a different room.
             room: n % found.len().max(1),
             waiting: Vec::new(),
-            again: None,
-            repeated: ClientSeq(0),
+            resend_from: None,
+            last_resent: ClientSeq(0),
         });
         Ok(Writers {
             list: list.collect(),
             rooms: found.iter().map(|(room, _)| *room).collect(),
-            before: found.iter().map(|(_, position)| *position).collect(),
-            text: vec![b'x'; texts.size],
-            stamped: texts.stamped,
+            start_positions: found.iter().map(|(_, position)| *position).collect(),
+            text: vec![b'x'; spec.size],
+            stamped: spec.stamped,
             next: 0,
-            held: false,
+            is_blocked: false,
             sent: 0,
             acknowledged: 0,
-            repeated: 0,
+            resent: 0,
             last: 0,
-            since: 0,
+            resend_timer_start: 0,
             latencies: Latencies::new(),
             late: Latencies::new(),
         })
@@ -150,7 +150,7 @@ impl Writers {
 
     /// Returns whether all posts have been acknowledged.
     #[must_use]
-    pub fn is_quiet(&self) -> bool {
+    pub fn all_acknowledged(&self) -> bool {
         self.acknowledged == self.sent
     }
 
@@ -167,17 +167,17 @@ impl Writers {
         writer.session.last = seq;
         writer.due.push_back(due);
         if self.acknowledged == self.sent {
-            self.since = due;
+            self.resend_timer_start = due;
         }
         self.sent += 1;
     }
 
     /// Appends the posts that must be resent. The cluster still applies each only once.
-    pub fn post_again(&mut self, writer: usize, out: &mut Vec<u8>) {
+    pub fn resend(&mut self, writer: usize, out: &mut Vec<u8>) {
         let Some(writer) = self.list.get_mut(writer) else {
             return;
         };
-        let Some(from) = writer.again.take() else { return };
+        let Some(from) = writer.resend_from.take() else { return };
         let from = from.max(writer.session.acknowledged.next());
         for seq in (from.0..=writer.session.last.0).map(ClientSeq) {
             let due = writer.due.get((seq.0 - writer.session.acknowledged.0 - 1) as usize);
@@ -185,9 +185,9 @@ impl Writers {
                 stamp(due.copied().unwrap_or_default(), &mut self.text);
             }
             writer.session.post(seq, writer.room_of(seq, &self.rooms), &self.text, out);
-            self.repeated += 1;
+            self.resent += 1;
         }
-        writer.repeated = writer.session.last;
+        writer.last_resent = writer.session.last;
     }
 
     /// Resends all unacknowledged posts after a long silence, because a server may have lost them when a peer link
@@ -195,15 +195,15 @@ impl Writers {
     ///
     /// # Errors
     /// Fails if a connection is lost.
-    pub fn nudge(&mut self, net: &mut Net, now: u64) -> Result<(), Trouble> {
-        if self.is_quiet() || now < self.since + NUDGE_AFTER {
+    pub fn resend_on_timeout(&mut self, net: &mut Net, now: u64) -> Result<(), BenchError> {
+        if self.all_acknowledged() || now < self.resend_timer_start + RESEND_AFTER {
             return Ok(());
         }
-        self.since = now;
+        self.resend_timer_start = now;
         for n in 0..self.list.len() {
             let Some(writer) = self.list.get_mut(n) else { break };
-            writer.again = Some(writer.session.acknowledged.next());
-            net.send(writer.link, |out| self.post_again(n, out))?;
+            writer.resend_from = Some(writer.session.acknowledged.next());
+            net.send(writer.link, |out| self.resend(n, out))?;
         }
         Ok(())
     }
@@ -213,24 +213,24 @@ impl Writers {
     ///
     /// # Errors
     /// Fails if a connection is lost.
-    pub fn keep_pace(&mut self, net: &mut Net, pace: &mut Pace, end: u64) -> Result<bool, Trouble> {
+    pub fn post_due(&mut self, net: &mut Net, schedule: &mut RateSchedule, end: u64) -> Result<bool, BenchError> {
         let now = net.now();
         let mut all = true;
-        while pace.due() <= now && pace.due() < end {
-            let Some(free) = self.free() else {
+        while schedule.due() <= now && schedule.due() < end {
+            let Some(free) = self.next_available() else {
                 all = false;
                 break;
             };
-            let Some(due) = pace.take(now) else { break };
+            let Some(due) = schedule.take(now) else { break };
             // If the message was blocked by the in-flight limit, the delay is the servers' fault.
-            if !self.held {
+            if !self.is_blocked {
                 self.late.record(now - due);
             }
             if let Some(writer) = self.list.get_mut(free) {
                 writer.waiting.push(due);
             }
         }
-        self.held = !all;
+        self.is_blocked = !all;
         for n in 0..self.list.len() {
             let Some(writer) = self.list.get_mut(n) else { break };
             if writer.waiting.is_empty() {
@@ -247,7 +247,7 @@ impl Writers {
     }
 
     /// Returns the next writer that is below its in-flight limit.
-    fn free(&mut self) -> Option<usize> {
+    fn next_available(&mut self) -> Option<usize> {
         for _ in 0..self.list.len() {
             let at = self.next;
             self.next = (at + 1) % self.list.len().max(1);
@@ -263,30 +263,30 @@ impl Writers {
     ///
     /// # Errors
     /// Fails if a post was rejected, lost or duplicated.
-    pub fn hear(
+    pub fn on_response(
         &mut self,
         writer: usize,
         body: &[u8],
         now: u64,
-        mut check: impl FnMut(&Posted) -> Result<(), Trouble>,
-    ) -> Result<(), Trouble> {
+        mut check: impl FnMut(&PostAck) -> Result<(), BenchError>,
+    ) -> Result<(), BenchError> {
         let Some(writer) = self.list.get_mut(writer) else {
             return Ok(());
         };
-        let mut wrong = Ok(());
-        let all = each_posted(body, |posted| {
+        let mut result = Ok(());
+        let all = for_each_ack(body, |posted| {
             let session = &mut writer.session;
-            if posted.seq <= session.acknowledged && posted.seq <= writer.repeated {
+            if posted.seq <= session.acknowledged && posted.seq <= writer.last_resent {
                 return;
             }
-            if posted.seq != session.acknowledged.next() || wrong.is_err() {
+            if posted.seq != session.acknowledged.next() || result.is_err() {
                 let text = || {
                     format!(
                         "{}: message {} was acknowledged out of order, after message {}",
                         session.name, posted.seq, session.acknowledged
                     )
                 };
-                wrong = wrong.clone().and_then(|()| Err(Trouble::wrong(text())));
+                result = result.clone().and_then(|()| Err(BenchError::unexpected(text())));
                 return;
             }
             session.acknowledged = posted.seq;
@@ -294,25 +294,25 @@ impl Writers {
             self.latencies.record(now.saturating_sub(writer.due.pop_front().unwrap_or(now)));
             self.acknowledged += 1;
             self.last = now;
-            self.since = now;
-            wrong = check(&posted);
+            self.resend_timer_start = now;
+            result = check(&posted);
         });
-        wrong?;
+        result?;
         if all {
             return Ok(());
         }
         match decode(body)? {
-            Answer::Resend { from } => {
-                writer.again = Some(writer.again.map_or(from, |again| again.min(from)));
+            Response::Resend { from } => {
+                writer.resend_from = Some(writer.resend_from.map_or(from, |earlier| earlier.min(from)));
                 Ok(())
             }
-            Answer::Acks(acks) => {
-                let refused = acks.into_iter().find_map(|ack| match ack.outcome {
+            Response::Acks(acks) => {
+                let rejection = acks.into_iter().find_map(|ack| match ack.outcome {
                     Outcome::Posted { .. } => None,
                     Outcome::Refused(code) => Some(format!("message {}: {code}", ack.seq)),
                     other => Some(format!("message {}: {other:?}", ack.seq)),
                 });
-                Err(Trouble::refused(&refused.unwrap_or_default()))
+                Err(BenchError::rejected(&rejection.unwrap_or_default()))
             }
             // Ignore unsolicited messages.
             _ => Ok(()),
@@ -323,9 +323,9 @@ impl Writers {
     ///
     /// # Errors
     /// Fails if the server rejects a request.
-    pub fn close(mut self, net: &mut Net) -> Result<(), Trouble> {
+    pub fn close(mut self, net: &mut Net) -> Result<(), BenchError> {
         let links: Vec<usize> = self.list.iter().map(|writer| writer.link).collect();
-        let mut sessions: Vec<Session> = self.list.drain(..).map(|writer| writer.session).collect();
+        let mut sessions: Vec<BenchSession> = self.list.drain(..).map(|writer| writer.session).collect();
         close(net, &links, &mut sessions)
     }
 }

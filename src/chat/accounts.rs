@@ -9,7 +9,7 @@ use super::command::{KeyId, NewKey, PasswordHash};
 use super::grants::{Grant, Grants};
 use super::shares::{Ledger, Owner, SharedTable};
 use crate::limits;
-use crate::talk::{Code, Name, Rank, Reach};
+use crate::talk::{AccountRole, ErrorCode, Name, TokenScope};
 use crate::types::{AccountId, Origin, RoomId};
 
 /// A registered user. An account exists whether or not the user is connected.
@@ -18,7 +18,7 @@ pub struct Account {
     pub id: AccountId,
     /// Reserved for this account.
     pub name: Name,
-    pub rank: Rank,
+    pub rank: AccountRole,
     pub is_suspended: bool,
     /// If `None`, the account can only authenticate with keys.
     pub password: Option<PasswordHash>,
@@ -30,10 +30,10 @@ pub struct Account {
 
 /// A key that authenticates as an account. The secret is not stored, only its hash, which is the key's id.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Key {
+pub struct AccountKey {
     pub account: AccountId,
     pub label: Arc<str>,
-    pub reach: Reach,
+    pub reach: TokenScope,
     /// Creation time, as Unix time in milliseconds.
     pub since_ms: u64,
     /// When the key last opened a session, or 0 if it never has.
@@ -42,7 +42,7 @@ pub struct Key {
     pub expires_ms: u64,
 }
 
-impl Key {
+impl AccountKey {
     pub(super) fn is_expired(&self, now_ms: u64) -> bool {
         self.expires_ms != 0 && self.expires_ms <= now_ms
     }
@@ -68,20 +68,20 @@ pub struct Invitation {
 
 /// The identity on whose behalf a request is made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Person<'a> {
+pub enum Principal<'a> {
     /// Has the cluster secret. An operator has no user name.
     Operator,
     /// A server's proxy session, which posts for the HTTP clients that the server has authorized.
-    Agent,
-    Account(&'a Account, &'a Reach),
+    Proxy,
+    Account(&'a Account, &'a TokenScope),
     Guest,
 }
 
-impl Person<'_> {
+impl Principal<'_> {
     /// Returns the user to whom table entries are charged when this principal connects with `key` from `origin`.
     pub(super) fn owner(self, key: &KeyId, origin: Origin) -> Owner {
         match self {
-            Person::Account(account, _) => Owner::Account(account.id),
+            Principal::Account(account, _) => Owner::Account(account.id),
             _ if origin == Origin(0) => Owner::Local(std::array::from_fn(|n| key.0[n])),
             _ => Owner::Network(origin),
         }
@@ -93,7 +93,7 @@ impl Person<'_> {
 pub struct Accounts {
     accounts: BTreeMap<AccountId, Account>,
     by_name: BTreeMap<Arc<str>, AccountId>,
-    keys: BTreeMap<KeyId, Key>,
+    keys: BTreeMap<KeyId, AccountKey>,
     by_account: BTreeSet<(AccountId, KeyId)>,
     pub(super) grants: Grants,
     /// Keys that were removed from an account. The entry's owner is that account and its rank is the log index of the
@@ -104,16 +104,16 @@ pub struct Accounts {
     /// Indexed by the hash of the invitation code.
     invitations: BTreeMap<KeyId, Invitation>,
     /// The audit log room, created with the first audit entry.
-    pub(super) record: Option<RoomId>,
+    pub(super) audit_room: Option<RoomId>,
     /// Results of recent account changes, oldest first: (log age in milliseconds, ticket, result).
-    recent: VecDeque<(u64, u64, Result<(), Code>)>,
+    recent_results: VecDeque<(u64, u64, Result<(), ErrorCode>)>,
 }
 
 impl Accounts {
     /// Returns whether the account features have never been used, in which case account lookups can be skipped.
     #[must_use]
     pub fn is_unused(&self) -> bool {
-        self.accounts.is_empty() && self.record.is_none() && self.recent.is_empty()
+        self.accounts.is_empty() && self.audit_room.is_none() && self.recent_results.is_empty()
     }
 
     /// Returns the number of accounts.
@@ -144,13 +144,13 @@ impl Accounts {
     }
 
     /// Returns the keys of an account.
-    pub fn keys_of(&self, account: AccountId) -> impl Iterator<Item = (&KeyId, &Key)> {
+    pub fn keys_of(&self, account: AccountId) -> impl Iterator<Item = (&KeyId, &AccountKey)> {
         let all = self.by_account.range((account, KeyId([0; 16]))..=(account, KeyId([0xFF; 16])));
         all.filter_map(|(_, id)| self.keys.get_key_value(id))
     }
 
     #[must_use]
-    pub fn key(&self, id: &KeyId) -> Option<&Key> {
+    pub fn key(&self, id: &KeyId) -> Option<&AccountKey> {
         self.keys.get(id)
     }
 
@@ -160,15 +160,15 @@ impl Accounts {
 
     /// Returns the principal that a key authenticates as. An unknown or expired key is a guest.
     #[must_use]
-    pub fn person(&self, key: &KeyId, now_ms: u64) -> Person<'_> {
-        if *key == KeyId::AGENTS {
-            return Person::Agent;
+    pub fn principal(&self, key: &KeyId, now_ms: u64) -> Principal<'_> {
+        if *key == KeyId::PROXY {
+            return Principal::Proxy;
         }
         let grant = self.grants.get(key);
         let key = self.keys.get(key).filter(|key| !key.is_expired(now_ms));
         match key.and_then(|key| Some((self.accounts.get(&key.account)?, &key.reach))) {
-            Some((account, reach)) => Person::Account(account, grant.map_or(reach, |grant| &grant.scope)),
-            None => Person::Guest,
+            Some((account, reach)) => Principal::Account(account, grant.map_or(reach, |grant| &grant.scope)),
+            None => Principal::Guest,
         }
     }
 
@@ -189,10 +189,10 @@ impl Accounts {
     /// Adds a new account.
     ///
     /// # Errors
-    /// [`Code::AccountsFull`] if the account limit is reached.
-    pub fn add(&mut self, account: Account) -> Result<(), Code> {
+    /// [`ErrorCode::AccountsFull`] if the account limit is reached.
+    pub fn add(&mut self, account: Account) -> Result<(), ErrorCode> {
         if self.accounts.len() >= limits::ACCOUNTS_MAX {
-            return Err(Code::AccountsFull);
+            return Err(ErrorCode::AccountsFull);
         }
         self.by_name.insert(account.name.folded.clone(), account.id);
         self.accounts.insert(account.id, account);
@@ -212,28 +212,28 @@ impl Accounts {
     /// Returns an expired key to remove before adding a new one, or `None` if the account is below its key limit.
     ///
     /// # Errors
-    /// [`Code::TooManyKeys`] if the account is at its limit and no key has expired.
-    pub fn key_too_many(&self, account: AccountId, now_ms: u64) -> Result<Option<KeyId>, Code> {
+    /// [`ErrorCode::TooManyKeys`] if the account is at its limit and no key has expired.
+    pub fn key_to_evict(&self, account: AccountId, now_ms: u64) -> Result<Option<KeyId>, ErrorCode> {
         if self.keys_of(account).count() < limits::KEYS_PER_ACCOUNT_MAX {
             return Ok(None);
         }
-        let over = self.keys_of(account).find(|(_, key)| key.is_expired(now_ms)).map(|(id, _)| *id);
-        over.map(Some).ok_or(Code::TooManyKeys)
+        let expired = self.keys_of(account).find(|(_, key)| key.is_expired(now_ms)).map(|(id, _)| *id);
+        expired.map(Some).ok_or(ErrorCode::TooManyKeys)
     }
 
     /// Adds a key to an account, or updates it. Returns false if nothing changed.
     ///
     /// # Errors
-    /// [`Code::HasAccount`] if the key belongs to another account.
-    pub fn add_key(&mut self, account: AccountId, new: &NewKey, now_ms: u64) -> Result<bool, Code> {
+    /// [`ErrorCode::HasAccount`] if the key belongs to another account.
+    pub fn add_key(&mut self, account: AccountId, new: &NewKey, now_ms: u64) -> Result<bool, ErrorCode> {
         let NewKey { id, label, reach, expires_ms } = new;
         let before = self.keys.get(id).cloned();
         if before.as_ref().is_some_and(|before| before.account != account) {
-            return Err(Code::HasAccount);
+            return Err(ErrorCode::HasAccount);
         }
         let (since_ms, used_ms) = before.as_ref().map_or((now_ms, 0), |before| (before.since_ms, before.used_ms));
         let (label, reach, expires_ms) = (label.clone(), reach.clone(), *expires_ms);
-        let new = Key { account, label, reach, since_ms, used_ms, expires_ms };
+        let new = AccountKey { account, label, reach, since_ms, used_ms, expires_ms };
         let is_new = before.as_ref() != Some(&new);
         self.keys.insert(*id, new);
         self.former_keys.remove(id);
@@ -255,7 +255,7 @@ impl Accounts {
     }
 
     /// Returns whether a key is a token that was revoked or has expired. Unlike a login key, it never becomes a guest.
-    pub(crate) fn is_ended_token(&self, id: &KeyId, now_ms: u64) -> bool {
+    pub(crate) fn is_revoked_or_expired_token(&self, id: &KeyId, now_ms: u64) -> bool {
         self.former_keys.get(id) == Some(&FormerKey::RevokedToken)
             || (self.is_token(id) && self.key(id).is_some_and(|key| key.is_expired(now_ms)))
     }
@@ -290,7 +290,7 @@ impl Accounts {
     }
 
     /// Records that the key has opened a session.
-    pub fn used(&mut self, id: &KeyId, now_ms: u64) {
+    pub fn mark_used(&mut self, id: &KeyId, now_ms: u64) {
         if let Some(key) = self.keys.get_mut(id) {
             key.used_ms = now_ms;
         }
@@ -298,27 +298,28 @@ impl Accounts {
 
     /// Returns the result of a change that was already applied. A retry can arrive long after later changes.
     #[must_use]
-    pub fn outcome_of(&self, ticket: u64) -> Option<Result<(), Code>> {
-        self.recent.iter().find(|(_, other, _)| *other == ticket).map(|(_, _, result)| *result)
+    pub fn outcome_of(&self, ticket: u64) -> Option<Result<(), ErrorCode>> {
+        self.recent_results.iter().find(|(_, other, _)| *other == ticket).map(|(_, _, result)| *result)
     }
 
     /// Records the result of a change, and drops results that are too old to be retried.
-    pub(super) fn note(&mut self, ticket: u64, result: Result<(), Code>, age_ms: u64) {
-        let is_old = |(since_ms, ..): &(u64, u64, _)| since_ms + limits::CHANGE_REMEMBERED.as_ms() < age_ms;
-        while self.recent.len() >= limits::CHANGES_REMEMBERED_MAX || self.recent.front().is_some_and(is_old) {
-            self.recent.pop_front();
+    pub(super) fn record_result(&mut self, ticket: u64, result: Result<(), ErrorCode>, age_ms: u64) {
+        let is_old = |(since_ms, ..): &(u64, u64, _)| since_ms + limits::CHANGE_RESULT_TTL.as_ms() < age_ms;
+        while self.recent_results.len() >= limits::CHANGE_RESULTS_MAX || self.recent_results.front().is_some_and(is_old)
+        {
+            self.recent_results.pop_front();
         }
-        self.recent.push_back((age_ms, ticket, result));
+        self.recent_results.push_back((age_ms, ticket, result));
     }
 
     /// Returns the results of recent changes, oldest first.
-    pub(super) fn recent(&self) -> impl Iterator<Item = (u64, u64, Result<(), Code>)> {
-        self.recent.iter().copied()
+    pub(super) fn recent_results(&self) -> impl Iterator<Item = (u64, u64, Result<(), ErrorCode>)> {
+        self.recent_results.iter().copied()
     }
 
     /// Returns whether an invitation exists, has uses left and has not expired.
     #[must_use]
-    pub fn invites(&self, code: &KeyId, now_ms: u64) -> bool {
+    pub fn is_valid_invitation(&self, code: &KeyId, now_ms: u64) -> bool {
         self.invitations.get(code).is_some_and(|invitation| invitation.uses > 0 && invitation.expires_ms > now_ms)
     }
 
@@ -335,8 +336,8 @@ impl Accounts {
     /// Adds an invitation, dropping expired ones if the table is full. Returns false if it already exists.
     ///
     /// # Errors
-    /// [`Code::InvitationsFull`] if the table is still full.
-    pub fn invite(&mut self, code: KeyId, invitation: Invitation, now_ms: u64) -> Result<bool, Code> {
+    /// [`ErrorCode::InvitationsFull`] if the table is still full.
+    pub fn invite(&mut self, code: KeyId, invitation: Invitation, now_ms: u64) -> Result<bool, ErrorCode> {
         if self.invitations.contains_key(&code) {
             return Ok(false);
         }
@@ -344,7 +345,7 @@ impl Accounts {
             self.invitations.retain(|_, invitation| invitation.expires_ms > now_ms);
         }
         if self.invitations.len() >= limits::INVITATIONS_MAX {
-            return Err(Code::InvitationsFull);
+            return Err(ErrorCode::InvitationsFull);
         }
         self.invitations.insert(code, invitation);
         Ok(true)
@@ -361,13 +362,13 @@ impl Accounts {
     }
 
     /// Returns all keys in id order.
-    pub(super) fn all_keys(&self) -> impl Iterator<Item = (&KeyId, &Key)> {
+    pub(super) fn all_keys(&self) -> impl Iterator<Item = (&KeyId, &AccountKey)> {
         self.keys.iter()
     }
 
     /// Restores a key from a snapshot. Returns false if its account is missing, or it is out of order or over the
     /// limit.
-    pub(super) fn restore_key(&mut self, id: KeyId, key: Key) -> bool {
+    pub(super) fn restore_key(&mut self, id: KeyId, key: AccountKey) -> bool {
         let fits = self.accounts.contains_key(&key.account)
             && self.keys.last_key_value().is_none_or(|(last, _)| *last < id)
             && self.keys.len() < limits::ACCOUNTS_MAX * limits::KEYS_PER_ACCOUNT_MAX;

@@ -7,45 +7,49 @@ use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
 use crate::limits;
-use crate::talk::{Act, Amendment, Code, Name, Notice, RoomChange};
+use crate::talk::{Amendment, ErrorCode, Name, Notice, Operation, RoomChange};
 
 /// Validates an operation and case-folds the names in it. Returns whether that modified the operation.
 ///
 /// # Errors
 /// The first validation error.
-pub fn check(act: &mut Act<'_>, text_bytes_max: usize) -> Result<bool, Code> {
+pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<bool, ErrorCode> {
     let fold = |name: &mut Name, folded: Name| std::mem::replace(name, folded) != *name;
-    match act {
-        Act::Post { text, .. } => check_text(text, text_bytes_max).map(|()| false),
-        Act::Notify { notice, .. } => check_notice(notice, text_bytes_max).map(|()| false),
-        Act::Topic { text, .. } => check_topic(text).map(|()| false),
-        Act::Create { room, .. } | Act::Join { room } => fold_room(&room.shown).map(|folded| fold(room, folded)),
-        Act::Rename { name } => fold_user(&name.shown).map(|folded| fold(name, folded)),
-        Act::Leave { .. } | Act::Close => Ok(false),
-        Act::Gather { name, people } => {
-            if people.len() >= limits::DIRECT_PEOPLE_MAX {
-                return Err(Code::TooManyPeople);
+    match operation {
+        Operation::Post { text, .. } => check_text(text, text_bytes_max).map(|()| false),
+        Operation::Notify { notice, .. } => check_notice(notice, text_bytes_max).map(|()| false),
+        Operation::Topic { text, .. } => check_topic(text).map(|()| false),
+        Operation::Create { room, .. } | Operation::Join { room } => {
+            fold_room(&room.shown).map(|folded| fold(room, folded))
+        }
+        Operation::Rename { name } => fold_user(&name.shown).map(|folded| fold(name, folded)),
+        Operation::Leave { .. } | Operation::Close => Ok(false),
+        Operation::Gather { name, people: users } => {
+            if users.len() >= limits::DIRECT_PARTICIPANTS_MAX {
+                return Err(ErrorCode::TooManyPeople);
             }
             let mut is_changed = false;
             if let Some(name) = name {
                 is_changed |= fold_room(&name.shown).map(|folded| fold(name, folded))?;
             }
-            for person in people {
-                is_changed |= fold_user(&person.shown).map(|folded| fold(person, folded))?;
+            for user in users {
+                is_changed |= fold_user(&user.shown).map(|folded| fold(user, folded))?;
             }
             Ok(is_changed)
         }
-        Act::Place { person, .. } => fold_user(&person.shown).map(|folded| fold(person, folded)),
-        Act::Change { change: RoomChange::Name(name), .. } => fold_room(&name.shown).map(|folded| fold(name, folded)),
-        Act::Change { change: RoomChange::Archived(_) | RoomChange::Deleted, .. } => Ok(false),
-        Act::Amend { amendment, .. } => match amendment {
+        Operation::Place { person: user, .. } => fold_user(&user.shown).map(|folded| fold(user, folded)),
+        Operation::Change { change: RoomChange::Name(name), .. } => {
+            fold_room(&name.shown).map(|folded| fold(name, folded))
+        }
+        Operation::Change { change: RoomChange::Archived(_) | RoomChange::Deleted, .. } => Ok(false),
+        Operation::Amend { amendment, .. } => match amendment {
             Amendment::Text(text) => check_text(text, text_bytes_max).map(|()| false),
-            Amendment::Reaction(sign, _) => check_sign(sign).map(|()| false),
+            Amendment::Reaction(reaction, _) => check_reaction(reaction).map(|()| false),
             Amendment::Deleted | Amendment::Taken | Amendment::Settled => Ok(false),
             Amendment::Reminder { text, every_ms } => {
-                let (least, most) = limits::REMINDER_EVERY;
-                if !(least.as_ms()..=most.as_ms()).contains(every_ms) {
-                    return Err(Code::BadText);
+                let (min, max) = limits::REMINDER_INTERVAL_RANGE;
+                if !(min.as_ms()..=max.as_ms()).contains(every_ms) {
+                    return Err(ErrorCode::BadText);
                 }
                 check_text(text, limits::REMINDER_BYTES_MAX).map(|()| false)
             }
@@ -56,32 +60,32 @@ pub fn check(act: &mut Act<'_>, text_bytes_max: usize) -> Result<bool, Code> {
 /// Validates and case-folds a room name, so that "Ops" and "ops" are the same room.
 ///
 /// # Errors
-/// [`Code::BadRoomName`] if the name is invalid.
-pub fn fold_room(text: &str) -> Result<Name, Code> {
-    fold(text, limits::ROOM_NAME_BYTES_MAX).ok_or(Code::BadRoomName)
+/// [`ErrorCode::BadRoomName`] if the name is invalid.
+pub fn fold_room(text: &str) -> Result<Name, ErrorCode> {
+    fold(text, limits::ROOM_NAME_BYTES_MAX).ok_or(ErrorCode::BadRoomName)
 }
 
 /// Validates and case-folds a user name.
 ///
 /// # Errors
-/// [`Code::BadName`] if the name is invalid.
-pub fn fold_user(text: &str) -> Result<Name, Code> {
-    fold(text, limits::NAME_BYTES_MAX).ok_or(Code::BadName)
+/// [`ErrorCode::BadName`] if the name is invalid.
+pub fn fold_user(text: &str) -> Result<Name, ErrorCode> {
+    fold(text, limits::NAME_BYTES_MAX).ok_or(ErrorCode::BadName)
 }
 
 /// Validates a message text of at most `bytes_max` bytes.
 ///
 /// # Errors
-/// [`Code::EmptyText`], [`Code::TextTooLong`], or [`Code::BadText`] for control characters other than tab and newline.
-pub fn check_text(text: &str, bytes_max: usize) -> Result<(), Code> {
+/// [`ErrorCode::EmptyText`], [`ErrorCode::TextTooLong`], or [`ErrorCode::BadText`] for control characters other than tab and newline.
+pub fn check_text(text: &str, bytes_max: usize) -> Result<(), ErrorCode> {
     if text.len() > bytes_max {
-        return Err(Code::TextTooLong);
+        return Err(ErrorCode::TextTooLong);
     }
     if text.trim().is_empty() {
-        return Err(Code::EmptyText);
+        return Err(ErrorCode::EmptyText);
     }
-    if !is_plain(text) && text.chars().any(|c| c.is_control() && c != '\t' && c != '\n') {
-        return Err(Code::BadText);
+    if !is_printable_ascii(text) && text.chars().any(|c| c.is_control() && c != '\t' && c != '\n') {
+        return Err(ErrorCode::BadText);
     }
     Ok(())
 }
@@ -90,56 +94,57 @@ pub fn check_text(text: &str, bytes_max: usize) -> Result<(), Code> {
 ///
 /// # Errors
 /// The same as for [`check_text`].
-pub fn check_notice(notice: &Notice<'_>, bytes_max: usize) -> Result<(), Code> {
+pub fn check_notice(notice: &Notice<'_>, bytes_max: usize) -> Result<(), ErrorCode> {
     let Notice { title, text, link, tags, key, priority } = notice;
     let lines: [&str; 4] = [title, link, tags, key];
     let is_long = title.len().max(tags.len()) > limits::NOTICE_LINE_BYTES_MAX
         || link.len() > limits::NOTICE_LINK_BYTES_MAX
         || key.len() > limits::NOTICE_KEY_BYTES_MAX;
     if notice.len() > bytes_max || is_long {
-        return Err(Code::TextTooLong);
+        return Err(ErrorCode::TextTooLong);
     }
     if notice.is_empty() {
-        return Err(Code::EmptyText);
+        return Err(ErrorCode::EmptyText);
     }
     if !text.trim().is_empty() {
         check_text(text, bytes_max)?;
     }
-    if !lines.into_iter().all(is_line) || !(1..=5).contains(priority) {
-        return Err(Code::BadText);
+    if !lines.into_iter().all(is_single_line) || !(1..=5).contains(priority) {
+        return Err(ErrorCode::BadText);
     }
     Ok(())
 }
 
 /// Returns whether `text` has only printable ASCII, tabs and newlines. This fast path has no early exit, so that it can
 /// be vectorized.
-fn is_plain(text: &str) -> bool {
-    let odd = |byte: u8| !(0x20..0x7f).contains(&byte) && byte != b'\t' && byte != b'\n';
-    !text.bytes().fold(false, |found, byte| found | odd(byte))
+fn is_printable_ascii(text: &str) -> bool {
+    let is_special = |byte: u8| !(0x20..0x7f).contains(&byte) && byte != b'\t' && byte != b'\n';
+    !text.bytes().fold(false, |found, byte| found | is_special(byte))
 }
 
 /// Validates a topic: a single line, which may be empty.
 ///
 /// # Errors
-/// [`Code::TextTooLong`], or [`Code::BadText`] for control characters.
-pub fn check_topic(text: &str) -> Result<(), Code> {
+/// [`ErrorCode::TextTooLong`], or [`ErrorCode::BadText`] for control characters.
+pub fn check_topic(text: &str) -> Result<(), ErrorCode> {
     if text.len() > limits::TOPIC_BYTES_MAX {
-        return Err(Code::TextTooLong);
+        return Err(ErrorCode::TextTooLong);
     }
-    if !is_line(text) {
-        return Err(Code::BadText);
+    if !is_single_line(text) {
+        return Err(ErrorCode::BadText);
     }
     Ok(())
 }
 
 /// Validates a reaction: it must be visible and contain no whitespace.
-fn check_sign(sign: &str) -> Result<(), Code> {
-    let fits = (1..=limits::REACTION_BYTES_MAX).contains(&sign.len());
-    let is_seen = !sign.chars().any(|c| c.is_control() || c.is_whitespace()) && !sign.chars().all(is_unseen);
-    if fits && is_seen { Ok(()) } else { Err(Code::BadText) }
+fn check_reaction(reaction: &str) -> Result<(), ErrorCode> {
+    let fits = (1..=limits::REACTION_BYTES_MAX).contains(&reaction.len());
+    let is_visible =
+        !reaction.chars().any(|c| c.is_control() || c.is_whitespace()) && !reaction.chars().all(is_invisible);
+    if fits && is_visible { Ok(()) } else { Err(ErrorCode::BadText) }
 }
 
-fn is_line(text: &str) -> bool {
+fn is_single_line(text: &str) -> bool {
     !text.chars().any(char::is_control)
 }
 
@@ -153,23 +158,23 @@ fn fold(text: &str, bytes_max: usize) -> Option<Name> {
     let shown: String = text.nfkc().collect();
     let first = shown.chars().next()?;
     // A slash starts a command and a dash an option. A combining mark would attach to whatever is printed before it.
-    if matches!(first, '/' | '-') || is_combining_mark(first) || shown.chars().any(is_unseen) {
+    if matches!(first, '/' | '-') || is_combining_mark(first) || shown.chars().any(is_invisible) {
         return None;
     }
-    let folded = without_case(&shown);
+    let folded = fold_case(&shown);
     let fits = |name: &str| !name.is_empty() && name.len() <= bytes_max;
     (fits(&shown) && fits(&folded)).then(|| Name::new(&shown, &folded))
 }
 
 /// Folds case by converting to lower, upper and lower case again. This unifies "ß", "ẞ" and "SS", and the two forms of
 /// lowercase sigma, which lowercasing alone keeps distinct.
-fn without_case(text: &str) -> String {
+fn fold_case(text: &str) -> String {
     text.chars().flat_map(char::to_lowercase).flat_map(char::to_uppercase).flat_map(char::to_lowercase).nfkc().collect()
 }
 
 /// Returns whether a character is invisible or affects its neighbors: whitespace, control and format characters, and
 /// others that could make two different names look the same.
-fn is_unseen(c: char) -> bool {
+fn is_invisible(c: char) -> bool {
     c.is_control()
         || c.is_whitespace()
         || matches!(c,
@@ -233,8 +238,8 @@ mod tests {
             "\u{2060}",
         ];
         for text in bad {
-            assert_eq!(fold_user(text), Err(Code::BadName), "{text:?}");
-            assert_eq!(fold_room(text), Err(Code::BadRoomName), "{text:?}");
+            assert_eq!(fold_user(text), Err(ErrorCode::BadName), "{text:?}");
+            assert_eq!(fold_room(text), Err(ErrorCode::BadRoomName), "{text:?}");
         }
     }
 
@@ -242,19 +247,19 @@ mod tests {
     fn name_length_limits_are_exact() {
         let long = "x".repeat(limits::NAME_BYTES_MAX);
         assert!(fold_user(&long).is_ok());
-        assert_eq!(fold_user(&format!("{long}x")), Err(Code::BadName));
+        assert_eq!(fold_user(&format!("{long}x")), Err(ErrorCode::BadName));
         let long = "x".repeat(limits::ROOM_NAME_BYTES_MAX);
         assert!(fold_room(&long).is_ok());
-        assert_eq!(fold_room(&format!("{long}x")), Err(Code::BadRoomName));
-        assert_eq!(fold_room(&"\u{FDFA}".repeat(64)), Err(Code::BadRoomName));
+        assert_eq!(fold_room(&format!("{long}x")), Err(ErrorCode::BadRoomName));
+        assert_eq!(fold_room(&"\u{FDFA}".repeat(64)), Err(ErrorCode::BadRoomName));
     }
 
     #[test]
     fn fast_and_slow_text_checks_agree_on_every_character() {
         for c in '\0'..=char::MAX {
             let bad = c.is_control() && c != '\t' && c != '\n';
-            let wanted = if bad { Err(Code::BadText) } else { Ok(()) };
-            assert_eq!(check_text(&format!("long enough for a word {c}x"), 100), wanted, "{c:?}");
+            let expected = if bad { Err(ErrorCode::BadText) } else { Ok(()) };
+            assert_eq!(check_text(&format!("long enough for a word {c}x"), 100), expected, "{c:?}");
         }
     }
 
@@ -267,9 +272,9 @@ mod tests {
         assert_eq!(notice("", "two\nlines", "k", 1), Ok(()));
         assert_eq!(notice("only a title", "", "", 5), Ok(()));
         assert_eq!(notice(&"x".repeat(40), &"x".repeat(60), "", 3), Ok(()));
-        assert_eq!(notice(&"x".repeat(40), &"x".repeat(60), "k", 3), Err(Code::TextTooLong));
-        assert_eq!(notice("", "x", &"k".repeat(limits::NOTICE_KEY_BYTES_MAX + 1), 3), Err(Code::TextTooLong));
-        assert_eq!(notice(" ", "\n", "k", 3), Err(Code::EmptyText));
+        assert_eq!(notice(&"x".repeat(40), &"x".repeat(60), "k", 3), Err(ErrorCode::TextTooLong));
+        assert_eq!(notice("", "x", &"k".repeat(limits::NOTICE_KEY_BYTES_MAX + 1), 3), Err(ErrorCode::TextTooLong));
+        assert_eq!(notice(" ", "\n", "k", 3), Err(ErrorCode::EmptyText));
         for (title, text, key, priority) in [
             ("two\nlines", "x", "", 3),
             ("x", "\u{7}", "", 3),
@@ -277,24 +282,28 @@ mod tests {
             ("x", "x", "", 0),
             ("x", "x", "", 6),
         ] {
-            assert_eq!(notice(title, text, key, priority), Err(Code::BadText), "{title:?} {text:?} {key:?} {priority}");
+            assert_eq!(
+                notice(title, text, key, priority),
+                Err(ErrorCode::BadText),
+                "{title:?} {text:?} {key:?} {priority}"
+            );
         }
     }
 
     #[test]
     fn text_limits_are_exact() {
         assert_eq!(check_text(&"x".repeat(100), 100), Ok(()));
-        assert_eq!(check_text(&"x".repeat(101), 100), Err(Code::TextTooLong));
-        assert_eq!(check_text("é", 1), Err(Code::TextTooLong));
-        assert_eq!(check_text(" \t\n\u{3000}", 100), Err(Code::EmptyText));
-        assert_eq!(check_text("", 100), Err(Code::EmptyText));
+        assert_eq!(check_text(&"x".repeat(101), 100), Err(ErrorCode::TextTooLong));
+        assert_eq!(check_text("é", 1), Err(ErrorCode::TextTooLong));
+        assert_eq!(check_text(" \t\n\u{3000}", 100), Err(ErrorCode::EmptyText));
+        assert_eq!(check_text("", 100), Err(ErrorCode::EmptyText));
         assert_eq!(check_text("one\ttwo\nthree", 100), Ok(()));
         for bad in ["bell\u{7}", "esc\u{1b}[2J", "nul\0", "cr\r", "c1\u{9b}"] {
-            assert_eq!(check_text(bad, 100), Err(Code::BadText), "{bad:?}");
+            assert_eq!(check_text(bad, 100), Err(ErrorCode::BadText), "{bad:?}");
         }
         assert_eq!(check_topic(""), Ok(()));
         assert_eq!(check_topic(&"x".repeat(limits::TOPIC_BYTES_MAX)), Ok(()));
-        assert_eq!(check_topic(&"x".repeat(limits::TOPIC_BYTES_MAX + 1)), Err(Code::TextTooLong));
-        assert_eq!(check_topic("two\nlines"), Err(Code::BadText));
+        assert_eq!(check_topic(&"x".repeat(limits::TOPIC_BYTES_MAX + 1)), Err(ErrorCode::TextTooLong));
+        assert_eq!(check_topic("two\nlines"), Err(ErrorCode::BadText));
     }
 }

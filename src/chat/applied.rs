@@ -1,8 +1,8 @@
 //! The result of applying a command.
 
 use super::command::SecretHash;
-use super::items::Items;
-use crate::talk::{Code, Outcome};
+use super::items::EventLocations;
+use crate::talk::{ErrorCode, Outcome};
 use crate::types::{ClientSeq, SessionId};
 
 /// The result of applying one command.
@@ -11,7 +11,7 @@ pub struct Applied {
     /// The reply for the client that sent the command.
     pub result: Reply,
     /// The events that the command produced: at most one per room, in room order.
-    pub items: Items,
+    pub items: EventLocations,
 }
 
 /// The reply to a command.
@@ -24,17 +24,17 @@ pub enum Reply {
         /// Identifies the waiting client.
         secret: SecretHash,
         /// The session, or why it could not be opened.
-        result: Result<SessionId, Code>,
+        result: Result<SessionId, ErrorCode>,
     },
     /// For the client of a session.
-    Act { session: SessionId, seq: ClientSeq, fate: ActFate },
+    Act { session: SessionId, seq: ClientSeq, fate: OperationStatus },
     /// For the client that is waiting for the account change with this ticket.
-    Account { ticket: u64, result: Result<(), Code> },
+    Account { ticket: u64, result: Result<(), ErrorCode> },
 }
 
 /// What happened to a submitted operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum ActFate {
+pub enum OperationStatus {
     /// Its outcome, from now or from when it was first applied.
     Outcome(Outcome),
     /// It was not applied because it is not next in sequence. The client must resend from `expected` on.

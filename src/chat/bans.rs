@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::limits;
-use crate::talk::Code;
+use crate::talk::ErrorCode;
 use crate::types::{Network, Origin};
 
 /// The duration of a network ban.
@@ -19,7 +19,7 @@ pub struct Ban {
 
 impl Ban {
     #[must_use]
-    pub fn holds(&self, now_ms: u64) -> bool {
+    pub fn is_active(&self, now_ms: u64) -> bool {
         self.expires_ms == 0 || self.expires_ms > now_ms
     }
 }
@@ -33,8 +33,8 @@ pub struct Bans {
 impl Bans {
     /// Returns whether `origin` is banned. The table is small, so a linear scan is cheaper than accepting a connection.
     #[must_use]
-    pub fn keep_out(&self, origin: Origin, now_ms: u64) -> bool {
-        self.by_network.iter().any(|(network, ban)| network.contains(origin) && ban.holds(now_ms))
+    pub fn is_banned(&self, origin: Origin, now_ms: u64) -> bool {
+        self.by_network.iter().any(|(network, ban)| network.contains(origin) && ban.is_active(now_ms))
     }
 
     /// Returns all bans in network order, including expired ones.
@@ -46,16 +46,16 @@ impl Bans {
     /// if nothing changed.
     ///
     /// # Errors
-    /// [`Code::BansFull`] if the table is still full.
-    pub(super) fn add(&mut self, network: Network, ban: Ban) -> Result<bool, Code> {
-        if let Some(there) = self.by_network.get_mut(&network).filter(|there| there.holds(ban.since_ms)) {
-            return Ok(std::mem::replace(&mut there.expires_ms, ban.expires_ms) != ban.expires_ms);
+    /// [`ErrorCode::BansFull`] if the table is still full.
+    pub(super) fn add(&mut self, network: Network, ban: Ban) -> Result<bool, ErrorCode> {
+        if let Some(existing) = self.by_network.get_mut(&network).filter(|existing| existing.is_active(ban.since_ms)) {
+            return Ok(std::mem::replace(&mut existing.expires_ms, ban.expires_ms) != ban.expires_ms);
         }
         if self.by_network.len() >= limits::BANS_MAX {
-            self.by_network.retain(|_, other| other.holds(ban.since_ms));
+            self.by_network.retain(|_, other| other.is_active(ban.since_ms));
         }
         if self.by_network.len() >= limits::BANS_MAX {
-            return Err(Code::BansFull);
+            return Err(ErrorCode::BansFull);
         }
         self.by_network.insert(network, ban);
         Ok(true)
@@ -68,11 +68,11 @@ impl Bans {
 
     /// Restores a ban from a snapshot. Returns false if it is out of order or over the limit.
     pub(super) fn restore(&mut self, network: Network, ban: Ban) -> bool {
-        let fits = self.by_network.last_key_value().is_none_or(|(last, _)| *last < network)
+        let is_valid = self.by_network.last_key_value().is_none_or(|(last, _)| *last < network)
             && self.by_network.len() < limits::BANS_MAX;
-        if fits {
+        if is_valid {
             self.by_network.insert(network, ban);
         }
-        fits
+        is_valid
     }
 }

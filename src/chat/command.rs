@@ -10,7 +10,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::limits;
-use crate::talk::{Auth, Code, Head, Item, Name, Numbered, Rank, Reach, What};
+use crate::talk::{
+    AccountRole, AuthMode, ErrorCode, EventKind, Name, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
+};
 use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, ServerId, SessionId,
 };
@@ -32,7 +34,7 @@ pub struct KeyId(pub [u8; 16]);
 
 impl KeyId {
     /// The id used by the servers' proxy sessions. It cannot collide with real ids, which are hashes.
-    pub const AGENTS: KeyId = KeyId(*b"syncnet's agents");
+    pub const PROXY: KeyId = KeyId(*b"syncnet's agents");
 
     /// Returns the short form shown to users.
     #[must_use]
@@ -52,9 +54,9 @@ pub struct SecretHash(pub [u8; 16]);
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Command<'a> {
     /// From a session.
-    Act(Numbered<'a>),
+    Act(SequencedOperation<'a>),
     /// From a client that has no session yet.
-    Open(Open),
+    Open(OpenCommand),
     /// From a server, on behalf of its clients.
     Server(ServerCommand),
     /// From the leader. No other server may submit one.
@@ -64,11 +66,11 @@ pub enum Command<'a> {
 }
 
 // Each command is moved several times, at up to 100,000 commands per second, so rare large variants are boxed.
-const _: () = assert!(size_of::<Command<'_>>() <= size_of::<Numbered<'_>>() + 8);
+const _: () = assert!(size_of::<Command<'_>>() <= size_of::<SequencedOperation<'_>>() + 8);
 
 /// Opens a session. Repeating it with the same secret returns the same session.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Open {
+pub struct OpenCommand {
     /// The requested user name.
     pub name: Name,
     /// The key that will hold the name.
@@ -89,7 +91,7 @@ pub struct AccountCommand<'a> {
     /// Identifies retries of this command, and the client that is waiting for it.
     pub ticket: u64,
     /// Who requested the change. Authorization happens when it is applied.
-    pub by: By,
+    pub by: Actor,
     /// The requester's name, for the audit log.
     pub author: Cow<'a, str>,
     /// The name of the affected account, for the audit log and for leave events in its rooms.
@@ -99,22 +101,22 @@ pub struct AccountCommand<'a> {
 
 /// Who requested an account change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum By {
+pub enum Actor {
     /// A client without a key. It may have presented a password or an invitation.
-    Nobody,
+    Anonymous,
     /// The account that this key authenticates as.
     Key(KeyId),
     /// A client that has the cluster secret.
     Operator,
-    /// Like `Nobody`, for a registration that counts against this network's share of accounts. Requires feature level
+    /// Like `Anonymous`, for a registration that counts against this network's share of accounts. Requires feature level
     /// 6.
     Network(Origin),
 }
 
-impl By {
+impl Actor {
     /// Returns whether the request came without a key.
     pub(crate) fn is_anonymous(self) -> bool {
-        matches!(self, By::Nobody | By::Network(_))
+        matches!(self, Actor::Anonymous | Actor::Network(_))
     }
 }
 
@@ -125,7 +127,7 @@ pub enum Change {
     Register {
         name: Name,
         password: Option<PasswordHash>,
-        rank: Rank,
+        rank: AccountRole,
         key: Option<NewKey>,
         invitation: Option<KeyId>,
     },
@@ -148,7 +150,7 @@ pub enum Change {
     },
     Rank {
         account: AccountId,
-        rank: Rank,
+        rank: AccountRole,
     },
     Suspend {
         account: AccountId,
@@ -191,7 +193,7 @@ pub enum Change {
 pub struct NewKey {
     pub id: KeyId,
     pub label: Arc<str>,
-    pub reach: Reach,
+    pub reach: TokenScope,
     /// Expiry as Unix time in milliseconds, or 0 if the key never expires.
     pub expires_ms: u64,
 }
@@ -210,10 +212,10 @@ impl std::fmt::Debug for PasswordHash {
 impl AccountCommand<'_> {
     /// Returns whether the change is audited below feature level 6. From that level on, all changes are.
     #[must_use]
-    pub fn is_recorded(&self) -> bool {
+    pub fn is_audited(&self) -> bool {
         let is_own = match self.change {
             Change::AddKey { .. } | Change::RemoveKeys { .. } | Change::Password { .. } => {
-                self.by != By::Operator && self.author == self.name
+                self.by != Actor::Operator && self.author == self.name
             }
             _ => false,
         };
@@ -222,7 +224,7 @@ impl AccountCommand<'_> {
 
     /// Returns the text of the audit entry. It is part of the replicated history, so the wording must not change.
     #[must_use]
-    pub fn words(&self) -> String {
+    pub fn audit_text(&self) -> String {
         let name = &self.name;
         match &self.change {
             Change::Register { key: Some(key), .. } if self.by.is_anonymous() => {
@@ -231,21 +233,21 @@ impl AccountCommand<'_> {
             Change::AddKey { key, .. } if self.by.is_anonymous() => {
                 format!("logged in with the key \"{}\" ({})", key.label, key.id.short())
             }
-            Change::AddKey { key, .. } if !self.is_recorded() => {
+            Change::AddKey { key, .. } if !self.is_audited() => {
                 format!("created the token \"{}\" ({}, scope {})", key.label, key.id.short(), key.reach.scope.name())
             }
             Change::LogOut { .. } => match self.by {
-                By::Key(key) => format!("logged out ({})", key.short()),
+                Actor::Key(key) => format!("logged out ({})", key.short()),
                 _ => "logged out".to_string(),
             },
-            Change::RemoveKeys { keys, .. } if !self.is_recorded() => {
+            Change::RemoveKeys { keys, .. } if !self.is_audited() => {
                 let ids: Vec<String> = keys.iter().map(KeyId::short).collect();
-                format!("revoked {} ({})", count(keys.len(), "key"), ids.join(", "))
+                format!("revoked {} ({})", pluralize(keys.len(), "key"), ids.join(", "))
             }
-            Change::Password { .. } if !self.is_recorded() => "changed their password".to_string(),
+            Change::Password { .. } if !self.is_audited() => "changed their password".to_string(),
             Change::Register { rank, .. } => format!("made the account {name} ({})", rank.name()),
             Change::AddKey { key, .. } => format!("gave {name} the key \"{}\"", key.label),
-            Change::RemoveKeys { keys, .. } => format!("took {} from {name}", count(keys.len(), "key")),
+            Change::RemoveKeys { keys, .. } => format!("took {} from {name}", pluralize(keys.len(), "key")),
             Change::Password { hash: Some(_), .. } => format!("gave {name} another password"),
             Change::Password { hash: None, .. } => format!("took the password from {name}"),
             Change::PasswordAndRevoke { .. } => format!("reset the password of {name} and revoked their keys"),
@@ -254,7 +256,7 @@ impl AccountCommand<'_> {
             Change::Suspend { is_suspended: false, .. } => format!("let {name} in again"),
             Change::Delete { .. } => format!("deleted the account {name}"),
             Change::Invite { code, uses, .. } => {
-                format!("invited {} ({})", count(*uses as usize, "person"), code.short())
+                format!("invited {} ({})", pluralize(*uses as usize, "person"), code.short())
             }
             Change::Uninvite { code } => format!("ended the invitation {}", code.short()),
             Change::Ban { network, .. } => format!("banned {network}"),
@@ -265,18 +267,18 @@ impl AccountCommand<'_> {
     /// Returns whether the command removes the key that sent it, and no other.
     pub(super) fn removes_own_key(&self) -> bool {
         match (&self.change, self.by) {
-            (Change::RemoveKeys { keys, .. }, By::Key(own)) => keys[..] == [own],
-            (Change::LogOut { .. }, By::Key(_)) => true,
+            (Change::RemoveKeys { keys, .. }, Actor::Key(own)) => keys[..] == [own],
+            (Change::LogOut { .. }, Actor::Key(_)) => true,
             _ => false,
         }
     }
 }
 
-fn count(n: usize, what: &str) -> String {
-    let plural = match (n, what) {
-        (1, _) => what.to_string(),
+fn pluralize(n: usize, noun: &str) -> String {
+    let plural = match (n, noun) {
+        (1, _) => noun.to_string(),
         (_, "person") => "people".to_string(),
-        _ => format!("{what}s"),
+        _ => format!("{noun}s"),
     };
     format!("{n} {plural}")
 }
@@ -285,10 +287,10 @@ fn count(n: usize, what: &str) -> String {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ServerCommand {
     /// Replaces an operation that was rejected at admission, so that the session's sequence has no gap.
-    Skip { head: Head, code: Code },
+    Skip { head: OperationHeader, code: ErrorCode },
     /// Reports sessions that are connected to the server, at most `limits::TOUCH_SESSIONS_MAX`.
     Touch { server: ServerId, sessions: Vec<SessionId> },
-    /// Advances read markers, at most `limits::MARKS_PER_COMMAND`.
+    /// Advances read markers, at most `limits::READ_MARKERS_PER_COMMAND`.
     Seen { marks: Vec<(AccountId, RoomId, Seq)> },
 }
 
@@ -310,7 +312,7 @@ pub enum LeaderCommand<'a> {
     /// Raises the feature level once all members support it. Commands that need this level may follow.
     Raise { level: FeatureLevel },
     /// Sets the authentication mode.
-    Admit { auth: Auth },
+    Admit { auth: AuthMode },
     /// Posts a reminder about a message. `user` set the reminder and `text` is the start of the message, so that the
     /// entry can be read without the state.
     Remind { room: RoomId, seq: Seq, user: Cow<'a, str>, text: Cow<'a, str> },
@@ -319,9 +321,11 @@ pub enum LeaderCommand<'a> {
 impl Command<'_> {
     /// Returns the command's position in its session, if it belongs to one.
     #[must_use]
-    pub fn head(&self) -> Option<&Head> {
+    pub fn head(&self) -> Option<&OperationHeader> {
         match self {
-            Command::Act(Numbered { head, .. }) | Command::Server(ServerCommand::Skip { head, .. }) => Some(head),
+            Command::Act(SequencedOperation { head, .. }) | Command::Server(ServerCommand::Skip { head, .. }) => {
+                Some(head)
+            }
             Command::Open(_)
             | Command::Server(ServerCommand::Touch { .. } | ServerCommand::Seen { .. })
             | Command::Leader(_)
@@ -332,19 +336,21 @@ impl Command<'_> {
     /// Builds the event that this command produces at the given location. Returns `None` for kinds that produce no
     /// events.
     #[must_use]
-    pub fn item(&self, stamp: &Stamp, (room, position, seq): (RoomId, Position, Seq)) -> Option<Item<'_>> {
+    pub fn event(&self, stamp: &Stamp, (room, position, seq): (RoomId, Position, Seq)) -> Option<RoomEvent<'_>> {
         let none = (SessionId(0), ClientSeq(0));
-        let (session, client_seq, user, what) = match self {
-            Command::Act(Numbered { head, user, act }) => (head.session, head.seq, user, act.what()),
-            Command::Leader(LeaderCommand::Release { user, .. }) => (none.0, none.1, user, What::Left),
+        let (session, client_seq, user, kind) = match self {
+            Command::Act(SequencedOperation { head, user, act: operation }) => {
+                (head.session, head.seq, user, operation.event_kind())
+            }
+            Command::Leader(LeaderCommand::Release { user, .. }) => (none.0, none.1, user, EventKind::Left),
             Command::Leader(LeaderCommand::Remind { user, text, .. }) => {
-                (none.0, none.1, user, What::Message(format!("nobody sees to this yet: {text}").into()))
+                (none.0, none.1, user, EventKind::Message(format!("nobody sees to this yet: {text}").into()))
             }
             // An account command produces a message in the audit log and a leave event in any other room.
             Command::Account(command) if seq != Seq(0) => {
-                (none.0, none.1, &command.author, What::Message(command.words().into()))
+                (none.0, none.1, &command.author, EventKind::Message(command.audit_text().into()))
             }
-            Command::Account(command) => (none.0, none.1, &command.name, What::Left),
+            Command::Account(command) => (none.0, none.1, &command.name, EventKind::Left),
             Command::Leader(
                 LeaderCommand::Expire { .. }
                 | LeaderCommand::ForgetKeys
@@ -357,7 +363,17 @@ impl Command<'_> {
             | Command::Server(_) => return None,
         };
         let (lamport, time_ms) = (stamp.lamport, stamp.time_ms);
-        Some(Item { room, position, seq, lamport, time_ms, session, client_seq, user: user.as_ref().into(), what })
+        Some(RoomEvent {
+            room,
+            position,
+            seq,
+            lamport,
+            time_ms,
+            session,
+            client_seq,
+            user: user.as_ref().into(),
+            what: kind,
+        })
     }
 }
 

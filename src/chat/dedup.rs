@@ -9,15 +9,15 @@ use serde::{Deserialize, Serialize};
 use super::command::KeyId;
 use super::shares::{Counts, Owner, has_share};
 use crate::limits;
-use crate::talk::{DedupKey, Outcome};
+use crate::talk::{IdempotencyKey, Outcome};
 use crate::types::{Lamport, Position, RoomId, Seq};
 
 /// An idempotency key, qualified by the client key that sent it.
-pub type Key = (KeyId, DedupKey);
+pub type ScopedKey = (KeyId, IdempotencyKey);
 
 /// The location and timestamps of the message posted with a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Posted {
+pub struct PostedMessage {
     pub room: RoomId,
     /// The message number in the room.
     pub seq: Seq,
@@ -28,48 +28,48 @@ pub struct Posted {
     pub time_ms: u64,
 }
 
-impl Posted {
+impl PostedMessage {
     /// Converts this to the outcome of the post.
     #[must_use]
     pub fn outcome(self) -> Outcome {
-        let Posted { room, seq, position, lamport, time_ms } = self;
+        let PostedMessage { room, seq, position, lamport, time_ms } = self;
         Outcome::Posted { room, seq, position, lamport, time_ms }
     }
 }
 
 /// The table of unexpired idempotency keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Keys {
-    posted: BTreeMap<Key, Posted>,
+pub struct IdempotencyKeys {
+    posted: BTreeMap<ScopedKey, PostedMessage>,
     /// Sorted by log age, because the log age never decreases.
-    ages: VecDeque<(u64, Key)>,
+    ages: VecDeque<(u64, ScopedKey)>,
     /// The owners of the newest `charged` keys, run-length encoded in the same order. Older keys predate level 6.
     owners: VecDeque<(Owner, u32)>,
     charged: usize,
     counts: Counts<Owner>,
 }
 
-impl Keys {
+impl IdempotencyKeys {
     /// Returns the message that was posted with `key`.
     #[must_use]
-    pub fn get(&self, key: &Key) -> Option<&Posted> {
+    pub fn get(&self, key: &ScopedKey) -> Option<&PostedMessage> {
         self.posted.get(key)
     }
 
     /// Returns whether the table is at its limit.
     #[must_use]
     pub fn is_full(&self) -> bool {
-        self.posted.len() >= limits::DEDUP_KEYS_MAX
+        self.posted.len() >= limits::IDEMPOTENCY_KEYS_MAX
     }
 
     /// Adds a new key at the given log age.
-    pub fn add(&mut self, key: Key, posted: Posted, age_ms: u64) {
+    pub fn add(&mut self, key: ScopedKey, posted: PostedMessage, age_ms: u64) {
         self.posted.insert(key, posted);
         self.ages.push_back((age_ms, key));
     }
 
     pub(super) fn has_share(&self, owner: Owner) -> bool {
-        has_share(self.counts.get(owner), self.len(), limits::DEDUP_KEYS_MAX)
+        has_share(self.counts.get(owner), self.len(), limits::IDEMPOTENCY_KEYS_MAX)
     }
 
     /// Charges the next `count` keys to an owner. Returns false if there are not that many.
@@ -101,7 +101,7 @@ impl Keys {
     }
 
     /// Returns all keys with the log age at which they were added, oldest first.
-    pub(super) fn all(&self) -> impl Iterator<Item = (u64, Key, Posted)> {
+    pub(super) fn all(&self) -> impl Iterator<Item = (u64, ScopedKey, PostedMessage)> {
         let posted = |key| self.posted.get(key).copied();
         self.ages.iter().filter_map(move |(age_ms, key)| Some((*age_ms, *key, posted(key)?)))
     }

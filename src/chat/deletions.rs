@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::shares::{Entry, SharedTable};
 use super::versions::Slot;
-use crate::talk::{Item, What};
+use crate::talk::{EventKind, RoomEvent};
 use crate::types::{RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -25,16 +25,16 @@ impl Deletions {
     }
 
     /// Returns whether an event is an earlier version of a deleted message.
-    pub fn hides_version(&self, item: &Item<'_>) -> bool {
-        let first = self.slots.range((item.room, Slot::default(), Seq(0))..).next();
-        if !item.what.is_message() || first.is_none_or(|(room, ..)| *room != item.room) {
+    pub fn hides_version(&self, event: &RoomEvent<'_>) -> bool {
+        let first = self.slots.range((event.room, Slot::default(), Seq(0))..).next();
+        if !event.what.is_message() || first.is_none_or(|(room, ..)| *room != event.room) {
             return false;
         }
         let is_hidden = |key: &str| {
-            let slot = Slot::of(&item.user, key);
-            self.slots.range((item.room, slot, item.seq)..=(item.room, slot, Seq(u64::MAX))).next().is_some()
+            let slot = Slot::of(&event.user, key);
+            self.slots.range((event.room, slot, event.seq)..=(event.room, slot, Seq(u64::MAX))).next().is_some()
         };
-        matches!(&item.what, What::Notice(notice) if is_hidden(&notice.key)) || is_hidden(&item.id())
+        matches!(&event.what, EventKind::Notice(notice) if is_hidden(&notice.key)) || is_hidden(&event.id())
     }
 
     pub fn insert(&mut self, (room, seq): (RoomId, Seq), entry: Entry<Option<Slot>>) {

@@ -6,10 +6,10 @@
 //! digest detects faults, not attacks: collisions are easy to compute.
 
 use crate::rng::mix;
-use crate::talk::{Code, Outcome};
+use crate::talk::{ErrorCode, Outcome};
 use crate::types::{ClientSeq, LogIndex, Position, RoomId, Seq, SessionId};
 
-use super::applied::{ActFate, Reply};
+use super::applied::{OperationStatus, Reply};
 
 /// The state of the hash chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -28,11 +28,11 @@ impl Digest {
     }
 
     /// Adds the entry index and results of a command.
-    pub fn entry(&mut self, index: LogIndex, reply: &Reply, items: &[(RoomId, Position, Seq)]) {
+    pub fn entry(&mut self, index: LogIndex, reply: &Reply, events: &[(RoomId, Position, Seq)]) {
         self.number(index.0);
         self.reply(reply);
-        self.number(items.len() as u64);
-        for (room, position, seq) in items {
+        self.number(events.len() as u64);
+        for (room, position, seq) in events {
             self.number(room.0);
             self.number(position.0);
             self.number(seq.0);
@@ -56,16 +56,16 @@ impl Digest {
                     Err(code) => self.pair(1, code_number(*code)),
                 }
             }
-            Reply::Act { session, seq, fate } => {
+            Reply::Act { session, seq, fate: status } => {
                 self.number(2);
                 self.pair(session.0, seq.0);
-                match fate {
-                    ActFate::Outcome(outcome) => {
+                match status {
+                    OperationStatus::Outcome(outcome) => {
                         self.number(0);
                         self.outcome(outcome);
                     }
-                    ActFate::Gap { expected: ClientSeq(expected) } => self.pair(1, *expected),
-                    ActFate::Forgotten => self.number(2),
+                    OperationStatus::Gap { expected: ClientSeq(expected) } => self.pair(1, *expected),
+                    OperationStatus::Forgotten => self.number(2),
                 }
             }
             Reply::Account { ticket, result } => {
@@ -120,7 +120,7 @@ impl Digest {
     }
 }
 
-fn code_number(code: Code) -> u64 {
+fn code_number(code: ErrorCode) -> u64 {
     code.number().into()
 }
 
@@ -128,7 +128,7 @@ fn code_number(code: Code) -> u64 {
 mod tests {
     use super::*;
 
-    fn of(build: impl Fn(&mut Digest)) -> u64 {
+    fn digest_of(build: impl Fn(&mut Digest)) -> u64 {
         let mut digest = Digest::default();
         build(&mut digest);
         digest.value()
@@ -136,13 +136,13 @@ mod tests {
 
     #[test]
     fn digest_depends_on_order_and_boundaries() {
-        assert_ne!(of(|d| d.pair(1, 2)), of(|d| d.pair(2, 1)));
-        assert_ne!(of(|d| d.number(0)), of(|d| d.pair(0, 0)));
-        let joined = of(|d| {
+        assert_ne!(digest_of(|d| d.pair(1, 2)), digest_of(|d| d.pair(2, 1)));
+        assert_ne!(digest_of(|d| d.number(0)), digest_of(|d| d.pair(0, 0)));
+        let joined = digest_of(|d| {
             d.bytes(b"ab");
             d.bytes(b"c");
         });
-        let shifted = of(|d| {
+        let shifted = digest_of(|d| {
             d.bytes(b"a");
             d.bytes(b"bc");
         });
@@ -151,13 +151,13 @@ mod tests {
 
     #[test]
     fn digest_depends_on_every_part_of_a_result() {
-        let entry = |index: u64, answer: &Reply, items: &[(u64, u64, u64)]| {
-            let items: Vec<_> = items.iter().map(|(r, p, s)| (RoomId(*r), Position(*p), Seq(*s))).collect();
-            of(|d| d.entry(LogIndex(index), answer, &items))
+        let entry = |index: u64, reply: &Reply, events: &[(u64, u64, u64)]| {
+            let events: Vec<_> = events.iter().map(|(r, p, s)| (RoomId(*r), Position(*p), Seq(*s))).collect();
+            digest_of(|d| d.entry(LogIndex(index), reply, &events))
         };
-        let session = |fate: ActFate| Reply::Act { session: SessionId(3), seq: ClientSeq(4), fate };
+        let session = |status: OperationStatus| Reply::Act { session: SessionId(3), seq: ClientSeq(4), fate: status };
         let posted = |n: [u64; 5]| {
-            session(ActFate::Outcome(Outcome::Posted {
+            session(OperationStatus::Outcome(Outcome::Posted {
                 room: RoomId(n[0]),
                 seq: Seq(n[1]),
                 position: Position(n[2]),
@@ -174,12 +174,12 @@ mod tests {
             entry(9, &same, &[(1, 1, 2)]),
             entry(9, &same, &[]),
             entry(9, &Reply::None, &[(1, 1, 1)]),
-            entry(9, &session(ActFate::Forgotten), &[]),
-            entry(9, &session(ActFate::Gap { expected: ClientSeq(1) }), &[]),
-            entry(9, &session(ActFate::Gap { expected: ClientSeq(2) }), &[]),
-            entry(9, &session(ActFate::Outcome(Outcome::Done)), &[]),
-            entry(9, &session(ActFate::Outcome(Outcome::Refused(Code::BadText))), &[]),
-            entry(9, &session(ActFate::Outcome(Outcome::Refused(Code::Busy))), &[]),
+            entry(9, &session(OperationStatus::Forgotten), &[]),
+            entry(9, &session(OperationStatus::Gap { expected: ClientSeq(1) }), &[]),
+            entry(9, &session(OperationStatus::Gap { expected: ClientSeq(2) }), &[]),
+            entry(9, &session(OperationStatus::Outcome(Outcome::Done)), &[]),
+            entry(9, &session(OperationStatus::Outcome(Outcome::Refused(ErrorCode::BadText))), &[]),
+            entry(9, &session(OperationStatus::Outcome(Outcome::Refused(ErrorCode::Busy))), &[]),
         ];
         for field in 0..5 {
             let mut parts = [1; 5];

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::recent::Said;
+use super::recent::RecentMessage;
 use crate::limits;
 use crate::types::{AccountId, Lamport, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Editable {
     /// Oldest first, never empty.
-    by_author: BTreeMap<AccountId, VecDeque<(Lamport, Said)>>,
+    by_author: BTreeMap<AccountId, VecDeque<(Lamport, RecentMessage)>>,
     len: usize,
 }
 
@@ -18,11 +18,11 @@ impl Editable {
         self.len
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (Lamport, Said)> {
+    pub fn iter(&self) -> impl Iterator<Item = (Lamport, RecentMessage)> {
         self.by_author.values().flatten().copied()
     }
 
-    pub fn push(&mut self, lamport: Lamport, message: Said) {
+    pub fn push(&mut self, lamport: Lamport, message: RecentMessage) {
         if self.len >= limits::EDITABLE_MAX {
             self.shrink(message.time_ms);
         }
@@ -42,7 +42,7 @@ impl Editable {
     }
 
     /// Finds one of the account's messages by its id.
-    pub fn find(&self, account: AccountId, id: Lamport) -> Option<Said> {
+    pub fn find(&self, account: AccountId, id: Lamport) -> Option<RecentMessage> {
         let messages = self.by_author.get(&account)?;
         let at = messages.partition_point(|(lamport, _)| *lamport < id);
         messages.get(at).filter(|(lamport, _)| *lamport == id).map(|(_, message)| *message)
@@ -61,12 +61,12 @@ impl Editable {
     }
 }
 
-fn is_expired(message: &Said, now_ms: u64) -> bool {
-    message.time_ms < now_ms.saturating_sub(limits::AMEND_WITHIN.as_ms())
+fn is_expired(message: &RecentMessage, now_ms: u64) -> bool {
+    message.time_ms < now_ms.saturating_sub(limits::EDIT_WINDOW.as_ms())
 }
 
 /// Drops expired messages and those beyond `quota`. Returns the number dropped.
-fn drop_oldest(messages: &mut VecDeque<(Lamport, Said)>, quota: usize, now_ms: u64) -> usize {
+fn drop_oldest(messages: &mut VecDeque<(Lamport, RecentMessage)>, quota: usize, now_ms: u64) -> usize {
     let before = messages.len();
     while messages.len() > quota || messages.front().is_some_and(|(_, oldest)| is_expired(oldest, now_ms)) {
         messages.pop_front();

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::command::KeyId;
-use crate::talk::Reach;
+use crate::talk::TokenScope;
 use crate::types::RoomId;
 
 /// Marks a room id among the room names of a scope. No room name that a user can give starts with it.
 const PIN_PREFIX: char = '/';
 
-/// Returns the room to which an element of [`Reach::rooms`] is pinned, or `None` if it is still a name.
+/// Returns the room to which an element of [`TokenScope::rooms`] is pinned, or `None` if it is still a name.
 pub(super) fn pinned_room(element: &str) -> Option<RoomId> {
     element.strip_prefix(PIN_PREFIX)?.parse().ok().map(RoomId)
 }
@@ -23,7 +23,7 @@ pub(crate) struct Grant {
     /// The token that issued this one; revoking it revokes this one. `None` if a login key or a password did.
     pub issuer: Option<KeyId>,
     /// The effective scope: each room name is replaced by the room's id once the room exists.
-    pub scope: Reach,
+    pub scope: TokenScope,
 }
 
 impl Grant {

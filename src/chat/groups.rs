@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits;
-use crate::talk::{Code, Privacy, Standing};
+use crate::talk::{ErrorCode, Privacy, RoomRole};
 use crate::types::AccountId;
 
 /// The access settings of a room that is private, archived or has member roles. Other rooms have none.
@@ -12,53 +12,53 @@ pub struct Group {
     pub privacy: Privacy,
     /// Whether the room is read-only.
     pub is_archived: bool,
-    people: BTreeMap<AccountId, Standing>,
+    roles: BTreeMap<AccountId, RoomRole>,
     /// Members who address this private room by its numbered name, because its plain name already meant another room to
     /// them. See `Rooms::find`.
     pub(super) numbered_for: BTreeSet<AccountId>,
 }
 
 impl Group {
-    /// Creates a group in which all of `people` have the member role.
+    /// Creates a group in which all of `members` have the member role.
     #[must_use]
-    pub fn of(privacy: Privacy, people: impl IntoIterator<Item = AccountId>) -> Group {
-        let people = people.into_iter().map(|person| (person, Standing::Member)).collect();
-        Group { privacy, people, ..Group::default() }
+    pub fn of(privacy: Privacy, members: impl IntoIterator<Item = AccountId>) -> Group {
+        let members = members.into_iter().map(|account_id| (account_id, RoomRole::Member)).collect();
+        Group { privacy, roles: members, ..Group::default() }
     }
 
     /// Returns an account's role, if it has one.
     #[must_use]
-    pub fn standing(&self, person: AccountId) -> Option<Standing> {
-        self.people.get(&person).copied()
+    pub fn role(&self, account_id: AccountId) -> Option<RoomRole> {
+        self.roles.get(&account_id).copied()
     }
 
     pub(crate) fn size(&self) -> usize {
-        self.people.len()
+        self.roles.len()
     }
 
     /// Returns all accounts that have a role, in id order.
-    pub fn people(&self) -> impl Iterator<Item = (AccountId, Standing)> {
-        self.people.iter().map(|(person, standing)| (*person, *standing))
+    pub fn roles(&self) -> impl Iterator<Item = (AccountId, RoomRole)> {
+        self.roles.iter().map(|(account_id, role)| (*account_id, *role))
     }
 
     /// Sets or removes an account's role. Returns false if it was unchanged.
     ///
     /// # Errors
-    /// [`Code::TooManyPeople`] if the member limit is reached.
-    pub fn place(&mut self, person: AccountId, standing: Option<Standing>) -> Result<bool, Code> {
-        if standing <= Some(Standing::Banned) {
-            self.numbered_for.remove(&person);
+    /// [`ErrorCode::TooManyPeople`] if the member limit is reached.
+    pub fn set_role(&mut self, account_id: AccountId, role: Option<RoomRole>) -> Result<bool, ErrorCode> {
+        if role <= Some(RoomRole::Banned) {
+            self.numbered_for.remove(&account_id);
         }
-        let Some(standing) = standing else { return Ok(self.people.remove(&person).is_some()) };
-        if self.people.len() >= limits::PEOPLE_PER_ROOM_MAX && !self.people.contains_key(&person) {
-            return Err(Code::TooManyPeople);
+        let Some(role) = role else { return Ok(self.roles.remove(&account_id).is_some()) };
+        if self.roles.len() >= limits::MEMBERS_PER_ROOM_MAX && !self.roles.contains_key(&account_id) {
+            return Err(ErrorCode::TooManyPeople);
         }
-        Ok(self.people.insert(person, standing) != Some(standing))
+        Ok(self.roles.insert(account_id, role) != Some(role))
     }
 
     /// Returns whether all settings have their defaults, so that the group need not be stored.
     #[must_use]
-    pub fn is_plain(&self) -> bool {
-        self.privacy == Privacy::Everybody && !self.is_archived && self.people.is_empty()
+    pub fn is_default(&self) -> bool {
+        self.privacy == Privacy::Everybody && !self.is_archived && self.roles.is_empty()
     }
 }

@@ -3,36 +3,36 @@
 //! Rows hold only what cannot be derived from other rows. Each fact appears once and in a fixed order, so equal states
 //! produce equal rows. Indexes are rebuilt when the rows are loaded.
 //!
-//! Rows come from disk or from another server, so [`Builder`] does not trust them. It rejects rows that no log could
+//! Rows come from disk or from another server, so [`SnapshotBuilder`] does not trust them. It rejects rows that no log could
 //! have produced, and a state that it builds satisfies the same invariants as one built by [`State::apply`].
 
 mod builder;
 mod records;
 
-pub use builder::Builder;
+pub use builder::SnapshotBuilder;
 pub use records::Records;
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
 
-use super::accounts::{Account, Invitation, Key};
+use super::accounts::{Account, AccountKey, Invitation};
 use super::bans::Ban;
 use super::command::{KeyId, SecretHash, Settings, Stamp};
-use super::dedup::Posted;
-use super::recent::Said;
+use super::dedup::PostedMessage;
+use super::recent::RecentMessage;
 use super::reminders::Reminder;
 use super::sessions::Session;
 use super::state::State;
 use crate::limits;
-use crate::talk::{Auth, Code, DedupKey, Name, Outcome, Privacy, Standing};
+use crate::talk::{AuthMode, ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
 use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, SessionId,
 };
 
 /// One row of a snapshot. The order of variants and fields is part of the serialized format.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Row {
+pub enum SnapshotRow {
     /// The scalar fields of the state. Always the first row, and appears once.
     Head {
         /// The index of the last applied entry.
@@ -78,47 +78,47 @@ pub enum Row {
         /// The rooms that it has joined, in ascending order.
         rooms: Vec<RoomId>,
     },
-    /// Outcomes of the preceding session, oldest first. At most `limits::IMAGE_OUTCOMES_MAX` per row.
+    /// Outcomes of the preceding session, oldest first. At most `limits::SNAPSHOT_OUTCOMES_MAX` per row.
     Outcomes(Vec<StoredOutcome>),
     /// The display names of all users present in a room, ordered by room and folded name. At most
-    /// `limits::IMAGE_NAMES_MAX` per row.
+    /// `limits::SNAPSHOT_NAMES_MAX` per row.
     Members { room: RoomId, names: Vec<Name> },
-    /// The display forms of all held names, ordered by folded name. At most `limits::IMAGE_NAMES_MAX` per row.
+    /// The display forms of all held names, ordered by folded name. At most `limits::SNAPSHOT_NAMES_MAX` per row.
     Names(Vec<Name>),
     /// Idempotency keys, oldest first: (log age when added, client key, idempotency key, message). At most
-    /// `limits::IMAGE_KEYS_MAX` per row.
-    Keys(Vec<(u64, KeyId, DedupKey, Posted)>),
+    /// `limits::SNAPSHOT_KEYS_MAX` per row.
+    Keys(Vec<(u64, KeyId, IdempotencyKey, PostedMessage)>),
     /// The feature level, directly after the head. Omitted at the level of the first release, which cannot read this
     /// row.
     Level(FeatureLevel),
-    /// The authentication mode. Omitted if it is `Auth::Open`.
-    Auth(Auth),
+    /// The authentication mode. Omitted if it is `AuthMode::Open`.
+    Auth(AuthMode),
     /// An account, in id order.
     Account(Account),
     /// A key of an account, in id order.
-    Key(KeyId, Key),
+    Key(KeyId, AccountKey),
     /// An invitation, ordered by the hash of its code.
     Invitation(KeyId, Invitation),
     /// The networks from which sessions were opened, in session order, omitting local sessions. At most
-    /// `limits::IMAGE_ORIGINS_MAX` per row.
+    /// `limits::SNAPSHOT_ORIGINS_MAX` per row.
     Origins(Vec<(SessionId, Origin)>),
     /// The networks from which rooms were created, in room order, omitting local ones. At most
-    /// `limits::IMAGE_ORIGINS_MAX` per row.
+    /// `limits::SNAPSHOT_ORIGINS_MAX` per row.
     Makers(Vec<(RoomId, Origin)>),
     /// Results of recent account changes, oldest first: (log age, ticket, error if rejected). At most
-    /// `limits::IMAGE_CHANGES_MAX` per row.
-    Changes(Vec<(u64, u64, Option<Code>)>),
+    /// `limits::SNAPSHOT_CHANGES_MAX` per row.
+    Changes(Vec<(u64, u64, Option<ErrorCode>)>),
     /// A network ban, in network order.
     Ban(Network, Ban),
     /// The access settings of the room in the next row: visibility, whether it is archived, and roles in account order.
-    Group(RoomId, Privacy, bool, Vec<(AccountId, Standing)>),
-    /// Messages that their authors may still change, oldest first. At most `limits::IMAGE_SAID_MAX` per row.
-    Recent(Vec<Said>),
-    /// Deleted messages, ordered by room and number. At most `limits::IMAGE_SAID_MAX` per row.
+    Group(RoomId, Privacy, bool, Vec<(AccountId, RoomRole)>),
+    /// Messages that their authors may still change, oldest first. At most `limits::SNAPSHOT_MESSAGES_MAX` per row.
+    Recent(Vec<RecentMessage>),
+    /// Deleted messages, ordered by room and number. At most `limits::SNAPSHOT_MESSAGES_MAX` per row.
     Deleted(Vec<(RoomId, Seq)>),
     /// The total number of messages in deleted rooms.
     Gone(u64),
-    /// Read markers, ordered by account and room. At most `limits::MARKS_PER_COMMAND` per row.
+    /// Read markers, ordered by account and room. At most `limits::READ_MARKERS_PER_COMMAND` per row.
     Seen(Vec<(AccountId, RoomId, Seq)>),
     /// The latest messages that mention an account, oldest first. Rows are in account order.
     Named(AccountId, Vec<(RoomId, Seq)>),
@@ -129,7 +129,7 @@ pub enum Row {
     Numbered(RoomId, Vec<AccountId>),
     /// The latest messages posted by the reminder in the preceding row.
     Repeats(Vec<Seq>),
-    /// The position of each edited message's latest edit, ordered by room and number. At most `limits::IMAGE_SAID_MAX`
+    /// The position of each edited message's latest edit, ordered by room and number. At most `limits::SNAPSHOT_MESSAGES_MAX`
     /// per row.
     Edited(Vec<((RoomId, Seq), Position)>),
     /// The tables of feature level 6. They replace `Recent`, `Deleted` and `Edited`.
@@ -146,42 +146,42 @@ enum OutcomeFields {
     Posted { room: RoomId, seq: Seq, position: Position, lamport: Lamport, time_ms: u64 },
     Room { room: RoomId, name: Arc<str>, topic: Arc<str>, position: Position, created: bool },
     Done,
-    Refused(Code),
+    Refused(ErrorCode),
 }
 
-impl Row {
+impl SnapshotRow {
     /// Returns the sort order of this kind of row within a snapshot.
-    fn rank(&self) -> u8 {
+    fn section(&self) -> u8 {
         match self {
-            Row::Head { .. } => 0,
-            Row::Level(_) => 1,
-            Row::Auth(_) | Row::Gone(_) => 2,
-            Row::Account(_) => 3,
-            Row::Key(..) => 4,
-            Row::Invitation(..) | Row::Ban(..) => 5,
-            Row::Group(..) | Row::Room { .. } => 6,
-            Row::Session { .. } | Row::Outcomes(_) => 7,
-            Row::Origins(_) => 8,
-            Row::Members { .. } => 9,
-            Row::Names(_) => 10,
-            Row::Keys(_) => 11,
-            Row::Makers(_) => 12,
-            Row::Changes(_) => 13,
-            Row::Recent(_) => 14,
-            Row::Deleted(_) => 15,
-            Row::Seen(_) => 16,
-            Row::Named(..) => 17,
-            Row::Reminder(..) | Row::Repeats(_) => 18,
-            Row::Numbered(..) => 19,
-            Row::Edited(_) => 20,
-            Row::Records(_) => 21,
+            SnapshotRow::Head { .. } => 0,
+            SnapshotRow::Level(_) => 1,
+            SnapshotRow::Auth(_) | SnapshotRow::Gone(_) => 2,
+            SnapshotRow::Account(_) => 3,
+            SnapshotRow::Key(..) => 4,
+            SnapshotRow::Invitation(..) | SnapshotRow::Ban(..) => 5,
+            SnapshotRow::Group(..) | SnapshotRow::Room { .. } => 6,
+            SnapshotRow::Session { .. } | SnapshotRow::Outcomes(_) => 7,
+            SnapshotRow::Origins(_) => 8,
+            SnapshotRow::Members { .. } => 9,
+            SnapshotRow::Names(_) => 10,
+            SnapshotRow::Keys(_) => 11,
+            SnapshotRow::Makers(_) => 12,
+            SnapshotRow::Changes(_) => 13,
+            SnapshotRow::Recent(_) => 14,
+            SnapshotRow::Deleted(_) => 15,
+            SnapshotRow::Seen(_) => 16,
+            SnapshotRow::Named(..) => 17,
+            SnapshotRow::Reminder(..) | SnapshotRow::Repeats(_) => 18,
+            SnapshotRow::Numbered(..) => 19,
+            SnapshotRow::Edited(_) => 20,
+            SnapshotRow::Records(_) => 21,
         }
     }
 }
 
 /// Why a sequence of rows is not a valid snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum ImageError {
+pub enum SnapshotError {
     /// A row is out of order or duplicated.
     Order(&'static str),
     /// A count or size exceeds its limit.
@@ -192,24 +192,24 @@ pub enum ImageError {
     Missing(&'static str),
 }
 
-impl fmt::Display for ImageError {
+impl fmt::Display for SnapshotError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            ImageError::Order(what) => write!(f, "out of order or duplicated: {what}"),
-            ImageError::Bounds(what) => write!(f, "count or size out of bounds: {what}"),
-            ImageError::Contradiction(what) => write!(f, "inconsistent rows: {what}"),
-            ImageError::Missing(what) => write!(f, "missing: {what}"),
+            SnapshotError::Order(detail) => write!(f, "out of order or duplicated: {detail}"),
+            SnapshotError::Bounds(detail) => write!(f, "count or size out of bounds: {detail}"),
+            SnapshotError::Contradiction(detail) => write!(f, "inconsistent rows: {detail}"),
+            SnapshotError::Missing(detail) => write!(f, "missing: {detail}"),
         }
     }
 }
 
-impl std::error::Error for ImageError {}
+impl std::error::Error for SnapshotError {}
 
 impl State {
     /// Serializes the whole state as rows in a fixed order, so equal states produce equal rows. Each row encodes to at
-    /// most `limits::IMAGE_ROW_BYTES_MAX` bytes.
-    pub fn rows(&self) -> impl Iterator<Item = Row> + '_ {
-        let head = Row::Head {
+    /// most `limits::SNAPSHOT_ROW_BYTES_MAX` bytes.
+    pub fn rows(&self) -> impl Iterator<Item = SnapshotRow> + '_ {
+        let head = SnapshotRow::Head {
             applied: self.applied,
             trimmed: self.trimmed,
             clock: self.clock,
@@ -217,90 +217,102 @@ impl State {
             messages: self.messages,
             settings: self.settings,
         };
-        let level = (self.level > FeatureLevel::RELEASED).then_some(Row::Level(self.level));
-        let auth = (self.auth != Auth::Open).then_some(Row::Auth(self.auth));
-        let gone = (self.gone > 0).then_some(Row::Gone(self.gone));
-        let accounts = self.accounts.all().cloned().map(Row::Account);
-        let speaking = self.accounts.all_keys().map(|(id, key)| Row::Key(*id, key.clone()));
+        let level = (self.level > FeatureLevel::RELEASED).then_some(SnapshotRow::Level(self.level));
+        let auth = (self.auth != AuthMode::Open).then_some(SnapshotRow::Auth(self.auth));
+        let deleted_room_messages =
+            (self.deleted_room_messages > 0).then_some(SnapshotRow::Gone(self.deleted_room_messages));
+        let accounts = self.accounts.all().cloned().map(SnapshotRow::Account);
+        let account_keys = self.accounts.all_keys().map(|(id, key)| SnapshotRow::Key(*id, key.clone()));
         let invitations =
-            self.accounts.invitations().map(|(code, invitation)| Row::Invitation(*code, invitation.clone()));
-        let bans = self.bans.all().map(|(network, ban)| Row::Ban(network, ban));
-        let people = auth.into_iter().chain(gone).chain(accounts).chain(speaking).chain(invitations).chain(bans);
+            self.accounts.invitations().map(|(code, invitation)| SnapshotRow::Invitation(*code, invitation.clone()));
+        let bans = self.bans.all().map(|(network, ban)| SnapshotRow::Ban(network, ban));
+        let users = auth
+            .into_iter()
+            .chain(deleted_room_messages)
+            .chain(accounts)
+            .chain(account_keys)
+            .chain(invitations)
+            .chain(bans);
         let rooms = self.rooms_after(RoomId(0)).flat_map(|room| {
             let group = room.group.as_deref();
-            let group =
-                group.map(|group| Row::Group(room.id, group.privacy, group.is_archived, group.people().collect()));
+            let group = group
+                .map(|group| SnapshotRow::Group(room.id, group.privacy, group.is_archived, group.roles().collect()));
             let (id, name, topic) = (room.id, room.name.clone(), room.topic.clone());
-            group.into_iter().chain([Row::Room { id, name, topic, position: room.position, seq: room.seq }])
+            group.into_iter().chain([SnapshotRow::Room { id, name, topic, position: room.position, seq: room.seq }])
         });
         let sessions = self.sessions.all().flat_map(|session| {
             let outcomes = session.outcomes.iter().cloned().map(StoredOutcome);
-            std::iter::once(session_row(session)).chain(pieces(outcomes, limits::IMAGE_OUTCOMES_MAX).map(Row::Outcomes))
+            std::iter::once(session_row(session))
+                .chain(chunks(outcomes, limits::SNAPSHOT_OUTCOMES_MAX).map(SnapshotRow::Outcomes))
         });
         let origins = self.sessions.all().filter(|session| session.origin != Origin(0));
         let origins = origins.map(|session| (session.id, session.origin));
-        let origins = pieces(origins, limits::IMAGE_ORIGINS_MAX).map(Row::Origins);
-        let makers = self.rooms_after(RoomId(0)).filter(|room| room.maker != Origin(0));
-        let makers = makers.map(|room| (room.id, room.maker));
-        let changes = self.accounts.recent().map(|(age_ms, ticket, result)| (age_ms, ticket, result.err()));
-        let changes = pieces(changes, limits::IMAGE_CHANGES_MAX).map(Row::Changes);
-        let makers = pieces(makers, limits::IMAGE_ORIGINS_MAX).map(Row::Makers);
+        let origins = chunks(origins, limits::SNAPSHOT_ORIGINS_MAX).map(SnapshotRow::Origins);
+        let room_origins = self.rooms_after(RoomId(0)).filter(|room| room.creator_origin != Origin(0));
+        let room_origins = room_origins.map(|room| (room.id, room.creator_origin));
+        let changes = self.accounts.recent_results().map(|(age_ms, ticket, result)| (age_ms, ticket, result.err()));
+        let changes = chunks(changes, limits::SNAPSHOT_CHANGES_MAX).map(SnapshotRow::Changes);
+        let room_origins = chunks(room_origins, limits::SNAPSHOT_ORIGINS_MAX).map(SnapshotRow::Makers);
         let members = self.rooms_after(RoomId(0)).flat_map(|room| {
-            let names = pieces(room.names(), limits::IMAGE_NAMES_MAX);
-            names.map(|names| Row::Members { room: room.id, names })
+            let names = chunks(room.names(), limits::SNAPSHOT_NAMES_MAX);
+            names.map(|names| SnapshotRow::Members { room: room.id, names })
         });
-        let names = pieces(self.names.all(), limits::IMAGE_NAMES_MAX).map(Row::Names);
-        let keys = self.keys.all();
-        let keys = keys.map(|(age_ms, (whose, which), posted)| (age_ms, whose, which, posted));
-        let keys = pieces(keys, limits::IMAGE_KEYS_MAX).map(Row::Keys);
+        let names = chunks(self.names.all(), limits::SNAPSHOT_NAMES_MAX).map(SnapshotRow::Names);
+        let keys = self.idempotency_keys.all();
+        let keys =
+            keys.map(|(age_ms, (client_key, idempotency_key), posted)| (age_ms, client_key, idempotency_key, posted));
+        let keys = chunks(keys, limits::SNAPSHOT_KEYS_MAX).map(SnapshotRow::Keys);
         let deleted = self.deleted.table().keys(..).take_while(|_| !self.is_hardened());
-        let edited = self.edited.iter().take_while(|_| !self.is_hardened()).map(|(of, entry)| (of, entry.value));
+        let edited =
+            self.edited.iter().take_while(|_| !self.is_hardened()).map(|(message, entry)| (message, entry.value));
         std::iter::once(head)
             .chain(level)
-            .chain(people)
+            .chain(users)
             .chain(rooms)
             .chain(sessions)
             .chain(origins)
             .chain(members)
             .chain(names)
             .chain(keys)
-            .chain(makers)
+            .chain(room_origins)
             .chain(changes)
-            .chain(pieces(self.recent.all(), limits::IMAGE_SAID_MAX).map(Row::Recent))
-            .chain(pieces(deleted, limits::IMAGE_SAID_MAX).map(Row::Deleted))
-            .chain(pieces(self.marks.all(), limits::MARKS_PER_COMMAND).map(Row::Seen))
-            .chain(self.marks.all_named().map(|(person, named)| Row::Named(person, named)))
+            .chain(chunks(self.recent.all(), limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Recent))
+            .chain(chunks(deleted, limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Deleted))
+            .chain(chunks(self.read_markers.all(), limits::READ_MARKERS_PER_COMMAND).map(SnapshotRow::Seen))
+            .chain(
+                self.read_markers.all_mentions().map(|(account_id, mentions)| SnapshotRow::Named(account_id, mentions)),
+            )
             .chain(self.reminders.all().flat_map(|(at_ms, room, seq, reminder)| {
                 let Reminder { user, text, every_ms, repeats } = reminder.clone();
-                let repeats = (!repeats.is_empty()).then_some(Row::Repeats(repeats));
-                std::iter::once(Row::Reminder(at_ms, room, seq, user, text, every_ms)).chain(repeats)
+                let repeats = (!repeats.is_empty()).then_some(SnapshotRow::Repeats(repeats));
+                std::iter::once(SnapshotRow::Reminder(at_ms, room, seq, user, text, every_ms)).chain(repeats)
             }))
             .chain(self.rooms_after(RoomId(0)).filter_map(|room| {
-                let people = &room.group.as_deref()?.numbered_for;
-                (!people.is_empty()).then(|| Row::Numbered(room.id, people.iter().copied().collect()))
+                let users = &room.group.as_deref()?.numbered_for;
+                (!users.is_empty()).then(|| SnapshotRow::Numbered(room.id, users.iter().copied().collect()))
             }))
-            .chain(pieces(edited, limits::IMAGE_SAID_MAX).map(Row::Edited))
-            .chain(Records::of(self).map(Row::Records))
+            .chain(chunks(edited, limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Edited))
+            .chain(Records::of(self).map(SnapshotRow::Records))
     }
 }
 
-fn session_row(session: &Session) -> Row {
-    Row::Session {
+fn session_row(session: &Session) -> SnapshotRow {
+    SnapshotRow::Session {
         id: session.id,
         name: session.name.clone(),
         key: session.key,
         secret: session.secret,
         last: session.last,
         named: session.named,
-        heard_ms: session.heard_ms,
+        heard_ms: session.last_active_ms,
         rooms: session.rooms.to_vec(),
     }
 }
 
-/// Groups `items` into chunks of at most `most` elements.
-fn pieces<T>(mut items: impl Iterator<Item = T>, most: usize) -> impl Iterator<Item = Vec<T>> {
+/// Groups `items` into chunks of at most `max_len` elements.
+fn chunks<T>(mut items: impl Iterator<Item = T>, max_len: usize) -> impl Iterator<Item = Vec<T>> {
     std::iter::from_fn(move || {
-        let piece: Vec<T> = items.by_ref().take(most).collect();
-        (!piece.is_empty()).then_some(piece)
+        let chunk: Vec<T> = items.by_ref().take(max_len).collect();
+        (!chunk.is_empty()).then_some(chunk)
     })
 }

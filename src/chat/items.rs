@@ -5,49 +5,49 @@ use std::ops::Deref;
 use crate::types::{Position, RoomId, Seq};
 
 /// The location of an event: its room, its position, and its message number (0 if it is not a message).
-pub type Placed = (RoomId, Position, Seq);
+pub type EventLocation = (RoomId, Position, Seq);
 
 /// The locations of a command's events, at most one per room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Items {
+pub enum EventLocations {
     /// Zero or one event.
-    Few(Option<Placed>),
+    Few(Option<EventLocation>),
     /// Two or more events.
-    Many(Vec<Placed>),
+    Many(Vec<EventLocation>),
 }
 
-impl Default for Items {
-    fn default() -> Items {
-        Items::Few(None)
+impl Default for EventLocations {
+    fn default() -> EventLocations {
+        EventLocations::Few(None)
     }
 }
 
-impl Items {
+impl EventLocations {
     /// Appends a location.
-    pub fn push(&mut self, placed: Placed) {
+    pub fn push(&mut self, location: EventLocation) {
         match self {
-            Items::Few(None) => *self = Items::Few(Some(placed)),
-            Items::Few(Some(first)) => *self = Items::Many(vec![*first, placed]),
-            Items::Many(all) => all.push(placed),
+            EventLocations::Few(None) => *self = EventLocations::Few(Some(location)),
+            EventLocations::Few(Some(first)) => *self = EventLocations::Many(vec![*first, location]),
+            EventLocations::Many(all) => all.push(location),
         }
     }
 }
 
-impl Items {
+impl EventLocations {
     /// Sorts the locations by room.
     pub fn sort(&mut self) {
-        if let Items::Many(all) = self {
+        if let EventLocations::Many(all) = self {
             all.sort_unstable();
         }
     }
 }
 
-impl Deref for Items {
-    type Target = [Placed];
-    fn deref(&self) -> &[Placed] {
+impl Deref for EventLocations {
+    type Target = [EventLocation];
+    fn deref(&self) -> &[EventLocation] {
         match self {
-            Items::Few(few) => few.as_slice(),
-            Items::Many(all) => all,
+            EventLocations::Few(few) => few.as_slice(),
+            EventLocations::Many(all) => all,
         }
     }
 }
@@ -58,12 +58,12 @@ mod tests {
 
     #[test]
     fn keeps_insertion_order() {
-        let (mut items, mut wanted) = (Items::default(), Vec::new());
+        let (mut events, mut expected) = (EventLocations::default(), Vec::new());
         for n in 0..5 {
-            assert_eq!(*items, *wanted);
-            items.push((RoomId(n), Position(n), Seq(n)));
-            wanted.push((RoomId(n), Position(n), Seq(n)));
+            assert_eq!(*events, *expected);
+            events.push((RoomId(n), Position(n), Seq(n)));
+            expected.push((RoomId(n), Position(n), Seq(n)));
         }
-        assert_eq!(*items, *wanted);
+        assert_eq!(*events, *expected);
     }
 }

@@ -36,9 +36,9 @@ pub mod state;
 mod tests;
 mod versions;
 
-pub use applied::{ActFate, Applied, Reply};
-pub use image::{Builder, ImageError, Row};
-pub use items::{Items, Placed};
+pub use applied::{Applied, OperationStatus, Reply};
+pub use image::{SnapshotBuilder, SnapshotError, SnapshotRow};
+pub use items::{EventLocation, EventLocations};
 pub use rooms::Room;
 pub use sessions::Session;
 pub use state::State;

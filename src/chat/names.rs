@@ -11,13 +11,13 @@ use crate::talk::Name;
 
 /// The display form of a name in a table keyed by the folded form. Stored only if the two differ, which is rare.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Shown(Option<Box<Arc<str>>>);
+pub(super) struct DisplayName(Option<Box<Arc<str>>>);
 
-impl Shown {
+impl DisplayName {
     /// Extracts the display form of `name`.
-    pub fn of(name: &Name) -> Shown {
+    pub fn of(name: &Name) -> DisplayName {
         let differs = name.shown != name.folded;
-        Shown(differs.then(|| Box::new(name.shown.clone())))
+        DisplayName(differs.then(|| Box::new(name.shown.clone())))
     }
 
     /// Combines the display form with its folded form.
@@ -33,9 +33,9 @@ impl Shown {
 
 /// A name that is in use.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Held {
+struct HeldName {
     /// The spelling used by the session that acquired the name last.
-    shown: Shown,
+    shown: DisplayName,
     /// The key that holds the name, or the pseudo key of an account.
     holder: KeyId,
     /// The number of sessions that hold the name. Never 0.
@@ -45,7 +45,7 @@ struct Held {
 /// All names in use, keyed by folded form. There is at most one per session.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Names {
-    held: OrderedTable<Arc<str>, Held>,
+    held: OrderedTable<Arc<str>, HeldName>,
 }
 
 impl Names {
@@ -56,7 +56,7 @@ impl Names {
     }
 
     /// Transfers a name to a new holder. The sessions that hold it keep it.
-    pub fn hand_over(&mut self, folded: &str, holder: KeyId) {
+    pub fn transfer(&mut self, folded: &str, holder: KeyId) {
         if let Some(held) = self.held.get_mut(folded) {
             held.holder = holder;
         }
@@ -75,28 +75,28 @@ impl Names {
     }
 
     /// Sets the display form of a name. Returns false if the name is not in use.
-    pub(super) fn show(&mut self, name: &Name) -> bool {
+    pub(super) fn set_display_name(&mut self, name: &Name) -> bool {
         let Some(held) = self.held.get_mut(&name.folded) else {
             return false;
         };
         // Keep the existing allocation if the spelling is unchanged.
         if held.shown.text(&name.folded) != &*name.shown {
-            held.shown = Shown::of(name);
+            held.shown = DisplayName::of(name);
         }
         true
     }
 
     /// Acquires a name for one more session of `holder`. Returns false if another holder has it.
-    pub fn take(&mut self, name: &Name, holder: KeyId) -> bool {
+    pub fn acquire(&mut self, name: &Name, holder: KeyId) -> bool {
         match self.held.get_mut(&name.folded) {
             None => {
-                let held = Held { shown: Shown::of(name), holder, sessions: 1 };
+                let held = HeldName { shown: DisplayName::of(name), holder, sessions: 1 };
                 self.held.insert(name.folded.clone(), held);
                 true
             }
             Some(held) if held.holder == holder => {
                 held.sessions += 1;
-                held.shown = Shown::of(name);
+                held.shown = DisplayName::of(name);
                 true
             }
             Some(_) => false,
@@ -104,7 +104,7 @@ impl Names {
     }
 
     /// Releases a name for one session. The name becomes free when its last session releases it.
-    pub fn let_go(&mut self, folded: &str) {
+    pub fn release(&mut self, folded: &str) {
         let Some(held) = self.held.get_mut(folded) else {
             return;
         };

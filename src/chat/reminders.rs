@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::command::KeyId;
 use super::shares::{Owner, has_share};
 use crate::limits;
-use crate::talk::Code;
+use crate::talk::ErrorCode;
 use crate::types::{RoomId, Seq};
 
 /// A reminder about one message.
@@ -23,7 +23,7 @@ pub struct Reminder {
 }
 
 impl Reminder {
-    pub(super) fn repeated_as(&mut self, seq: Seq) {
+    pub(super) fn record_repeat(&mut self, seq: Seq) {
         if self.repeats.len() >= limits::REMINDER_REPEATS_MAX {
             self.repeats.remove(0);
         }
@@ -62,15 +62,15 @@ impl Reminders {
     /// Schedules a reminder one interval after `age_ms`. If the message already has one, only its interval is replaced.
     ///
     /// # Errors
-    /// [`Code::RemindersFull`] if the table is full.
-    pub(super) fn add(&mut self, age_ms: u64, (room, seq): (RoomId, Seq), reminder: Reminder) -> Result<(), Code> {
+    /// [`ErrorCode::RemindersFull`] if the table is full.
+    pub(super) fn add(&mut self, age_ms: u64, (room, seq): (RoomId, Seq), reminder: Reminder) -> Result<(), ErrorCode> {
         // A repetition refers to the original message, and earlier repetitions must keep doing so.
-        let (seq, reminder) = match self.end(room, seq) {
-            Some((of, earlier)) => (of, Reminder { every_ms: reminder.every_ms, ..earlier }),
+        let (seq, reminder) = match self.cancel(room, seq) {
+            Some((original, earlier)) => (original, Reminder { every_ms: reminder.every_ms, ..earlier }),
             None => (seq, reminder),
         };
         if self.due.len() >= limits::REMINDERS_MAX {
-            return Err(Code::RemindersFull);
+            return Err(ErrorCode::RemindersFull);
         }
         self.due.insert((age_ms.saturating_add(reminder.every_ms), room, seq), reminder);
         Ok(())
@@ -83,14 +83,14 @@ impl Reminders {
         (room, seq): (RoomId, Seq),
         mut reminder: Reminder,
         creator: Creator,
-    ) -> Result<(), Code> {
+    ) -> Result<(), ErrorCode> {
         // A takeover counts too: it frees the previous creator's share.
         let others = || self.creators.iter().filter(|(message, _)| **message != (room, seq));
         let own = others().filter(|(_, other)| other.owner == creator.owner).count();
         if !has_share(own, others().count(), limits::REMINDERS_MAX) {
-            return Err(Code::RemindersFull);
+            return Err(ErrorCode::RemindersFull);
         }
-        let message = match self.end(room, seq) {
+        let message = match self.cancel(room, seq) {
             Some((message, earlier)) => {
                 reminder.repeats = earlier.repeats;
                 if message != seq {
@@ -123,23 +123,27 @@ impl Reminders {
     }
 
     /// Removes a message's reminder if it is due, so that the caller can reschedule it.
-    pub(super) fn take(&mut self, age_ms: u64, room: RoomId, seq: Seq) -> Option<Reminder> {
-        let key =
-            self.due.keys().find(|(at_ms, there, of)| *at_ms <= age_ms && (*there, *of) == (room, seq)).copied()?;
+    pub(super) fn take_due(&mut self, age_ms: u64, room: RoomId, seq: Seq) -> Option<Reminder> {
+        let key = self
+            .due
+            .keys()
+            .find(|(at_ms, other_room, original)| *at_ms <= age_ms && (*other_room, *original) == (room, seq))
+            .copied()?;
         self.due.remove(&key)
     }
 
     /// Cancels the reminder that a message has or repeats. Returns it with the number of the original message.
-    pub(super) fn end(&mut self, room: RoomId, seq: Seq) -> Option<(Seq, Reminder)> {
-        let (at_ms, _, of, _) =
-            self.all().find(|(_, there, of, it)| *there == room && (*of == seq || it.repeats.contains(&seq)))?;
-        self.creators.remove(&(room, of));
-        Some((of, self.due.remove(&(at_ms, room, of))?))
+    pub(super) fn cancel(&mut self, room: RoomId, seq: Seq) -> Option<(Seq, Reminder)> {
+        let (at_ms, _, original, _) = self.all().find(|(_, other_room, original, candidate)| {
+            *other_room == room && (*original == seq || candidate.repeats.contains(&seq))
+        })?;
+        self.creators.remove(&(room, original));
+        Some((original, self.due.remove(&(at_ms, room, original))?))
     }
 
-    pub(super) fn end_all(&mut self, room: RoomId) {
-        self.due.retain(|(_, there, _), _| *there != room);
-        self.creators.retain(|(there, _), _| *there != room);
+    pub(super) fn cancel_all(&mut self, room: RoomId) {
+        self.due.retain(|(_, other_room, _), _| *other_room != room);
+        self.creators.retain(|(other_room, _), _| *other_room != room);
     }
 
     /// Returns the reminder that is due last.
@@ -154,11 +158,11 @@ impl Reminders {
 
     /// Restores a reminder from a snapshot. Returns false if it is out of order or over the limit.
     pub(super) fn restore(&mut self, key: (u64, RoomId, Seq), reminder: Reminder) -> bool {
-        let fits =
+        let is_valid =
             self.due.last_key_value().is_none_or(|(last, _)| *last < key) && self.due.len() < limits::REMINDERS_MAX;
-        if fits {
+        if is_valid {
             self.due.insert(key, reminder);
         }
-        fits
+        is_valid
     }
 }

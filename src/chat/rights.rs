@@ -1,73 +1,77 @@
-//! Authorization. All protocols and commands use the single function [`may`].
+//! Authorization. All protocols and commands use the single function [`authorize`].
 
-use super::accounts::Person;
+use super::accounts::Principal;
 use super::grants::pinned_room;
 use super::groups::Group;
 use super::rooms::Room;
-use crate::talk::{Auth, Code, Privacy, Rank, Scope, Standing};
+use crate::talk::{AccountRole, AuthMode, ErrorCode, Privacy, RoomRole, Scope};
 use crate::types::RoomId;
 
 /// The name of the audit log room. Users cannot create a room with such a name.
-pub const RECORD: &str = "/audit";
+pub const AUDIT_ROOM: &str = "/audit";
 
 /// The properties of a room that matter for authorization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Place<'a> {
+pub struct RoomRef<'a> {
     /// The case-folded name.
     name: &'a str,
     id: Option<RoomId>,
     group: Option<&'a Group>,
 }
 
-impl<'a> Place<'a> {
+impl<'a> RoomRef<'a> {
     /// Refers to a room that does not exist, or of which only the name is known.
     #[must_use]
-    pub fn named(name: &'a str) -> Place<'a> {
-        Place { name, id: None, group: None }
+    pub fn named(name: &'a str) -> RoomRef<'a> {
+        RoomRef { name, id: None, group: None }
     }
 }
 
-impl<'a> From<&'a Room> for Place<'a> {
-    fn from(room: &'a Room) -> Place<'a> {
-        Place { name: &room.name.folded, id: Some(room.id), group: room.group.as_deref() }
+impl<'a> From<&'a Room> for RoomRef<'a> {
+    fn from(room: &'a Room) -> RoomRef<'a> {
+        RoomRef { name: &room.name.folded, id: Some(room.id), group: room.group.as_deref() }
     }
 }
 
 /// An action that needs authorization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wish<'a> {
+pub enum Permission<'a> {
     /// View the addresses and status of the servers.
-    Look,
+    ViewCluster,
     /// Transfer leadership to another server.
-    Steer,
+    TransferLeadership,
     /// Open a session and hold a name.
-    Enter,
-    Read(Place<'a>),
-    Write(Place<'a>),
-    Create(Place<'a>),
+    OpenSession,
+    Read(RoomRef<'a>),
+    Write(RoomRef<'a>),
+    Create(RoomRef<'a>),
     /// Give up one's own role in a room. A private room is deleted when its last member does so.
-    Resign(Place<'a>),
+    Resign(RoomRef<'a>),
     /// Manage a room's members and their messages.
-    Moderate(Place<'a>),
+    Moderate(RoomRef<'a>),
     /// Rename, archive or delete a room.
-    Govern(Place<'a>),
+    Govern(RoomRef<'a>),
     /// Change the principal's own account.
-    Own,
+    ManageOwnAccount,
     /// Manage other users' accounts.
     Administer,
 }
 
-impl<'a> Wish<'a> {
+impl<'a> Permission<'a> {
     /// Returns the room that the action applies to, if any.
-    fn place(self) -> Option<Place<'a>> {
+    fn room(self) -> Option<RoomRef<'a>> {
         match self {
-            Wish::Read(place)
-            | Wish::Write(place)
-            | Wish::Create(place)
-            | Wish::Resign(place)
-            | Wish::Moderate(place)
-            | Wish::Govern(place) => Some(place),
-            Wish::Look | Wish::Steer | Wish::Enter | Wish::Own | Wish::Administer => None,
+            Permission::Read(room_ref)
+            | Permission::Write(room_ref)
+            | Permission::Create(room_ref)
+            | Permission::Resign(room_ref)
+            | Permission::Moderate(room_ref)
+            | Permission::Govern(room_ref) => Some(room_ref),
+            Permission::ViewCluster
+            | Permission::TransferLeadership
+            | Permission::OpenSession
+            | Permission::ManageOwnAccount
+            | Permission::Administer => None,
         }
     }
 }
@@ -75,64 +79,87 @@ impl<'a> Wish<'a> {
 /// Checks whether a principal has a permission.
 ///
 /// # Errors
-/// The reason for the denial. A principal that may not see a room gets [`Code::NoSuchRoom`].
-pub fn may(auth: Auth, person: Person<'_>, wish: Wish<'_>) -> Result<(), Code> {
-    if wish.place().is_some_and(|place| place.name == RECORD) {
-        return if let Wish::Read(_) = wish { may(auth, person, Wish::Administer) } else { Err(Code::NotPermitted) };
+/// The reason for the denial. A principal that may not see a room gets [`ErrorCode::NoSuchRoom`].
+pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permission<'_>) -> Result<(), ErrorCode> {
+    if permission.room().is_some_and(|room_ref| room_ref.name == AUDIT_ROOM) {
+        return if let Permission::Read(_) = permission {
+            authorize(auth, principal, Permission::Administer)
+        } else {
+            Err(ErrorCode::NotPermitted)
+        };
     }
-    let group = wish.place().and_then(|place| place.group);
+    let group = permission.room().and_then(|room_ref| room_ref.group);
     // This check comes first, because any other error would reveal that the room exists.
-    if is_private(group) && standing(person, group) <= Some(Standing::Banned) {
-        return Err(Code::NoSuchRoom);
+    if is_private(group) && effective_role(principal, group) <= Some(RoomRole::Banned) {
+        return Err(ErrorCode::NoSuchRoom);
     }
-    match (person, wish) {
-        (Person::Account(account, _), _) if account.is_suspended => return Err(Code::Suspended),
-        (Person::Operator, Wish::Look | Wish::Steer | Wish::Read(_) | Wish::Administer) => {}
-        (Person::Operator, _) => return Err(Code::LoginNeeded),
+    match (principal, permission) {
+        (Principal::Account(account, _), _) if account.is_suspended => return Err(ErrorCode::Suspended),
         (
-            Person::Agent,
-            Wish::Steer | Wish::Administer | Wish::Own | Wish::Resign(_) | Wish::Moderate(_) | Wish::Govern(_),
+            Principal::Operator,
+            Permission::ViewCluster | Permission::TransferLeadership | Permission::Read(_) | Permission::Administer,
+        ) => {}
+        (Principal::Operator, _) => return Err(ErrorCode::LoginNeeded),
+        (
+            Principal::Proxy,
+            Permission::TransferLeadership
+            | Permission::Administer
+            | Permission::ManageOwnAccount
+            | Permission::Resign(_)
+            | Permission::Moderate(_)
+            | Permission::Govern(_),
         ) => {
-            return Err(Code::NotPermitted);
+            return Err(ErrorCode::NotPermitted);
         }
-        (Person::Agent, _) => {}
-        (Person::Account(account, reach), wish) => {
+        (Principal::Proxy, _) => {}
+        (Principal::Account(account, token_scope), permission) => {
             // Until it is pinned to an id, a token is bound to the room that the name means to its account.
-            let is_namesake = group.is_some_and(|group| group.numbered_for.contains(&account.id));
-            let reaches = |room: Place<'_>| {
+            let has_numbered_name = group.is_some_and(|group| group.numbered_for.contains(&account.id));
+            let is_in_scope = |room: RoomRef<'_>| {
                 let is_match = |element: &str| match pinned_room(element) {
                     Some(pinned) => room.id == Some(pinned),
-                    None => !is_namesake && element == room.name,
+                    None => !has_numbered_name && element == room.name,
                 };
-                reach.rooms.is_empty() || reach.rooms.iter().any(|element| is_match(element))
+                token_scope.rooms.is_empty() || token_scope.rooms.iter().any(|element| is_match(element))
             };
             // A token limited to certain rooms must not be able to widen its own access.
-            let is_whole = reach.scope == Scope::All && reach.rooms.is_empty();
-            let is_permitted = match wish {
-                Wish::Look | Wish::Enter => true,
-                Wish::Read(room) => reaches(room),
-                Wish::Write(room) | Wish::Create(room) => reach.scope >= Scope::Write && reaches(room),
-                Wish::Resign(room) | Wish::Moderate(room) | Wish::Govern(room) => {
-                    reach.scope == Scope::All && reaches(room)
+            let is_unrestricted = token_scope.scope == Scope::All && token_scope.rooms.is_empty();
+            let is_permitted = match permission {
+                Permission::ViewCluster | Permission::OpenSession => true,
+                Permission::Read(room) => is_in_scope(room),
+                Permission::Write(room) | Permission::Create(room) => {
+                    token_scope.scope >= Scope::Write && is_in_scope(room)
                 }
-                Wish::Own => is_whole,
+                Permission::Resign(room) | Permission::Moderate(room) | Permission::Govern(room) => {
+                    token_scope.scope == Scope::All && is_in_scope(room)
+                }
+                Permission::ManageOwnAccount => is_unrestricted,
                 // In open mode guests may do this, so ordinary accounts may too.
-                Wish::Steer if auth == Auth::Open => is_whole,
-                Wish::Steer | Wish::Administer => is_whole && account.rank == Rank::Administrator,
+                Permission::TransferLeadership if auth == AuthMode::Open => is_unrestricted,
+                Permission::TransferLeadership | Permission::Administer => {
+                    is_unrestricted && account.rank == AccountRole::Administrator
+                }
             };
             if !is_permitted {
-                return Err(Code::NotPermitted);
+                return Err(ErrorCode::NotPermitted);
             }
         }
-        (Person::Guest, Wish::Administer | Wish::Own | Wish::Resign(_) | Wish::Moderate(_) | Wish::Govern(_)) => {
-            return Err(Code::LoginNeeded);
+        (
+            Principal::Guest,
+            Permission::Administer
+            | Permission::ManageOwnAccount
+            | Permission::Resign(_)
+            | Permission::Moderate(_)
+            | Permission::Govern(_),
+        ) => {
+            return Err(ErrorCode::LoginNeeded);
         }
-        (Person::Guest, wish) => match (auth, wish) {
-            (Auth::Open, _) | (Auth::Accounts, Wish::Read(_)) => {}
-            (Auth::Accounts | Auth::Closed, _) => return Err(Code::LoginNeeded),
+        (Principal::Guest, permission) => match (auth, permission) {
+            (AuthMode::Open, _) | (AuthMode::Accounts, Permission::Read(_)) => {}
+            (AuthMode::Accounts | AuthMode::Closed, _) => return Err(ErrorCode::LoginNeeded),
         },
     }
-    stands(person, group, wish)
+    check_room_role(principal, group, permission)
 }
 
 fn is_private(group: Option<&Group>) -> bool {
@@ -140,105 +167,116 @@ fn is_private(group: Option<&Group>) -> bool {
 }
 
 /// Returns a principal's role in a room. Administrators are owners of every public room, whatever role they were given.
-pub(super) fn standing(person: Person<'_>, group: Option<&Group>) -> Option<Standing> {
-    match person {
-        Person::Account(account, _) if account.rank == Rank::Administrator && !is_private(group) => {
-            Some(Standing::Owner)
+pub(super) fn effective_role(principal: Principal<'_>, group: Option<&Group>) -> Option<RoomRole> {
+    match principal {
+        Principal::Account(account, _) if account.rank == AccountRole::Administrator && !is_private(group) => {
+            Some(RoomRole::Owner)
         }
-        Person::Account(account, _) => group?.standing(account.id),
-        Person::Operator | Person::Agent | Person::Guest => None,
+        Principal::Account(account, _) => group?.role(account.id),
+        Principal::Operator | Principal::Proxy | Principal::Guest => None,
     }
 }
 
 /// Checks the room-level rules (role and archive flag) for a principal that has passed the cluster-level rules.
-fn stands(person: Person<'_>, group: Option<&Group>, wish: Wish<'_>) -> Result<(), Code> {
-    let standing = standing(person, group);
-    let needed = match wish {
-        Wish::Moderate(_) => Standing::Moderator,
-        Wish::Govern(_) => Standing::Owner,
-        Wish::Write(_) if standing == Some(Standing::Muted) => return Err(Code::Muted),
-        Wish::Write(_) if group.is_some_and(|group| group.is_archived) => return Err(Code::Archived),
+fn check_room_role(
+    principal: Principal<'_>,
+    group: Option<&Group>,
+    permission: Permission<'_>,
+) -> Result<(), ErrorCode> {
+    let role = effective_role(principal, group);
+    let needed = match permission {
+        Permission::Moderate(_) => RoomRole::Moderator,
+        Permission::Govern(_) => RoomRole::Owner,
+        Permission::Write(_) if role == Some(RoomRole::Muted) => return Err(ErrorCode::Muted),
+        Permission::Write(_) if group.is_some_and(|group| group.is_archived) => return Err(ErrorCode::Archived),
         // In a public room, giving up the role would lift the mute.
-        Wish::Resign(_) if standing == Some(Standing::Muted) && !is_private(group) => return Err(Code::Muted),
-        Wish::Read(_) | Wish::Write(_) | Wish::Resign(_) if standing == Some(Standing::Banned) => {
-            return Err(Code::NotPermitted);
+        Permission::Resign(_) if role == Some(RoomRole::Muted) && !is_private(group) => return Err(ErrorCode::Muted),
+        Permission::Read(_) | Permission::Write(_) | Permission::Resign(_) if role == Some(RoomRole::Banned) => {
+            return Err(ErrorCode::NotPermitted);
         }
-        Wish::Look
-        | Wish::Steer
-        | Wish::Enter
-        | Wish::Read(_)
-        | Wish::Write(_)
-        | Wish::Create(_)
-        | Wish::Resign(_)
-        | Wish::Own
-        | Wish::Administer => {
+        Permission::ViewCluster
+        | Permission::TransferLeadership
+        | Permission::OpenSession
+        | Permission::Read(_)
+        | Permission::Write(_)
+        | Permission::Create(_)
+        | Permission::Resign(_)
+        | Permission::ManageOwnAccount
+        | Permission::Administer => {
             return Ok(());
         }
     };
-    if standing >= Some(needed) { Ok(()) } else { Err(Code::NotPermitted) }
+    if role >= Some(needed) { Ok(()) } else { Err(ErrorCode::NotPermitted) }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::chat::accounts::Account;
-    use crate::talk::{Name, Reach};
+    use crate::talk::{Name, TokenScope};
     use crate::types::AccountId;
 
-    fn account(rank: Rank, is_suspended: bool) -> Account {
+    fn account(rank: AccountRole, is_suspended: bool) -> Account {
         let (id, name) = (AccountId(5), Name::from("ann"));
         Account { id, name, rank, is_suspended, password: None, generation: 0, since_ms: 0 }
     }
 
     /// Returns one letter per granted permission and `-` per denied one, in the order listed below.
-    fn row(auth: Auth, person: Person<'_>) -> String {
-        let wishes = [
-            ('l', Wish::Look),
-            ('s', Wish::Steer),
-            ('e', Wish::Enter),
-            ('r', Wish::Read(Place::named("ops"))),
-            ('w', Wish::Write(Place::named("ops"))),
-            ('c', Wish::Create(Place::named("ops"))),
-            ('R', Wish::Read(Place::named("dev"))),
-            ('W', Wish::Write(Place::named("dev"))),
-            ('q', Wish::Resign(Place::named("ops"))),
-            ('o', Wish::Own),
-            ('a', Wish::Administer),
-            ('A', Wish::Read(Place::named(RECORD))),
-            ('!', Wish::Write(Place::named(RECORD))),
-            ('!', Wish::Create(Place::named(RECORD))),
+    fn row(auth: AuthMode, principal: Principal<'_>) -> String {
+        let permissions = [
+            ('l', Permission::ViewCluster),
+            ('s', Permission::TransferLeadership),
+            ('e', Permission::OpenSession),
+            ('r', Permission::Read(RoomRef::named("ops"))),
+            ('w', Permission::Write(RoomRef::named("ops"))),
+            ('c', Permission::Create(RoomRef::named("ops"))),
+            ('R', Permission::Read(RoomRef::named("dev"))),
+            ('W', Permission::Write(RoomRef::named("dev"))),
+            ('q', Permission::Resign(RoomRef::named("ops"))),
+            ('o', Permission::ManageOwnAccount),
+            ('a', Permission::Administer),
+            ('A', Permission::Read(RoomRef::named(AUDIT_ROOM))),
+            ('!', Permission::Write(RoomRef::named(AUDIT_ROOM))),
+            ('!', Permission::Create(RoomRef::named(AUDIT_ROOM))),
         ];
-        wishes.into_iter().map(|(letter, wish)| if may(auth, person, wish).is_ok() { letter } else { '-' }).collect()
+        permissions
+            .into_iter()
+            .map(|(letter, permission)| if authorize(auth, principal, permission).is_ok() { letter } else { '-' })
+            .collect()
     }
 
     #[test]
     fn cluster_permission_matrix() {
-        let reach = |scope, rooms: &[&str]| Reach { scope, rooms: rooms.iter().map(|room| (*room).into()).collect() };
-        let [all, write, read] = [Scope::All, Scope::Write, Scope::Read].map(|scope| reach(scope, &[]));
-        let (ops, read_ops) = (reach(Scope::All, &["ops"]), reach(Scope::Read, &["ops"]));
-        let (ann, root) = (account(Rank::Member, false), account(Rank::Administrator, false));
-        let gone = account(Rank::Administrator, true);
+        let token_scope =
+            |scope, rooms: &[&str]| TokenScope { scope, rooms: rooms.iter().map(|room| (*room).into()).collect() };
+        let [all, write, read] = [Scope::All, Scope::Write, Scope::Read].map(|scope| token_scope(scope, &[]));
+        let (ops, read_ops) = (token_scope(Scope::All, &["ops"]), token_scope(Scope::Read, &["ops"]));
+        let (ann, root) = (account(AccountRole::Member, false), account(AccountRole::Administrator, false));
+        let suspended = account(AccountRole::Administrator, true);
         let table = [
-            (Auth::Open, Person::Guest, "lserwcRW------"),
-            (Auth::Accounts, Person::Guest, "---r--R-------"),
-            (Auth::Closed, Person::Guest, "--------------"),
-            (Auth::Closed, Person::Operator, "ls-r--R---aA--"),
-            (Auth::Closed, Person::Agent, "l-erwcRW------"),
-            (Auth::Closed, Person::Account(&ann, &all), "l-erwcRWqo----"),
-            (Auth::Closed, Person::Account(&ann, &write), "l-erwcRW------"),
-            (Auth::Closed, Person::Account(&ann, &read), "l-er--R-------"),
-            (Auth::Closed, Person::Account(&ann, &ops), "l-erwc--q-----"),
-            (Auth::Closed, Person::Account(&ann, &read_ops), "l-er----------"),
-            (Auth::Closed, Person::Account(&root, &all), "lserwcRWqoaA--"),
-            (Auth::Closed, Person::Account(&root, &write), "l-erwcRW------"),
-            (Auth::Open, Person::Account(&gone, &all), "--------------"),
+            (AuthMode::Open, Principal::Guest, "lserwcRW------"),
+            (AuthMode::Accounts, Principal::Guest, "---r--R-------"),
+            (AuthMode::Closed, Principal::Guest, "--------------"),
+            (AuthMode::Closed, Principal::Operator, "ls-r--R---aA--"),
+            (AuthMode::Closed, Principal::Proxy, "l-erwcRW------"),
+            (AuthMode::Closed, Principal::Account(&ann, &all), "l-erwcRWqo----"),
+            (AuthMode::Closed, Principal::Account(&ann, &write), "l-erwcRW------"),
+            (AuthMode::Closed, Principal::Account(&ann, &read), "l-er--R-------"),
+            (AuthMode::Closed, Principal::Account(&ann, &ops), "l-erwc--q-----"),
+            (AuthMode::Closed, Principal::Account(&ann, &read_ops), "l-er----------"),
+            (AuthMode::Closed, Principal::Account(&root, &all), "lserwcRWqoaA--"),
+            (AuthMode::Closed, Principal::Account(&root, &write), "l-erwcRW------"),
+            (AuthMode::Open, Principal::Account(&suspended, &all), "--------------"),
         ];
-        for (auth, person, wanted) in table {
-            assert_eq!(row(auth, person), wanted, "{auth:?} {person:?}");
+        for (auth, principal, expected) in table {
+            assert_eq!(row(auth, principal), expected, "{auth:?} {principal:?}");
             // Whatever a stricter mode allows, a less strict mode allows too.
-            for laxer in [Auth::Open, Auth::Accounts].into_iter().filter(|laxer| *laxer < auth) {
+            for laxer in [AuthMode::Open, AuthMode::Accounts].into_iter().filter(|laxer| *laxer < auth) {
                 assert!(
-                    row(laxer, person).chars().zip(wanted.chars()).all(|(lax, strict)| strict == '-' || lax == strict)
+                    row(laxer, principal)
+                        .chars()
+                        .zip(expected.chars())
+                        .all(|(lax, strict)| strict == '-' || lax == strict)
                 );
             }
         }
@@ -246,55 +284,58 @@ mod tests {
 
     #[test]
     fn room_permissions_depend_on_the_role() {
-        let all = Reach::default();
-        let (ann, root, gone) =
-            (account(Rank::Member, false), account(Rank::Administrator, false), account(Rank::Member, true));
-        let row = |person: Person<'_>, privacy, standing: Option<Standing>, is_archived| -> String {
+        let all = TokenScope::default();
+        let (ann, root, suspended) = (
+            account(AccountRole::Member, false),
+            account(AccountRole::Administrator, false),
+            account(AccountRole::Member, true),
+        );
+        let row = |principal: Principal<'_>, privacy, role: Option<RoomRole>, is_archived| -> String {
             let mut group = Group::of(privacy, [AccountId(9)]);
             group.is_archived = is_archived;
-            group.place(AccountId(5), standing).unwrap();
-            let place = Place { name: "ops", id: None, group: Some(&group) };
-            let wishes = [
-                ('r', Wish::Read(place)),
-                ('w', Wish::Write(place)),
-                ('m', Wish::Moderate(place)),
-                ('g', Wish::Govern(place)),
+            group.set_role(AccountId(5), role).unwrap();
+            let room_ref = RoomRef { name: "ops", id: None, group: Some(&group) };
+            let permissions = [
+                ('r', Permission::Read(room_ref)),
+                ('w', Permission::Write(room_ref)),
+                ('m', Permission::Moderate(room_ref)),
+                ('g', Permission::Govern(room_ref)),
             ];
-            let letter = |(letter, wish)| match may(Auth::Open, person, wish) {
+            let letter = |(letter, permission)| match authorize(AuthMode::Open, principal, permission) {
                 Ok(()) => letter,
                 // The room is hidden.
-                Err(Code::NoSuchRoom) => '0',
+                Err(ErrorCode::NoSuchRoom) => '0',
                 Err(_) => '-',
             };
-            wishes.into_iter().map(letter).collect()
+            permissions.into_iter().map(letter).collect()
         };
-        let ann = Person::Account(&ann, &all);
-        let root = Person::Account(&root, &all);
-        for (person, privacy, standing, wanted) in [
+        let ann = Principal::Account(&ann, &all);
+        let root = Principal::Account(&root, &all);
+        for (principal, privacy, role, expected) in [
             (ann, Privacy::Everybody, None, "rw--"),
-            (ann, Privacy::Everybody, Some(Standing::Banned), "----"),
-            (ann, Privacy::Everybody, Some(Standing::Muted), "r---"),
-            (ann, Privacy::Everybody, Some(Standing::Moderator), "rwm-"),
-            (ann, Privacy::Everybody, Some(Standing::Owner), "rwmg"),
+            (ann, Privacy::Everybody, Some(RoomRole::Banned), "----"),
+            (ann, Privacy::Everybody, Some(RoomRole::Muted), "r---"),
+            (ann, Privacy::Everybody, Some(RoomRole::Moderator), "rwm-"),
+            (ann, Privacy::Everybody, Some(RoomRole::Owner), "rwmg"),
             (root, Privacy::Everybody, None, "rwmg"),
-            (root, Privacy::Everybody, Some(Standing::Banned), "rwmg"),
-            (Person::Guest, Privacy::Everybody, None, "rw--"),
+            (root, Privacy::Everybody, Some(RoomRole::Banned), "rwmg"),
+            (Principal::Guest, Privacy::Everybody, None, "rw--"),
             (ann, Privacy::Members, None, "0000"),
-            (ann, Privacy::Members, Some(Standing::Banned), "0000"),
-            (ann, Privacy::Members, Some(Standing::Muted), "r---"),
-            (ann, Privacy::Members, Some(Standing::Member), "rw--"),
-            (ann, Privacy::Members, Some(Standing::Owner), "rwmg"),
+            (ann, Privacy::Members, Some(RoomRole::Banned), "0000"),
+            (ann, Privacy::Members, Some(RoomRole::Muted), "r---"),
+            (ann, Privacy::Members, Some(RoomRole::Member), "rw--"),
+            (ann, Privacy::Members, Some(RoomRole::Owner), "rwmg"),
             (ann, Privacy::Direct, None, "0000"),
-            (ann, Privacy::Direct, Some(Standing::Member), "rw--"),
+            (ann, Privacy::Direct, Some(RoomRole::Member), "rw--"),
             (root, Privacy::Members, None, "0000"),
-            (Person::Guest, Privacy::Members, None, "0000"),
-            (Person::Agent, Privacy::Members, None, "0000"),
-            (Person::Operator, Privacy::Members, None, "0000"),
-            (Person::Account(&gone, &all), Privacy::Members, Some(Standing::Owner), "----"),
+            (Principal::Guest, Privacy::Members, None, "0000"),
+            (Principal::Proxy, Privacy::Members, None, "0000"),
+            (Principal::Operator, Privacy::Members, None, "0000"),
+            (Principal::Account(&suspended, &all), Privacy::Members, Some(RoomRole::Owner), "----"),
         ] {
-            assert_eq!(row(person, privacy, standing, false), wanted, "{person:?} {privacy:?} {standing:?}");
-            let archived = row(person, privacy, standing, true);
-            assert_eq!(archived, wanted.replace('w', "-"), "{person:?} {privacy:?} {standing:?}");
+            assert_eq!(row(principal, privacy, role, false), expected, "{principal:?} {privacy:?} {role:?}");
+            let archived = row(principal, privacy, role, true);
+            assert_eq!(archived, expected.replace('w', "-"), "{principal:?} {privacy:?} {role:?}");
         }
     }
 }

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::groups::Group;
-use super::names::Shown;
+use super::names::DisplayName;
 use crate::limits;
 use crate::ordered_table::OrderedTable;
-use crate::talk::{Name, Privacy, Standing};
+use crate::talk::{Name, Privacy, RoomRole};
 use crate::types::{AccountId, Origin, Position, RoomId, Seq};
 
 /// A room.
@@ -24,7 +24,7 @@ pub struct Room {
     /// Visibility, archive flag and member roles. `None` if all have their defaults.
     pub group: Option<Box<Group>>,
     /// The network from which the room was created.
-    pub(super) maker: Origin,
+    pub(super) creator_origin: Origin,
     /// The users present, keyed by folded name. A user appears once, however many of their sessions have joined.
     members: OrderedTable<Arc<str>, Member>,
 }
@@ -32,7 +32,7 @@ pub struct Room {
 /// A user who is present in a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Member {
-    shown: Shown,
+    shown: DisplayName,
     /// The number of sessions with this name in the room. Never 0.
     sessions: u32,
 }
@@ -48,7 +48,7 @@ impl Room {
             position: Position(0),
             seq: Seq(0),
             group: None,
-            maker: Origin(0),
+            creator_origin: Origin(0),
             members: OrderedTable::default(),
         }
     }
@@ -59,10 +59,10 @@ impl Room {
     }
 
     /// Returns the accounts that can see a private room. Empty for a public room.
-    pub fn insiders(&self) -> impl Iterator<Item = AccountId> {
+    pub fn private_members(&self) -> impl Iterator<Item = AccountId> {
         let group = self.group.as_deref().filter(|group| group.privacy != Privacy::Everybody);
-        let people = group.into_iter().flat_map(Group::people);
-        people.filter(|(_, standing)| *standing > Standing::Banned).map(|(person, _)| person)
+        let roles = group.into_iter().flat_map(Group::roles);
+        roles.filter(|(_, role)| *role > RoomRole::Banned).map(|(account_id, _)| account_id)
     }
 
     /// Returns a name that is unique to this room, such as `plans~4711`.
@@ -71,8 +71,8 @@ impl Room {
         name[..name.floor_char_boundary(limits::ROOM_NAME_BYTES_MAX - number.len())].to_string() + &number
     }
 
-    pub(super) fn is_numbered_for(&self, person: AccountId) -> bool {
-        self.group.as_deref().is_some_and(|group| group.numbered_for.contains(&person))
+    pub(super) fn is_numbered_for(&self, account_id: AccountId) -> bool {
+        self.group.as_deref().is_some_and(|group| group.numbered_for.contains(&account_id))
     }
 
     /// Returns the number of users present.
@@ -82,18 +82,18 @@ impl Room {
     }
 
     /// Returns the (folded, display) names of the users present, sorted by folded name.
-    pub fn people(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub fn user_names(&self) -> impl Iterator<Item = (&str, &str)> {
         self.members.iter().map(|(folded, member)| (&**folded, member.shown.text(folded)))
     }
 
     pub fn users(&self) -> impl Iterator<Item = &str> {
-        self.people().map(|(_, shown)| shown)
+        self.user_names().map(|(_, shown)| shown)
     }
 
-    /// Allocates the position of the next event, and a message number if `message` is true.
-    pub fn place(&mut self, message: bool) -> (RoomId, Position, Seq) {
+    /// Allocates the position of the next event, and a message number if `is_message` is true.
+    pub fn next_event(&mut self, is_message: bool) -> (RoomId, Position, Seq) {
         self.position = self.position.next();
-        if message {
+        if is_message {
             self.seq = self.seq.next();
             (self.id, self.position, self.seq)
         } else {
@@ -107,13 +107,13 @@ impl Room {
     }
 
     /// Sets a user's display name. Returns false if the user is not present.
-    pub(super) fn show(&mut self, name: &Name) -> bool {
+    pub(super) fn set_display_name(&mut self, name: &Name) -> bool {
         let Some(member) = self.members.get_mut(&name.folded) else {
             return false;
         };
         // Keep the existing allocation if the spelling is unchanged.
         if member.shown.text(&name.folded) != &*name.shown {
-            member.shown = Shown::of(name);
+            member.shown = DisplayName::of(name);
         }
         true
     }
@@ -124,7 +124,7 @@ impl Room {
             member.sessions += 1;
             return false;
         }
-        let member = Member { shown: Shown::of(name), sessions: 1 };
+        let member = Member { shown: DisplayName::of(name), sessions: 1 };
         self.members.insert(name.folded.clone(), member);
         true
     }
@@ -144,10 +144,10 @@ impl Room {
 
     /// Renames one session in the room. Returns true if the displayed user list changed.
     pub fn rename(&mut self, old: &str, new: &Name) -> bool {
-        let shown = Shown::of(new);
+        let shown = DisplayName::of(new);
         let shown_before = self.members.get(&new.folded).map(|member| member.shown.clone());
         let left = self.exit(old);
-        let came = self.enter(new);
+        let entered = self.enter(new);
         if let Some(member) = self.members.get_mut(&new.folded) {
             member.shown = shown.clone();
         }
@@ -155,6 +155,6 @@ impl Room {
         if *old == *new.folded {
             return changed;
         }
-        left || came || changed
+        left || entered || changed
     }
 }

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
-use super::accounts::Person;
+use super::accounts::Principal;
 use super::grants::pinned_room;
 use super::private_names::{CONTESTED, PrivateNames};
 pub use super::room::Room;
 use super::shares::Ledger;
-use crate::talk::{Code, Name, Privacy, Standing};
+use crate::talk::{ErrorCode, Name, Privacy, RoomRole};
 use crate::types::{AccountId, LogIndex, Origin, RoomId};
 
 /// All rooms, indexed by id and by folded name.
@@ -19,9 +19,9 @@ pub struct Rooms {
     /// The public rooms.
     by_name: BTreeMap<Arc<str>, RoomId>,
     /// The private rooms, by member.
-    by_person: BTreeSet<(AccountId, RoomId)>,
+    by_member: BTreeSet<(AccountId, RoomId)>,
     /// The number of rooms created from each remote network.
-    makers: BTreeMap<Origin, u32>,
+    count_by_origin: BTreeMap<Origin, u32>,
     /// Maintained from feature level 6.
     pub(super) owners: Ledger<RoomId>,
     /// The log index at which each renamed room got its name. Maintained from feature level 6.
@@ -41,12 +41,12 @@ impl Rooms {
         if room.privacy() == Privacy::Everybody {
             self.by_name.insert(room.name.folded.clone(), room.id);
         }
-        for person in room.insiders() {
-            self.by_person.insert((person, room.id));
-            self.private.add(person, &room);
+        for account_id in room.private_members() {
+            self.by_member.insert((account_id, room.id));
+            self.private.add(account_id, &room);
         }
-        if room.maker != Origin(0) {
-            *self.makers.entry(room.maker).or_default() += 1;
+        if room.creator_origin != Origin(0) {
+            *self.count_by_origin.entry(room.creator_origin).or_default() += 1;
         }
         self.rooms.entry(room.id).or_insert(room)
     }
@@ -58,16 +58,16 @@ impl Rooms {
         if room.privacy() == Privacy::Everybody {
             self.by_name.remove(&room.name.folded);
         }
-        for person in room.insiders() {
-            self.by_person.remove(&(person, id));
-            self.private.remove(person, &room);
+        for account_id in room.private_members() {
+            self.by_member.remove(&(account_id, id));
+            self.private.remove(account_id, &room);
         }
         self.owners.release(id);
         self.renamed.remove(&id);
-        if let Some(made) = self.makers.get_mut(&room.maker) {
-            *made -= 1;
-            if *made == 0 {
-                self.makers.remove(&room.maker);
+        if let Some(count) = self.count_by_origin.get_mut(&room.creator_origin) {
+            *count -= 1;
+            if *count == 0 {
+                self.count_by_origin.remove(&room.creator_origin);
             }
         }
         Some(room)
@@ -76,15 +76,15 @@ impl Rooms {
     /// Renames a room. The caller must ensure that the name is available.
     pub fn rename(&mut self, id: RoomId, name: &Name) {
         self.keep_contested(id, None);
-        let insiders = self.get(id).into_iter().flat_map(Room::insiders);
-        let numbered_for = insiders.filter(|person| self.is_taken_for(*person, name, id)).collect();
+        let members = self.get(id).into_iter().flat_map(Room::private_members);
+        let numbered_for = members.filter(|account_id| self.is_taken_for(*account_id, name, id)).collect();
         let Some(room) = self.rooms.get_mut(&id) else { return };
-        room.insiders().for_each(|person| self.private.remove(person, room));
+        room.private_members().for_each(|account_id| self.private.remove(account_id, room));
         if let Some(group) = &mut room.group {
             group.numbered_for = numbered_for;
         }
         let old = std::mem::replace(&mut room.name, Name::new(&name.shown, &name.folded));
-        room.insiders().for_each(|person| self.private.add(person, room));
+        room.private_members().for_each(|account_id| self.private.add(account_id, room));
         if self.by_name.get(&old.folded) == Some(&id) {
             self.by_name.remove(&old.folded);
             self.by_name.insert(room.name.folded.clone(), id);
@@ -94,27 +94,27 @@ impl Rooms {
     /// Sets or removes an account's role in a room. Returns false if it was unchanged.
     ///
     /// # Errors
-    /// [`Code::NoSuchRoom`], or [`Code::TooManyPeople`] if the member limit is reached.
-    pub fn place(&mut self, id: RoomId, person: AccountId, standing: Option<Standing>) -> Result<bool, Code> {
-        if standing <= Some(Standing::Banned) {
-            self.keep_contested(id, Some(person));
+    /// [`ErrorCode::NoSuchRoom`], or [`ErrorCode::TooManyPeople`] if the member limit is reached.
+    pub fn set_role(&mut self, id: RoomId, account_id: AccountId, role: Option<RoomRole>) -> Result<bool, ErrorCode> {
+        if role <= Some(RoomRole::Banned) {
+            self.keep_contested(id, Some(account_id));
         }
-        let is_taken = self.get(id).is_some_and(|room| self.is_taken_for(person, &room.name, id));
-        let room = self.rooms.get_mut(&id).ok_or(Code::NoSuchRoom)?;
-        let is_member = room.privacy() != Privacy::Everybody && standing > Some(Standing::Banned);
-        if !is_member && self.by_person.remove(&(person, id)) {
-            self.private.remove(person, room);
+        let is_taken = self.get(id).is_some_and(|room| self.is_taken_for(account_id, &room.name, id));
+        let room = self.rooms.get_mut(&id).ok_or(ErrorCode::NoSuchRoom)?;
+        let is_member = room.privacy() != Privacy::Everybody && role > Some(RoomRole::Banned);
+        if !is_member && self.by_member.remove(&(account_id, id)) {
+            self.private.remove(account_id, room);
         }
         let group = room.group.get_or_insert_default();
-        let is_new = group.place(person, standing)?;
+        let is_new = group.set_role(account_id, role)?;
         if is_member {
-            group.numbered_for.extend(is_taken.then_some(person));
-            if self.by_person.insert((person, id)) {
-                self.private.add(person, room);
+            group.numbered_for.extend(is_taken.then_some(account_id));
+            if self.by_member.insert((account_id, id)) {
+                self.private.add(account_id, room);
             } else {
-                self.private.index(person, room);
+                self.private.index(account_id, room);
             }
-        } else if group.is_plain() {
+        } else if group.is_default() {
             room.group = None;
         }
         Ok(is_new)
@@ -125,7 +125,7 @@ impl Rooms {
         if let Some(room) = self.rooms.get_mut(&id) {
             let group = room.group.get_or_insert_default();
             group.is_archived = is_archived;
-            if group.is_plain() {
+            if group.is_default() {
                 room.group = None;
             }
         }
@@ -133,58 +133,58 @@ impl Rooms {
 
     /// Records the network from which a room was created. Returns false if it is already set or the room does not
     /// exist.
-    pub(super) fn came_from(&mut self, id: RoomId, origin: Origin) -> bool {
-        let Some(room) = self.rooms.get_mut(&id).filter(|room| room.maker == Origin(0)) else { return false };
-        room.maker = origin;
-        *self.makers.entry(origin).or_default() += 1;
+    pub(super) fn set_origin(&mut self, id: RoomId, origin: Origin) -> bool {
+        let Some(room) = self.rooms.get_mut(&id).filter(|room| room.creator_origin == Origin(0)) else { return false };
+        room.creator_origin = origin;
+        *self.count_by_origin.entry(origin).or_default() += 1;
         true
     }
 
     /// Returns the number of rooms created from `origin`. Rooms created locally are not counted.
     #[must_use]
-    pub fn made_from(&self, origin: Origin) -> u32 {
-        self.makers.get(&origin).copied().unwrap_or_default()
+    pub fn count_from(&self, origin: Origin) -> u32 {
+        self.count_by_origin.get(&origin).copied().unwrap_or_default()
     }
 
     /// Returns the private rooms of which an account is a member.
-    pub fn of(&self, person: AccountId) -> impl DoubleEndedIterator<Item = &Room> {
-        let all = self.by_person.range((person, RoomId(0))..=(person, RoomId(u64::MAX)));
+    pub fn private_rooms_of(&self, account_id: AccountId) -> impl DoubleEndedIterator<Item = &Room> {
+        let all = self.by_member.range((account_id, RoomId(0))..=(account_id, RoomId(u64::MAX)));
         all.filter_map(|(_, id)| self.rooms.get(id))
     }
 
-    /// Returns the room that a folded name refers to for an account, or for a guest if `person` is `None`.
+    /// Returns the room that a folded name refers to for an account, or for a guest if `account_id` is `None`.
     ///
     /// A private room may share its name with other rooms, because rejecting the name would reveal the room. For each
     /// account the name stays with the room that had it first, and the other rooms go by their numbered names.
     /// Otherwise an invitation to another user's `ops` would divert everything that the account sends to `ops`.
     #[must_use]
-    pub fn find(&self, person: Option<AccountId>, folded: &str) -> Option<&Room> {
-        self.resolve(person, folded).ok().flatten()
+    pub fn find(&self, account_id: Option<AccountId>, folded: &str) -> Option<&Room> {
+        self.resolve(account_id, folded).ok().flatten()
     }
 
     /// Like [`Rooms::find`], but distinguishes a free name (`Ok(None)`) from one that must not be used (`Err`).
-    pub(super) fn resolve(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, Code> {
+    pub(super) fn resolve(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, ErrorCode> {
         let Some(account) = account else { return Ok(self.named(folded)) };
         let name = Arc::from(folded);
         if let Some(former) = self.private.former_room(account, &name) {
-            return Err(if former == CONTESTED { Code::AmbiguousRoom } else { Code::RoomMoved });
+            return Err(if former == CONTESTED { ErrorCode::AmbiguousRoom } else { ErrorCode::RoomMoved });
         }
         match self.holder(account, &name) {
-            Some(room) if room.name.folded == name && self.is_ambiguous(account, room) => Err(Code::AmbiguousRoom),
+            Some(room) if room.name.folded == name && self.is_ambiguous(account, room) => Err(ErrorCode::AmbiguousRoom),
             // Creating a public room would publish what may be meant for the private one.
             None if self.private.tracks_history && self.private.rooms(account, &name, true).next().is_some() => {
-                Err(Code::AmbiguousRoom)
+                Err(ErrorCode::AmbiguousRoom)
             }
             found => Ok(found),
         }
     }
 
     /// Like [`Rooms::resolve`], for a caller that creates nothing: a former name that no room has is simply not found.
-    pub(crate) fn lookup(&self, principal: Person<'_>, folded: &str) -> Result<Option<&Room>, Code> {
+    pub(crate) fn lookup(&self, principal: Principal<'_>, folded: &str) -> Result<Option<&Room>, ErrorCode> {
         if let Some(room) = self.pinned(principal, folded) {
             return Ok(Some(room));
         }
-        let account = if let Person::Account(account, _) = principal { Some(account.id) } else { None };
+        let account = if let Principal::Account(account, _) = principal { Some(account.id) } else { None };
         match (self.resolve(account, folded), account) {
             (Err(_), Some(account)) if self.successor(account, &folded.into()) == Ok(None) => Ok(None),
             (resolved, _) => resolved,
@@ -193,9 +193,9 @@ impl Rooms {
 
     /// Returns the public room with this name if the principal is a token for that room alone. Such a token keeps
     /// working when an invitation makes the name ambiguous for its account.
-    pub(super) fn pinned(&self, principal: Person<'_>, folded: &str) -> Option<&Room> {
-        let Person::Account(_, reach) = principal else { return None };
-        let [only] = &reach.rooms[..] else { return None };
+    pub(super) fn pinned(&self, principal: Principal<'_>, folded: &str) -> Option<&Room> {
+        let Principal::Account(_, token_scope) = principal else { return None };
+        let [only] = &token_scope.rooms[..] else { return None };
         self.named(folded).filter(|room| pinned_room(only) == Some(room.id))
     }
 
@@ -226,7 +226,7 @@ impl Rooms {
 
     pub(super) fn is_visible(&self, account: Option<AccountId>, room: &Room) -> bool {
         room.privacy() == Privacy::Everybody
-            || account.is_some_and(|account| self.by_person.contains(&(account, room.id)))
+            || account.is_some_and(|account| self.by_member.contains(&(account, room.id)))
     }
 
     /// Returns whether a room has its name only because another user invited the account before a second room did.
@@ -242,7 +242,8 @@ impl Rooms {
         let Some(room) = self.get(id) else { return };
         let name = Arc::clone(&room.name.folded);
         let numbered = room.group.iter().flat_map(|group| &group.numbered_for).copied();
-        for account in numbered.filter(|it| member.is_none_or(|member| member == *it)).collect::<Vec<_>>() {
+        for account in numbered.filter(|candidate| member.is_none_or(|member| member == *candidate)).collect::<Vec<_>>()
+        {
             let holder = self.private.rooms(account, &name, false).next_back();
             if let Some(holder) = holder.filter(|holder| self.private.unconfirmed.contains(&(account, *holder))) {
                 self.set_numbered(account, holder, true);
@@ -287,7 +288,7 @@ impl Rooms {
 
     /// Sets whether a member knows a private room by its numbered name. Returns false if it is not a member.
     pub(super) fn set_numbered(&mut self, account: AccountId, id: RoomId, is_numbered: bool) -> bool {
-        let room = self.rooms.get_mut(&id).filter(|_| self.by_person.contains(&(account, id)));
+        let room = self.rooms.get_mut(&id).filter(|_| self.by_member.contains(&(account, id)));
         let Some(room) = room else { return false };
         let numbered = &mut room.group.get_or_insert_default().numbered_for;
         numbered.remove(&account);
@@ -297,34 +298,34 @@ impl Rooms {
     }
 
     /// Returns the existing room that can take over a former name: the public one, else the only private one.
-    pub(super) fn successor(&self, account: AccountId, name: &Arc<str>) -> Result<Option<RoomId>, Code> {
+    pub(super) fn successor(&self, account: AccountId, name: &Arc<str>) -> Result<Option<RoomId>, ErrorCode> {
         if self.private.rooms(account, name, false).next().is_some() {
-            return Err(Code::AmbiguousRoom);
+            return Err(ErrorCode::AmbiguousRoom);
         }
         let mut private = self.private.rooms(account, name, true);
         match (self.named(name), private.next(), private.next()) {
             (Some(public), ..) => Ok(Some(public.id)),
             (None, only, None) => Ok(only),
-            (None, _, Some(_)) => Err(Code::AmbiguousRoom),
+            (None, _, Some(_)) => Err(ErrorCode::AmbiguousRoom),
         }
     }
 
     /// Returns the name by which an account addresses a room.
     #[must_use]
-    pub fn name_for(&self, person: Option<AccountId>, room: &Room) -> Arc<str> {
+    pub fn name_for(&self, account_id: Option<AccountId>, room: &Room) -> Arc<str> {
         let is_first = room.privacy() == Privacy::Direct
-            || self.find(person, &room.name.folded).is_some_and(|found| found.id == room.id);
+            || self.find(account_id, &room.name.folded).is_some_and(|found| found.id == room.id);
         if is_first { Arc::clone(&room.name.shown) } else { room.numbered_name().into() }
     }
 
     /// Returns whether a name means, or last meant, a room other than `id` to an account.
     #[must_use]
-    pub fn is_taken_for(&self, person: AccountId, name: &Name, id: RoomId) -> bool {
-        let former = self.private.former_room(person, &name.folded);
-        match former.or_else(|| self.holder(person, &name.folded).map(|room| room.id)) {
+    pub fn is_taken_for(&self, account_id: AccountId, name: &Name, id: RoomId) -> bool {
+        let former = self.private.former_room(account_id, &name.folded);
+        match former.or_else(|| self.holder(account_id, &name.folded).map(|room| room.id)) {
             Some(other) => other != id,
             None => {
-                let mut numbered = self.private.rooms(person, &name.folded, true);
+                let mut numbered = self.private.rooms(account_id, &name.folded, true);
                 self.private.vacated.get(&name.folded).is_some()
                     || (self.private.tracks_history && numbered.next().is_some())
             }

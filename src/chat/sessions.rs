@@ -28,7 +28,7 @@ pub struct Session {
     /// The network from which it was opened.
     pub(super) origin: Origin,
     /// The log age of its last activity, in milliseconds.
-    pub(super) heard_ms: u64,
+    pub(super) last_active_ms: u64,
     /// The outcomes of its latest operations, oldest first. The newest has sequence number `last`.
     pub(super) outcomes: SmallQueue<Outcome>,
     /// The rooms that it has joined, in ascending order.
@@ -38,8 +38,8 @@ pub struct Session {
 impl Session {
     /// Returns the log age of the session's last activity, in milliseconds.
     #[must_use]
-    pub fn heard_ms(&self) -> u64 {
-        self.heard_ms
+    pub fn last_active_ms(&self) -> u64 {
+        self.last_active_ms
     }
 
     /// Returns the rooms that the session has joined, in ascending order.
@@ -88,7 +88,7 @@ impl Session {
     }
 
     /// Discards the outcomes below `seq`, which the client has acknowledged.
-    pub fn acknowledged_below(&mut self, seq: ClientSeq) {
+    pub fn discard_outcomes_below(&mut self, seq: ClientSeq) {
         let first = (self.last.0 + 1).saturating_sub(self.outcomes.len() as u64);
         let known = seq.0.saturating_sub(first).min(self.outcomes.len() as u64);
         self.outcomes.skip(known as usize);
@@ -127,7 +127,7 @@ impl Sessions {
         self.sessions.get(&id)
     }
 
-    /// Looks up a session by id, for modification. Only [`Sessions::hear`] may change its last activity and `named`.
+    /// Looks up a session by id, for modification. Only [`Sessions::set_activity`] may change its last activity and `named`.
     pub fn get_mut(&mut self, id: SessionId) -> Option<&mut Session> {
         self.sessions.get_mut(&id)
     }
@@ -135,9 +135,9 @@ impl Sessions {
     /// Returns the session that was opened with `secret`.
     #[must_use]
     pub fn by_secret(&self, secret: &SecretHash) -> Option<SessionId> {
-        let first = (half(secret), SessionId(0));
-        let mut alike = self.by_secret.keys_from(&first).take_while(|key| key.0 == first.0);
-        let found = alike.find(|key| self.get(key.1).is_some_and(|session| session.secret == *secret));
+        let first = (secret_prefix(secret), SessionId(0));
+        let mut candidates = self.by_secret.keys_from(&first).take_while(|key| key.0 == first.0);
+        let found = candidates.find(|key| self.get(key.1).is_some_and(|session| session.secret == *secret));
         found.map(|key| key.1)
     }
 
@@ -148,7 +148,7 @@ impl Sessions {
         name: Name,
         (key, secret): (KeyId, SecretHash),
         origin: Origin,
-        heard_ms: u64,
+        last_active_ms: u64,
     ) {
         let session = Session {
             id,
@@ -158,19 +158,19 @@ impl Sessions {
             last: ClientSeq(0),
             named: true,
             origin: Origin(0),
-            heard_ms,
+            last_active_ms,
             outcomes: SmallQueue::default(),
             rooms: SmallList::default(),
         };
         self.sessions.insert(id, session);
-        self.by_secret.insert((half(&secret), id), ());
-        self.named.insert((heard_ms, id), ());
-        self.came_from(id, origin);
+        self.by_secret.insert((secret_prefix(&secret), id), ());
+        self.named.insert((last_active_ms, id), ());
+        self.set_origin(id, origin);
     }
 
     /// Records the network from which a session was opened. Returns false if it is already set or the session is
     /// unknown.
-    pub(super) fn came_from(&mut self, id: SessionId, origin: Origin) -> bool {
+    pub(super) fn set_origin(&mut self, id: SessionId, origin: Origin) -> bool {
         let Some(session) = self.sessions.get_mut(&id).filter(|session| session.origin == Origin(0)) else {
             return false;
         };
@@ -183,23 +183,23 @@ impl Sessions {
 
     /// Returns the number of sessions opened from `origin`. Local sessions are not counted.
     #[must_use]
-    pub fn from(&self, origin: Origin) -> u32 {
+    pub fn count_from(&self, origin: Origin) -> u32 {
         self.by_origin.get(&origin).copied().unwrap_or_default()
     }
 
     /// Restores a session from a snapshot. Returns false if its id or secret is already in use.
     pub(super) fn restore(&mut self, session: Session) -> bool {
-        let (id, secret, heard_ms) = (session.id, session.secret, session.heard_ms);
+        let (id, secret, last_active_ms) = (session.id, session.secret, session.last_active_ms);
         if self.sessions.contains_key(&id) || self.by_secret(&secret).is_some() {
             return false;
         }
-        self.silent(session.named).insert((heard_ms, id), ());
-        self.by_secret.insert((half(&secret), id), ());
+        self.idle_index(session.named).insert((last_active_ms, id), ());
+        self.by_secret.insert((secret_prefix(&secret), id), ());
         self.sessions.insert(id, session);
         true
     }
 
-    fn silent(&mut self, named: bool) -> &mut OrderedTable<(u64, SessionId), ()> {
+    fn idle_index(&mut self, named: bool) -> &mut OrderedTable<(u64, SessionId), ()> {
         if named { &mut self.named } else { &mut self.nameless }
     }
 
@@ -209,23 +209,23 @@ impl Sessions {
     }
 
     /// Sets a session's last activity and whether it holds its name, and updates the indexes.
-    pub fn hear(&mut self, id: SessionId, heard_ms: u64, named: bool) {
+    pub fn set_activity(&mut self, id: SessionId, last_active_ms: u64, named: bool) {
         let Some(session) = self.sessions.get_mut(&id) else {
             return;
         };
-        let before = (session.heard_ms, session.named);
-        if before == (heard_ms, named) {
+        let before = (session.last_active_ms, session.named);
+        if before == (last_active_ms, named) {
             return;
         }
-        (session.heard_ms, session.named) = (heard_ms, named);
-        self.silent(before.1).remove(&(before.0, id));
-        self.silent(named).insert((heard_ms, id), ());
+        (session.last_active_ms, session.named) = (last_active_ms, named);
+        self.idle_index(before.1).remove(&(before.0, id));
+        self.idle_index(named).insert((last_active_ms, id), ());
     }
 
     /// Frees the spare outcome capacity of a session that is connected but idle.
-    pub fn rest(&mut self, id: SessionId) {
+    pub fn shrink(&mut self, id: SessionId) {
         if let Some(session) = self.sessions.get_mut(&id) {
-            session.outcomes.rest();
+            session.outcomes.shrink_to_fit();
         }
     }
 
@@ -233,8 +233,8 @@ impl Sessions {
     pub fn remove(&mut self, id: SessionId) -> Option<Session> {
         let session = self.sessions.remove(&id)?;
         self.owners.release(id);
-        self.by_secret.remove(&(half(&session.secret), id));
-        self.silent(session.named).remove(&(session.heard_ms, id));
+        self.by_secret.remove(&(secret_prefix(&session.secret), id));
+        self.idle_index(session.named).remove(&(session.last_active_ms, id));
         if let Some(count) = self.by_origin.get_mut(&session.origin) {
             *count -= 1;
             if *count == 0 {
@@ -245,12 +245,12 @@ impl Sessions {
     }
 
     /// Returns (last activity, id) of the sessions that hold their name, longest idle first.
-    pub fn named_by_silence(&self) -> impl Iterator<Item = (u64, SessionId)> {
+    pub fn named_by_idle_time(&self) -> impl Iterator<Item = (u64, SessionId)> {
         self.named.keys().copied()
     }
 
     /// Returns (last activity, id) of the sessions whose name was released, longest idle first.
-    pub fn nameless_by_silence(&self) -> impl Iterator<Item = (u64, SessionId)> {
+    pub fn nameless_by_idle_time(&self) -> impl Iterator<Item = (u64, SessionId)> {
         self.nameless.keys().copied()
     }
 
@@ -277,7 +277,7 @@ impl Sessions {
     }
 }
 
-fn half(secret: &SecretHash) -> u64 {
+fn secret_prefix(secret: &SecretHash) -> u64 {
     let [a, b, c, d, e, f, g, h, ..] = secret.0;
     u64::from_le_bytes([a, b, c, d, e, f, g, h])
 }

@@ -21,24 +21,24 @@ mod upgrade;
 use std::sync::Arc;
 
 use super::accounts::Accounts;
-use super::applied::{ActFate, Applied, Reply};
+use super::applied::{Applied, OperationStatus, Reply};
 use super::bans::Bans;
 use super::command::{Command, LeaderCommand, SecretHash, Settings, Stamp};
-use super::dedup::Keys;
+use super::dedup::IdempotencyKeys;
 use super::deletions::Deletions;
 use super::digest::Digest;
 use super::editable::Editable;
-use super::items::Items;
-use super::marks::Marks;
+use super::items::EventLocations;
+use super::marks::ReadMarkers;
 use super::names::Names;
-use super::recent::Recent;
+use super::recent::RecentMessages;
 use super::reminders::Reminders;
 use super::rooms::{Room, Rooms};
 use super::sessions::{Session, Sessions};
 use super::shares::SharedTable;
 use super::versions::Versions;
 use crate::limits;
-use crate::talk::{Auth, Name, Outcome, Privacy};
+use crate::talk::{AuthMode, Name, Outcome, Privacy};
 use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Position, RoomId, Seq, SessionId};
 
 /// The replicated state.
@@ -50,10 +50,10 @@ pub struct State {
     pub(super) digest: Digest,
     pub(super) messages: u64,
     /// The total number of messages in deleted rooms.
-    pub(super) gone: u64,
+    pub(super) deleted_room_messages: u64,
     pub(super) settings: Settings,
     pub(super) level: FeatureLevel,
-    pub(super) auth: Auth,
+    pub(super) auth: AuthMode,
     pub(super) accounts: Accounts,
     pub(super) bans: Bans,
     pub(super) rooms: Rooms,
@@ -61,16 +61,16 @@ pub struct State {
     pub(super) deleted: Deletions,
     /// The position of each edited message's latest edit.
     pub(super) edited: SharedTable<(RoomId, Seq), Position>,
-    pub(super) recent: Recent,
+    pub(super) recent: RecentMessages,
     pub(super) editable: Editable,
     pub(super) versions: Versions,
-    pub(super) marks: Marks,
+    pub(super) read_markers: ReadMarkers,
     pub(super) reminders: Reminders,
     pub(super) sessions: Sessions,
     /// The total number of outcomes stored for all sessions.
-    pub(super) kept: usize,
+    pub(super) stored_outcomes: usize,
     pub(super) names: Names,
-    pub(super) keys: Keys,
+    pub(super) idempotency_keys: IdempotencyKeys,
 }
 
 impl Default for State {
@@ -91,10 +91,10 @@ impl State {
             clock: Stamp::default(),
             digest: Digest::default(),
             messages: 0,
-            gone: 0,
+            deleted_room_messages: 0,
             settings: Settings::default(),
             level: FeatureLevel::RELEASED,
-            auth: Auth::Open,
+            auth: AuthMode::Open,
             accounts: Accounts::default(),
             bans: Bans::default(),
             rooms,
@@ -102,13 +102,13 @@ impl State {
             edited: SharedTable::default(),
             editable: Editable::default(),
             versions: Versions::default(),
-            recent: Recent::default(),
-            marks: Marks::default(),
+            recent: RecentMessages::default(),
+            read_markers: ReadMarkers::default(),
             reminders: Reminders::default(),
             sessions: Sessions::default(),
-            kept: 0,
+            stored_outcomes: 0,
             names: Names::default(),
-            keys: Keys::default(),
+            idempotency_keys: IdempotencyKeys::default(),
         }
     }
 
@@ -139,16 +139,16 @@ impl State {
         self.clock.time_ms = self.clock.time_ms.max(stamp.time_ms);
         self.clock.age_ms = self.clock.age_ms.max(stamp.age_ms);
 
-        let mut items = Items::default();
+        let mut events = EventLocations::default();
         let result = match command {
-            Command::Act(act) => self.act(index, stamp, act, &mut items),
-            Command::Open(open) => Reply::Opened { secret: open.secret, result: self.open(index, open) },
+            Command::Act(operation) => self.apply_operation(index, stamp, operation, &mut events),
+            Command::Open(open) => Reply::Opened { secret: open.secret, result: self.open_session(index, open) },
             Command::Server(command) => self.server_command(command),
-            Command::Leader(command) => self.leader_command(index, command, &mut items),
-            Command::Account(command) => self.account_command(index, command, &mut items),
+            Command::Leader(command) => self.leader_command(index, command, &mut events),
+            Command::Account(command) => self.account_command(index, command, &mut events),
         };
-        self.digest.entry(index, &result, &items);
-        Applied { result, items }
+        self.digest.entry(index, &result, &events);
+        Applied { result, items: events }
     }
 
     /// Skips an entry that has no commands, advancing the applied index and the digest.
@@ -194,22 +194,22 @@ impl State {
 
     /// Returns the name, size and capacity of the main bounded tables.
     #[must_use]
-    pub fn limited(&self) -> [(&'static str, usize, usize); 4] {
+    pub fn main_table_usage(&self) -> [(&'static str, usize, usize); 4] {
         [
             ("rooms", self.rooms.len(), limits::ROOMS_MAX),
             ("sessions", self.sessions.len(), limits::SESSIONS_MAX),
-            ("idempotency_keys", self.keys.len(), limits::DEDUP_KEYS_MAX),
+            ("idempotency_keys", self.idempotency_keys.len(), limits::IDEMPOTENCY_KEYS_MAX),
             ("accounts", self.accounts.count(), limits::ACCOUNTS_MAX),
         ]
     }
 
     /// Returns the name, size and capacity of every table that rejects new entries when it is full.
     pub(crate) fn table_usage(&self) -> impl Iterator<Item = (&'static str, usize, usize)> + use<> {
-        self.limited().into_iter().chain([
+        self.main_table_usage().into_iter().chain([
             ("deletions", self.deleted.table().len(), limits::DELETED_MAX),
             ("reminders", self.reminders.count(), limits::REMINDERS_MAX),
-            ("read_markers", self.marks.count(), limits::MARKS_MAX),
-            ("outcomes", self.kept, limits::OUTCOMES_MAX),
+            ("read_markers", self.read_markers.count(), limits::READ_MARKERS_MAX),
+            ("outcomes", self.stored_outcomes, limits::OUTCOMES_MAX),
             ("invitations", self.accounts.invitations().count(), limits::INVITATIONS_MAX),
             ("bans", self.bans.all().count(), limits::BANS_MAX),
         ])
@@ -225,7 +225,7 @@ impl State {
             ("former_room_names", self.rooms.private.former.len(), limits::FORMER_NAMES_MAX),
             ("vacated_room_names", self.rooms.private.vacated.len(), limits::VACATED_NAMES_MAX),
             ("revoked_keys", self.accounts.former_keys.len(), limits::REVOKED_KEYS_MAX),
-            ("account_changes", self.accounts.recent().count(), limits::CHANGES_REMEMBERED_MAX),
+            ("account_changes", self.accounts.recent_results().count(), limits::CHANGE_RESULTS_MAX),
         ]
     }
 
@@ -251,7 +251,7 @@ impl State {
 
     /// Returns the authentication mode.
     #[must_use]
-    pub fn auth(&self) -> Auth {
+    pub fn auth(&self) -> AuthMode {
         self.auth
     }
 
@@ -281,13 +281,13 @@ impl State {
 
     /// Returns an account's private rooms, then the public rooms in which it has a read marker, each newest first.
     pub fn rooms_of(&self, person: AccountId) -> impl Iterator<Item = &Room> {
-        let read = self.marks.rooms(person).rev().filter_map(|room| self.rooms.get(room));
+        let read = self.read_markers.rooms(person).rev().filter_map(|room| self.rooms.get(room));
         // A flood of invitations must not push the account's own rooms off the list.
         let private = move |are_surplus: bool| {
             let mut unopened = 0;
-            self.rooms.of(person).rev().filter(move |room| {
+            self.rooms.private_rooms_of(person).rev().filter(move |room| {
                 let is_unopened = self.rooms.private.unconfirmed.contains(&(person, room.id))
-                    && self.marks.of(person, room.id).is_none();
+                    && self.read_markers.of(person, room.id).is_none();
                 unopened += usize::from(is_unopened);
                 are_surplus == (is_unopened && unopened > limits::INVITATIONS_LISTED_FIRST)
             })
@@ -297,8 +297,8 @@ impl State {
 
     /// Returns the read markers.
     #[must_use]
-    pub fn marks(&self) -> &Marks {
-        &self.marks
+    pub fn read_markers(&self) -> &ReadMarkers {
+        &self.read_markers
     }
 
     /// Looks up a room by id.
@@ -362,16 +362,16 @@ impl State {
         let expiry_ms = self.settings.session_expiry_ms;
         let releases = self
             .sessions
-            .named_by_silence()
+            .named_by_idle_time()
             .take_while(|(heard_ms, _)| heard_ms.saturating_add(release_ms) <= age_ms)
             .filter_map(|(_, id)| self.sessions.get(id))
             .map(|session| LeaderCommand::Release { session: session.id, user: session.name.shown.to_string().into() });
         let expiries = self
             .sessions
-            .nameless_by_silence()
+            .nameless_by_idle_time()
             .take_while(|(heard_ms, _)| heard_ms.saturating_add(expiry_ms) <= age_ms)
             .map(|(_, session)| LeaderCommand::Expire { session });
-        let forget = self.forget_due().filter(|due_ms| *due_ms <= age_ms);
+        let forget = self.key_expiry_due().filter(|due_ms| *due_ms <= age_ms);
         let reminders = self.reminders.due(age_ms).map(|(room, seq, reminder)| LeaderCommand::Remind {
             room,
             seq,
@@ -391,12 +391,12 @@ impl State {
     /// scheduled.
     #[must_use]
     pub fn next_due(&self) -> Option<u64> {
-        let release = self.sessions.named_by_silence().next();
-        let expiry = self.sessions.nameless_by_silence().next();
+        let release = self.sessions.named_by_idle_time().next();
+        let expiry = self.sessions.nameless_by_idle_time().next();
         [
             release.map(|(heard_ms, _)| heard_ms.saturating_add(self.settings.name_release_ms)),
             expiry.map(|(heard_ms, _)| heard_ms.saturating_add(self.settings.session_expiry_ms)),
-            self.forget_due(),
+            self.key_expiry_due(),
             self.reminders.next().map(|(at_ms, ..)| at_ms),
         ]
         .into_iter()
@@ -405,17 +405,17 @@ impl State {
     }
 
     /// Returns when to remove idempotency keys: somewhat after the oldest expires, so that one command removes many.
-    fn forget_due(&self) -> Option<u64> {
+    fn key_expiry_due(&self) -> Option<u64> {
         let expiry_ms = self.settings.session_expiry_ms;
-        let slack_ms = limits::FORGET_KEYS_INTERVAL.as_ms();
-        let oldest_ms = self.keys.oldest_ms()?;
+        let slack_ms = limits::EXPIRE_KEYS_INTERVAL.as_ms();
+        let oldest_ms = self.idempotency_keys.oldest_ms()?;
         Some(oldest_ms.saturating_add(expiry_ms).saturating_add(slack_ms))
     }
 
     /// Returns the number of sessions, names and idempotency keys.
     #[cfg(test)]
     pub(super) fn sizes(&self) -> (usize, usize, usize) {
-        (self.sessions.len(), self.names.len(), self.keys.len())
+        (self.sessions.len(), self.names.len(), self.idempotency_keys.len())
     }
 
     #[cfg(test)]

@@ -80,7 +80,7 @@ impl Versions {
         match self.tenures.get(&name.folded) {
             Some(tenure) => (tenure.author == author).then_some(tenure.since),
             // The servers' own names are not chosen by clients.
-            None => (author == KeyId::AGENTS).then_some(Lamport(0)),
+            None => (author == KeyId::PROXY).then_some(Lamport(0)),
         }
     }
 

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use super::{CLIENT_NOTES, CLIENT_OPTIONS, Found, Misuse, Opt, Table, bench};
-use crate::talk::{Rank, Scope};
+use super::{CLIENT_NOTES, CLIENT_OPTIONS, Matches, Opt, Table, UsageError, bench};
+use crate::talk::{AccountRole, Scope};
 use crate::types::Network;
 
 const PASSWORD_FILE: Opt = Opt::value(
@@ -121,7 +121,7 @@ pub static TOKEN_REVOKE: Table = Table {
 
 /// A `syncnet` command for the user's own account.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Own {
+pub enum AccountCommand {
     Login { name: Option<String>, is_new: bool, invitation: String, label: Option<String>, password: Option<PathBuf> },
     Logout,
     Password { password: Option<PathBuf> },
@@ -131,7 +131,7 @@ pub enum Own {
 }
 
 /// Looks up the account subcommand `word` of `table`, for `syncnet`.
-pub(super) fn own_table(table: &Table, word: &str) -> Option<&'static Table> {
+pub(super) fn account_table(table: &Table, word: &str) -> Option<&'static Table> {
     match (table.name, word) {
         ("syncnet", "login") => Some(&LOGIN),
         ("syncnet", "logout") => Some(&LOGOUT),
@@ -145,42 +145,44 @@ pub(super) fn own_table(table: &Table, word: &str) -> Option<&'static Table> {
 }
 
 /// Parses a `syncnet` account command. Returns `None` if `table` is for another command.
-pub(super) fn own(table: &Table, found: &Found) -> Result<Option<Own>, Misuse> {
-    let mut rest = table.words(found)?.into_iter();
+pub(super) fn parse_account(table: &Table, found: &Matches) -> Result<Option<AccountCommand>, UsageError> {
+    let mut rest = table.positionals(found)?.into_iter();
     let text = |long: &str| found.last(long).map(|value| table.text(long, value)).transpose();
     let password = found.last("password-file").map(PathBuf::from);
-    let own = if table == &LOGIN {
+    let command = if table == &LOGIN {
         let (is_new, invitation, label) = (found.flag("new"), text("invitation")?, text("label")?);
         let is_new = is_new || invitation.is_some();
-        Own::Login { name: rest.next(), is_new, invitation: invitation.unwrap_or_default(), label, password }
+        AccountCommand::Login { name: rest.next(), is_new, invitation: invitation.unwrap_or_default(), label, password }
     } else if table == &LOGOUT {
-        Own::Logout
+        AccountCommand::Logout
     } else if table == &PASSWORD {
-        Own::Password { password }
+        AccountCommand::Password { password }
     } else if table == &TOKEN_NEW {
         let scope = match text("scope")? {
             None => Scope::Write,
             Some(name) => {
                 let found = Scope::ALL.into_iter().find(|scope| scope.name() == name);
-                found.ok_or_else(|| table.misuse(format!("--scope {name:?} must be read, write or all")))?
+                found.ok_or_else(|| table.usage_error(format!("--scope {name:?} must be read, write or all")))?
             }
         };
         let rooms = found.all("room").map(|value| table.text("room", value)).collect::<Result<_, _>>()?;
-        let label = rest.next().ok_or_else(|| table.misuse("LABEL is missing; it describes what the token is for"))?;
-        Own::NewToken { label, scope, rooms, days: days(table, found)? }
+        let label =
+            rest.next().ok_or_else(|| table.usage_error("LABEL is missing; it describes what the token is for"))?;
+        AccountCommand::NewToken { label, scope, rooms, days: days(table, found)? }
     } else if table == &TOKEN_LIST {
-        Own::Tokens
+        AccountCommand::Tokens
     } else if table == &TOKEN_REVOKE {
-        let which =
-            rest.next().ok_or_else(|| table.misuse("ID or LABEL is missing; run `syncnet token list` to find it"))?;
-        Own::Revoke { which }
+        let which = rest
+            .next()
+            .ok_or_else(|| table.usage_error("ID or LABEL is missing; run `syncnet token list` to find it"))?;
+        AccountCommand::Revoke { which }
     } else if table == &TOKEN {
-        return Err(table.misuse("missing command: expected new, list or revoke"));
+        return Err(table.usage_error("missing command: expected new, list or revoke"));
     } else {
         return Ok(None);
     };
-    table.no_more(rest.map(Into::into))?;
-    Ok(Some(own))
+    table.reject_extra(rest.map(Into::into))?;
+    Ok(Some(command))
 }
 
 /// `syncnetctl user`, which requires a subcommand.
@@ -333,12 +335,12 @@ pub static AUDIT: Table = Table {
 
 /// A `syncnetctl` administration command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Admin {
+pub enum AdminCommand {
     Users,
-    Add { name: String, rank: Rank, password: Password },
+    Add { name: String, rank: AccountRole, password: PasswordSource },
     Suspend { name: String, is_suspended: bool },
-    Rank { name: String, rank: Rank },
-    Password { name: String, password: Password },
+    Rank { name: String, rank: AccountRole },
+    Password { name: String, password: PasswordSource },
     Delete { name: String },
     Invite { uses: u32, days: u64 },
     Invitations,
@@ -350,23 +352,23 @@ pub enum Admin {
     Revoke { name: String, which: String },
     Audit { last: Option<u32>, follow: bool },
     AllKeys,
-    PasswordAndRevoke { name: String, password: Password },
+    PasswordAndRevoke { name: String, password: PasswordSource },
 }
 
 /// Where to read a password from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Password {
+pub enum PasswordSource {
     /// `SYNCNET_PASSWORD`, or an interactive prompt.
     Asked,
     File(PathBuf),
 }
 
 /// Parses `--days`, a validity period.
-fn days(table: &Table, found: &Found) -> Result<Option<u64>, Misuse> {
-    let days = table.number(found, "days")?;
-    let is_odd = |days: &u64| !(1..=DAYS_MAX).contains(days);
-    days.filter(is_odd)
-        .map_or(Ok(days), |days| Err(table.misuse(format!("--days {days} must be between 1 and {DAYS_MAX}"))))
+fn days(table: &Table, matches: &Matches) -> Result<Option<u64>, UsageError> {
+    let days = table.number(matches, "days")?;
+    let is_out_of_range = |days: &u64| !(1..=DAYS_MAX).contains(days);
+    days.filter(is_out_of_range)
+        .map_or(Ok(days), |days| Err(table.usage_error(format!("--days {days} must be between 1 and {DAYS_MAX}"))))
 }
 
 /// Looks up the administration subcommand `word` of `table`, for `syncnetctl`.
@@ -387,59 +389,68 @@ pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
 }
 
 /// Parses an administration command. Returns `None` if `table` is for another command.
-pub(super) fn admin(table: &Table, found: &mut Found) -> Result<Option<Admin>, Misuse> {
+pub(super) fn parse_admin(table: &Table, matches: &mut Matches) -> Result<Option<AdminCommand>, UsageError> {
     let is_group = [&USER, &INVITE, &KEYS, &BAN].contains(&table);
     if !is_group && ![&USER_ADD, &USER_PASSWORD, &INVITE_NEW, &KEYS_LIST, &BAN_ADD, &AUDIT].contains(&table) {
         return Ok(None);
     }
-    let mut rest = table.words(found)?.into_iter();
-    found.rest.clear();
+    let mut rest = table.positionals(matches)?.into_iter();
+    matches.positional.clear();
     let verb = if is_group { rest.next().unwrap_or_default() } else { String::new() };
-    let mut word = |what: &str| rest.next().ok_or_else(|| table.misuse(format!("{what} is missing")));
-    let password = match found.last("password-file") {
-        Some(file) => Password::File(file.into()),
-        None => Password::Asked,
+    let mut word = |what: &str| rest.next().ok_or_else(|| table.usage_error(format!("{what} is missing")));
+    let password = match matches.last("password-file") {
+        Some(file) => PasswordSource::File(file.into()),
+        None => PasswordSource::Asked,
     };
     let uses = || {
-        let uses = table.number(found, "uses")?.unwrap_or(1);
-        let is_some = |uses: &u32| *uses > 0;
-        u32::try_from(uses).ok().filter(is_some).ok_or_else(|| table.misuse(format!("--uses {uses} is out of range")))
+        let uses = table.number(matches, "uses")?.unwrap_or(1);
+        let is_positive = |uses: &u32| *uses > 0;
+        u32::try_from(uses)
+            .ok()
+            .filter(is_positive)
+            .ok_or_else(|| table.usage_error(format!("--uses {uses} is out of range")))
     };
-    let network = |text: String| text.parse::<Network>().map_err(|why| table.misuse(why));
+    let network = |text: String| text.parse::<Network>().map_err(|error| table.usage_error(error));
     let admin = match (table.name, verb.as_str()) {
         ("syncnetctl user add", _) => {
-            let rank = if found.flag("admin") { Rank::Administrator } else { Rank::Member };
-            Admin::Add { name: word("NAME")?, rank, password }
+            let rank = if matches.flag("admin") { AccountRole::Administrator } else { AccountRole::Member };
+            AdminCommand::Add { name: word("NAME")?, rank, password }
         }
-        ("syncnetctl user password", _) if found.flag("revoke-keys") => {
-            Admin::PasswordAndRevoke { name: word("NAME")?, password }
+        ("syncnetctl user password", _) if matches.flag("revoke-keys") => {
+            AdminCommand::PasswordAndRevoke { name: word("NAME")?, password }
         }
-        ("syncnetctl user password", _) => Admin::Password { name: word("NAME")?, password },
-        ("syncnetctl invite new", _) => Admin::Invite { uses: uses()?, days: days(table, found)?.unwrap_or(7) },
+        ("syncnetctl user password", _) => AdminCommand::Password { name: word("NAME")?, password },
+        ("syncnetctl invite new", _) => {
+            AdminCommand::Invite { uses: uses()?, days: days(table, matches)?.unwrap_or(7) }
+        }
         ("syncnetctl audit", _) => {
-            let last = table.number(found, "last")?.map(|last| u32::try_from(last).unwrap_or(u32::MAX));
-            Admin::Audit { last, follow: found.flag("follow") }
+            let last = table.number(matches, "last")?.map(|last| u32::try_from(last).unwrap_or(u32::MAX));
+            AdminCommand::Audit { last, follow: matches.flag("follow") }
         }
-        ("syncnetctl user", "list") => Admin::Users,
-        ("syncnetctl user", "suspend") => Admin::Suspend { name: word("NAME")?, is_suspended: true },
-        ("syncnetctl user", "restore") => Admin::Suspend { name: word("NAME")?, is_suspended: false },
-        ("syncnetctl user", "promote") => Admin::Rank { name: word("NAME")?, rank: Rank::Administrator },
-        ("syncnetctl user", "demote") => Admin::Rank { name: word("NAME")?, rank: Rank::Member },
-        ("syncnetctl user", "delete") => Admin::Delete { name: word("NAME")? },
-        ("syncnetctl invite", "list") => Admin::Invitations,
-        ("syncnetctl invite", "revoke") => Admin::Uninvite { which: word("ID")? },
-        ("syncnetctl ban add", _) => Admin::Ban { network: network(word("NETWORK")?)?, days: days(table, found)? },
-        ("syncnetctl ban", "list") => Admin::Bans,
-        ("syncnetctl ban", "remove") => Admin::Unban { network: network(word("NETWORK")?)? },
-        ("syncnetctl token list", _) if found.flag("all") => Admin::AllKeys,
-        ("syncnetctl token list", _) | ("syncnetctl token", "list") => Admin::Keys { name: word("NAME or --all")? },
-        ("syncnetctl token", "revoke") => Admin::Revoke { name: word("NAME")?, which: word("ID or LABEL")? },
+        ("syncnetctl user", "list") => AdminCommand::Users,
+        ("syncnetctl user", "suspend") => AdminCommand::Suspend { name: word("NAME")?, is_suspended: true },
+        ("syncnetctl user", "restore") => AdminCommand::Suspend { name: word("NAME")?, is_suspended: false },
+        ("syncnetctl user", "promote") => AdminCommand::Rank { name: word("NAME")?, rank: AccountRole::Administrator },
+        ("syncnetctl user", "demote") => AdminCommand::Rank { name: word("NAME")?, rank: AccountRole::Member },
+        ("syncnetctl user", "delete") => AdminCommand::Delete { name: word("NAME")? },
+        ("syncnetctl invite", "list") => AdminCommand::Invitations,
+        ("syncnetctl invite", "revoke") => AdminCommand::Uninvite { which: word("ID")? },
+        ("syncnetctl ban add", _) => {
+            AdminCommand::Ban { network: network(word("NETWORK")?)?, days: days(table, matches)? }
+        }
+        ("syncnetctl ban", "list") => AdminCommand::Bans,
+        ("syncnetctl ban", "remove") => AdminCommand::Unban { network: network(word("NETWORK")?)? },
+        ("syncnetctl token list", _) if matches.flag("all") => AdminCommand::AllKeys,
+        ("syncnetctl token list", _) | ("syncnetctl token", "list") => {
+            AdminCommand::Keys { name: word("NAME or --all")? }
+        }
+        ("syncnetctl token", "revoke") => AdminCommand::Revoke { name: word("NAME")?, which: word("ID or LABEL")? },
         _ => {
             let verbs: Vec<&str> = table.subcommands.iter().map(|(name, _)| *name).collect();
-            return Err(table.misuse(format!("missing or unknown command: expected one of {}", verbs.join(", "))));
+            return Err(table.usage_error(format!("missing or unknown command: expected one of {}", verbs.join(", "))));
         }
     };
-    table.no_more(rest.map(Into::into))?;
+    table.reject_extra(rest.map(Into::into))?;
     Ok(Some(admin))
 }
 
@@ -448,7 +459,7 @@ mod tests {
     use std::ffi::OsString;
 
     use super::*;
-    use crate::cli::{Line, syncnet, syncnetctl};
+    use crate::cli::{Parsed, syncnet, syncnetctl};
 
     fn split(line: &str) -> impl Iterator<Item = OsString> {
         line.split_whitespace().map(OsString::from)
@@ -456,30 +467,30 @@ mod tests {
 
     #[test]
     fn parses_account_commands() {
-        let own = |line: &str| match syncnet::parse(split(line)) {
-            Ok(Line::Run(args)) => match args.command {
-                syncnet::Command::Own(own) => Ok(own),
+        let command = |line: &str| match syncnet::parse(split(line)) {
+            Ok(Parsed::Run(args)) => match args.command {
+                syncnet::Command::Own(command) => Ok(command),
                 other => panic!("{line}: {other:?}"),
             },
-            Err(misuse) => Err(misuse.text),
+            Err(error) => Err(error.text),
             other => panic!("{line}: {other:?}"),
         };
-        let login = |name: Option<&str>, is_new, invitation: &str| Own::Login {
+        let login = |name: Option<&str>, is_new, invitation: &str| AccountCommand::Login {
             name: name.map(str::to_string),
             is_new,
             invitation: invitation.to_string(),
             label: None,
             password: None,
         };
-        assert_eq!(own("login"), Ok(login(None, false, "")));
-        assert_eq!(own("login ann --new"), Ok(login(Some("ann"), true, "")));
-        assert_eq!(own("login ann --invitation AB-CD"), Ok(login(Some("ann"), true, "AB-CD")));
-        assert_eq!(own("logout"), Ok(Own::Logout));
+        assert_eq!(command("login"), Ok(login(None, false, "")));
+        assert_eq!(command("login ann --new"), Ok(login(Some("ann"), true, "")));
+        assert_eq!(command("login ann --invitation AB-CD"), Ok(login(Some("ann"), true, "AB-CD")));
+        assert_eq!(command("logout"), Ok(AccountCommand::Logout));
         let (label, rooms) = ("ci".to_string(), vec!["ops".to_string()]);
-        let token = Own::NewToken { label, scope: Scope::Read, rooms, days: Some(30) };
-        assert_eq!(own("token new --scope read --room ops --days 30 ci"), Ok(token));
-        assert_eq!(own("token list"), Ok(Own::Tokens));
-        assert_eq!(own("token revoke ci"), Ok(Own::Revoke { which: "ci".to_string() }));
+        let token = AccountCommand::NewToken { label, scope: Scope::Read, rooms, days: Some(30) };
+        assert_eq!(command("token new --scope read --room ops --days 30 ci"), Ok(token));
+        assert_eq!(command("token list"), Ok(AccountCommand::Tokens));
+        assert_eq!(command("token revoke ci"), Ok(AccountCommand::Revoke { which: "ci".to_string() }));
         for bad in [
             "token",
             "token new",
@@ -489,34 +500,34 @@ mod tests {
             "logout now",
             "login a b",
         ] {
-            assert!(own(bad).unwrap_err().contains("--help"), "{bad}");
+            assert!(command(bad).unwrap_err().contains("--help"), "{bad}");
         }
     }
 
     #[test]
     fn parses_admin_commands() {
         let admin = |line: &str| match syncnetctl::parse(split(line)) {
-            Ok(Line::Run(args)) => match args.command {
+            Ok(Parsed::Run(args)) => match args.command {
                 syncnetctl::Command::Admin { admin, .. } => Ok(admin),
                 other => panic!("{line}: {other:?}"),
             },
-            Err(misuse) => Err(misuse.text),
+            Err(error) => Err(error.text),
             other => panic!("{line}: {other:?}"),
         };
         let name = "ann".to_string();
-        let (rank, password) = (Rank::Administrator, Password::File("p".into()));
-        let add = Admin::Add { name: name.clone(), rank, password };
+        let (rank, password) = (AccountRole::Administrator, PasswordSource::File("p".into()));
+        let add = AdminCommand::Add { name: name.clone(), rank, password };
         assert_eq!(admin("user add ann --admin --password-file p"), Ok(add));
-        assert_eq!(admin("user list --json"), Ok(Admin::Users));
-        assert_eq!(admin("user suspend ann"), Ok(Admin::Suspend { name: name.clone(), is_suspended: true }));
-        assert_eq!(admin("user demote ann"), Ok(Admin::Rank { name: name.clone(), rank: Rank::Member }));
-        assert_eq!(admin("invite new --uses 5"), Ok(Admin::Invite { uses: 5, days: 7 }));
-        assert_eq!(admin("token revoke ann ci"), Ok(Admin::Revoke { name, which: "ci".to_string() }));
+        assert_eq!(admin("user list --json"), Ok(AdminCommand::Users));
+        assert_eq!(admin("user suspend ann"), Ok(AdminCommand::Suspend { name: name.clone(), is_suspended: true }));
+        assert_eq!(admin("user demote ann"), Ok(AdminCommand::Rank { name: name.clone(), rank: AccountRole::Member }));
+        assert_eq!(admin("invite new --uses 5"), Ok(AdminCommand::Invite { uses: 5, days: 7 }));
+        assert_eq!(admin("token revoke ann ci"), Ok(AdminCommand::Revoke { name, which: "ci".to_string() }));
         let network: Network = "192.0.2.0/24".parse().unwrap();
-        assert_eq!(admin("ban add 192.0.2.9/24 --days 3"), Ok(Admin::Ban { network, days: Some(3) }));
-        assert_eq!(admin("ban remove 192.0.2.0/24"), Ok(Admin::Unban { network }));
+        assert_eq!(admin("ban add 192.0.2.9/24 --days 3"), Ok(AdminCommand::Ban { network, days: Some(3) }));
+        assert_eq!(admin("ban remove 192.0.2.0/24"), Ok(AdminCommand::Unban { network }));
         assert!(admin("ban add office").unwrap_err().contains("\"office\" is not a valid IP address"));
-        assert_eq!(admin("audit --last 5"), Ok(Admin::Audit { last: Some(5), follow: false }));
+        assert_eq!(admin("audit --last 5"), Ok(AdminCommand::Audit { last: Some(5), follow: false }));
         for bad in
             ["user", "user ad ann", "user add", "user delete", "invite", "invite new --uses 0", "token list", "audit x"]
         {

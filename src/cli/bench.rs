@@ -1,6 +1,6 @@
 //! Command-line parsing for `syncnetctl bench`.
 
-use super::{Found, Misuse, Opt, TLS, Table};
+use super::{Matches, Opt, TLS, Table, UsageError};
 use crate::limits;
 use crate::types::Span;
 
@@ -16,7 +16,7 @@ const PIN: Opt = Opt::value("pin", "LIST", "Pin the load generator to these CPUs
 const SIZE: Opt = Opt::value("size", "BYTES", "Message size in bytes [default: 128]");
 const SECONDS: Opt = Opt::value("seconds", "SECS", "Duration in seconds [default: 10]");
 const RATE: Opt = Opt::value("rate", "N", "Send N messages per second without waiting for the servers (open loop)");
-const CODES: &str =
+const EXIT_CODES: &str =
     "Exit codes: 0 success, 1 messages lost, duplicated or rejected, 2 usage error, 3 no server reachable.";
 
 /// `syncnetctl bench`, which requires a subcommand.
@@ -55,7 +55,7 @@ pub static PUBLISH: Table = Table {
         COMMON,
     ],
     subcommands: &[],
-    notes: CODES,
+    notes: EXIT_CODES,
     misuse: 2,
 };
 
@@ -77,7 +77,7 @@ pub static FANOUT: Table = Table {
         COMMON,
     ],
     subcommands: &[],
-    notes: CODES,
+    notes: EXIT_CODES,
     misuse: 2,
 };
 
@@ -99,7 +99,7 @@ pub static FAILOVER: Table = Table {
         COMMON,
     ],
     subcommands: &[],
-    notes: CODES,
+    notes: EXIT_CODES,
     misuse: 2,
 };
 const RATE_FAILOVER: Opt = Opt::value("rate", "N", "Messages per second [default: 500]");
@@ -119,7 +119,7 @@ pub static IDLE: Table = Table {
         COMMON,
     ],
     subcommands: &[],
-    notes: CODES,
+    notes: EXIT_CODES,
     misuse: 2,
 };
 
@@ -127,7 +127,7 @@ pub static IDLE: Table = Table {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bench {
     /// The workload to run.
-    pub kind: Kind,
+    pub kind: Workload,
     /// CPUs to pin the load generator to; all if `None`.
     pub pin: Option<Vec<u16>>,
     /// Print the result as JSON.
@@ -136,7 +136,7 @@ pub struct Bench {
 
 /// A benchmark workload.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Kind {
+pub enum Workload {
     /// Message throughput and latency.
     Publish(Publish),
     /// One writer, many readers.
@@ -206,7 +206,7 @@ pub struct Idle {
 }
 
 /// Size of the smallest message that can carry a timestamp to its readers.
-const STAMPED_MIN: u64 = 16;
+const TIMESTAMPED_BYTES_MIN: u64 = 16;
 
 /// Connections that the largest cluster accepts.
 const CONNECTIONS_MAX: u64 = limits::CONNECTIONS_MAX as u64 * limits::SERVERS_MAX as u64;
@@ -215,146 +215,148 @@ const WINDOW: u64 = limits::SESSION_RESULTS_MAX as u64;
 const DURATION_DEFAULT: Span = Span::from_ms(10_000);
 
 /// Parses the options of the `bench` subcommand that `table` describes.
-pub(super) fn parse(table: &'static Table, found: &Found) -> Result<Bench, Misuse> {
+pub(super) fn parse(table: &'static Table, matches: &Matches) -> Result<Bench, UsageError> {
     let kind = if table == &PUBLISH {
-        Kind::Publish(parse_publish(table, found)?)
+        Workload::Publish(parse_publish(table, matches)?)
     } else if table == &FANOUT {
-        Kind::Fanout(parse_fanout(table, found)?)
+        Workload::Fanout(parse_fanout(table, matches)?)
     } else if table == &FAILOVER {
-        Kind::Failover(parse_failover(table, found)?)
+        Workload::Failover(parse_failover(table, matches)?)
     } else {
-        Kind::Idle(parse_idle(table, found)?)
+        Workload::Idle(parse_idle(table, matches)?)
     };
-    let pin = match found.last("pin") {
+    let pin = match matches.last("pin") {
         None => None,
         Some(value) => {
             let list = value.to_str().unwrap_or_default().split(',').map(str::parse);
             let list: Option<Vec<u16>> = list.map(Result::ok).collect();
-            Some(list.ok_or_else(|| table.misuse(format!("--pin {value:?} is not a list of CPUs, such as 0,2")))?)
+            Some(list.ok_or_else(|| table.usage_error(format!("--pin {value:?} is not a list of CPUs, such as 0,2")))?)
         }
     };
-    Ok(Bench { kind, pin, json: found.flag("json") })
+    Ok(Bench { kind, pin, json: matches.flag("json") })
 }
 
-fn parse_publish(table: &Table, found: &Found) -> Result<Publish, Misuse> {
-    let connections = number(table, found, "connections", 4, 1, CONNECTIONS_MAX)?;
-    let in_flight = number(table, found, "in-flight", 64, 1, u64::MAX)?;
+fn parse_publish(table: &Table, matches: &Matches) -> Result<Publish, UsageError> {
+    let connections = number(table, matches, "connections", 4, 1, CONNECTIONS_MAX)?;
+    let in_flight = number(table, matches, "in-flight", 64, 1, u64::MAX)?;
     if in_flight > connections.saturating_mul(WINDOW) {
-        return Err(table.misuse(format!(
+        return Err(table.usage_error(format!(
             "--in-flight {in_flight} exceeds {WINDOW} per connection with {connections} connections"
         )));
     }
-    let (seconds, count) = (span(table, found, "seconds")?, table.number(found, "count")?);
+    let (seconds, count) = (span(table, matches, "seconds")?, table.number(matches, "count")?);
     if seconds.is_some() && count.is_some() {
-        return Err(table.misuse("--seconds and --count are mutually exclusive"));
+        return Err(table.usage_error("--seconds and --count are mutually exclusive"));
     }
     if count == Some(0) {
-        return Err(table.misuse("--count must be greater than 0"));
+        return Err(table.usage_error("--count must be greater than 0"));
     }
-    let rate = rate(table, found)?;
-    if let Some(loops) = ["count", "in-flight"].into_iter().find(|long| found.flag(long))
+    let rate = rate(table, matches)?;
+    if let Some(closed_loop_option) = ["count", "in-flight"].into_iter().find(|long| matches.flag(long))
         && rate.is_some()
     {
-        return Err(table.misuse(format!("--{loops} cannot be used with --rate, which does not wait for the servers")));
+        return Err(table.usage_error(format!(
+            "--{closed_loop_option} cannot be used with --rate, which does not wait for the servers"
+        )));
     }
     Ok(Publish {
         // In a closed loop, any further connections would be idle.
         connections: if rate.is_some() { connections } else { connections.min(in_flight) } as usize,
         in_flight: in_flight as usize,
-        size: size(table, found, 1)? as usize,
-        rooms: number(table, found, "rooms", 1, 1, limits::ROOMS_MAX as u64)? as usize,
+        size: size(table, matches, 1)? as usize,
+        rooms: number(table, matches, "rooms", 1, 1, limits::ROOMS_MAX as u64)? as usize,
         rate,
         seconds: seconds.or(count.is_none().then_some(DURATION_DEFAULT)),
         count,
     })
 }
 
-fn parse_fanout(table: &Table, found: &Found) -> Result<Fanout, Misuse> {
-    if found.flag("outstanding") && found.flag("rate") {
-        return Err(table.misuse("--outstanding cannot be used with --rate, which does not wait for the readers"));
+fn parse_fanout(table: &Table, matches: &Matches) -> Result<Fanout, UsageError> {
+    if matches.flag("outstanding") && matches.flag("rate") {
+        return Err(table.usage_error("--outstanding cannot be used with --rate, which does not wait for the readers"));
     }
     Ok(Fanout {
-        readers: number(table, found, "readers", 100, 1, CONNECTIONS_MAX)? as usize,
-        outstanding: number(table, found, "outstanding", 64, 1, WINDOW)?,
-        size: size(table, found, STAMPED_MIN)? as usize,
-        rate: rate(table, found)?,
-        seconds: span(table, found, "seconds")?.unwrap_or(DURATION_DEFAULT),
+        readers: number(table, matches, "readers", 100, 1, CONNECTIONS_MAX)? as usize,
+        outstanding: number(table, matches, "outstanding", 64, 1, WINDOW)?,
+        size: size(table, matches, TIMESTAMPED_BYTES_MIN)? as usize,
+        rate: rate(table, matches)?,
+        seconds: span(table, matches, "seconds")?.unwrap_or(DURATION_DEFAULT),
     })
 }
 
-fn parse_failover(table: &Table, found: &Found) -> Result<Failover, Misuse> {
-    let disturbed = found.all("server").next().is_some();
-    let own = ["runs", "hang", "at-leader"].into_iter().find(|long| found.flag(long));
-    if let Some(own) = own.filter(|_| disturbed) {
-        return Err(
-            table.misuse(format!("--{own} cannot be used with -s; cause the failures in that cluster yourself"))
-        );
+fn parse_failover(table: &Table, matches: &Matches) -> Result<Failover, UsageError> {
+    let is_external = matches.all("server").next().is_some();
+    let local_option = ["runs", "hang", "at-leader"].into_iter().find(|long| matches.flag(long));
+    if let Some(local_option) = local_option.filter(|_| is_external) {
+        return Err(table.usage_error(format!(
+            "--{local_option} cannot be used with -s; cause the failures in that cluster yourself"
+        )));
     }
-    let seconds = span(table, found, "seconds")?;
-    if seconds.is_some() && !disturbed {
-        return Err(table.misuse("--seconds requires -s; use --runs instead"));
+    let seconds = span(table, matches, "seconds")?;
+    if seconds.is_some() && !is_external {
+        return Err(table.usage_error("--seconds requires -s; use --runs instead"));
     }
     Ok(Failover {
-        runs: number(table, found, "runs", 10, 1, 100_000)? as usize,
-        hang: found.flag("hang"),
-        at_leader: found.flag("at-leader"),
-        rate: rate(table, found)?.unwrap_or(500.0),
+        runs: number(table, matches, "runs", 10, 1, 100_000)? as usize,
+        hang: matches.flag("hang"),
+        at_leader: matches.flag("at-leader"),
+        rate: rate(table, matches)?.unwrap_or(500.0),
         seconds,
     })
 }
 
-fn parse_idle(table: &Table, found: &Found) -> Result<Idle, Misuse> {
+fn parse_idle(table: &Table, matches: &Matches) -> Result<Idle, UsageError> {
     Ok(Idle {
-        connections: number(table, found, "connections", 1000, 1, CONNECTIONS_MAX)? as usize,
-        seconds: span(table, found, "seconds")?.unwrap_or(Span::from_ms(5_000)),
+        connections: number(table, matches, "connections", 1000, 1, CONNECTIONS_MAX)? as usize,
+        seconds: span(table, matches, "seconds")?.unwrap_or(Span::from_ms(5_000)),
     })
 }
 
-fn number(table: &Table, found: &Found, long: &str, default: u64, least: u64, most: u64) -> Result<u64, Misuse> {
-    let n = table.number(found, long)?.unwrap_or(default);
-    if (least..=most).contains(&n) {
+fn number(table: &Table, matches: &Matches, long: &str, default: u64, min: u64, max: u64) -> Result<u64, UsageError> {
+    let n = table.number(matches, long)?.unwrap_or(default);
+    if (min..=max).contains(&n) {
         return Ok(n);
     }
-    Err(table.misuse(format!("--{long} {n} must be between {least} and {most}")))
+    Err(table.usage_error(format!("--{long} {n} must be between {min} and {max}")))
 }
 
-fn span(table: &Table, found: &Found, long: &str) -> Result<Option<Span>, Misuse> {
-    match table.seconds(found, long)? {
-        Some(Span(0)) => Err(table.misuse(format!("--{long} must be greater than 0"))),
+fn span(table: &Table, matches: &Matches, long: &str) -> Result<Option<Span>, UsageError> {
+    match table.seconds(matches, long)? {
+        Some(Span(0)) => Err(table.usage_error(format!("--{long} must be greater than 0"))),
         span => Ok(span),
     }
 }
 
-fn rate(table: &Table, found: &Found) -> Result<Option<f64>, Misuse> {
-    let Some(value) = found.last("rate") else {
+fn rate(table: &Table, matches: &Matches) -> Result<Option<f64>, UsageError> {
+    let Some(value) = matches.last("rate") else {
         return Ok(None);
     };
     match value.to_str().and_then(|text| text.parse::<f64>().ok()) {
         Some(rate) if (0.1..=10_000_000.0).contains(&rate) => Ok(Some(rate)),
-        _ => Err(table.misuse(format!("--rate {value:?} is not a valid number of messages per second"))),
+        _ => Err(table.usage_error(format!("--rate {value:?} is not a valid number of messages per second"))),
     }
 }
 
-fn size(table: &Table, found: &Found, least: u64) -> Result<u64, Misuse> {
-    number(table, found, "size", 128, least, limits::MESSAGE_BYTES_CEILING as u64)
+fn size(table: &Table, matches: &Matches, min: u64) -> Result<u64, UsageError> {
+    number(table, matches, "size", 128, min, limits::MESSAGE_BYTES_CEILING as u64)
 }
 
 #[cfg(test)]
 mod tests {
     use std::ffi::OsString;
 
-    use super::super::Line;
+    use super::super::Parsed;
     use super::super::syncnetctl::{Command, parse};
     use super::*;
 
     fn run(line: &str) -> Result<Bench, u8> {
         match parse(line.split_whitespace().map(OsString::from)) {
-            Ok(Line::Run(args)) => match args.command {
+            Ok(Parsed::Run(args)) => match args.command {
                 Command::Bench(bench) => Ok(bench),
                 other => panic!("{other:?}"),
             },
-            Ok(Line::Print(text)) => panic!("{text}"),
-            Err(misuse) => Err(misuse.code),
+            Ok(Parsed::Print(text)) => panic!("{text}"),
+            Err(error) => Err(error.code),
         }
     }
 
@@ -370,10 +372,10 @@ mod tests {
             count: None,
         };
         let bench = |kind| Bench { kind, pin: None, json: false };
-        assert_eq!(run("bench publish"), Ok(bench(Kind::Publish(publish.clone()))));
+        assert_eq!(run("bench publish"), Ok(bench(Workload::Publish(publish.clone()))));
         let line = "bench publish --connections 2 --in-flight 2048 --size 1 --rooms 3 --count 5 --pin 0,3 --json";
-        let wanted = Bench {
-            kind: Kind::Publish(Publish {
+        let expected = Bench {
+            kind: Workload::Publish(Publish {
                 connections: 2,
                 in_flight: 2048,
                 size: 1,
@@ -385,18 +387,21 @@ mod tests {
             pin: Some(vec![0, 3]),
             json: true,
         };
-        assert_eq!(run(line), Ok(wanted));
-        let paced = Publish { connections: 200, rate: Some(0.5), seconds: Some(Span::from_ms(1500)), ..publish };
-        assert_eq!(run("bench publish --rate 0.5 --seconds 1.5 --connections 200"), Ok(bench(Kind::Publish(paced))));
+        assert_eq!(run(line), Ok(expected));
+        let fixed_rate = Publish { connections: 200, rate: Some(0.5), seconds: Some(Span::from_ms(1500)), ..publish };
+        assert_eq!(
+            run("bench publish --rate 0.5 --seconds 1.5 --connections 200"),
+            Ok(bench(Workload::Publish(fixed_rate)))
+        );
         let fanout =
             Fanout { readers: 9, outstanding: 64, size: 16, rate: Some(100.0), seconds: Span::from_ms(10_000) };
         let line = "bench fanout --readers 9 --size 16 --rate 100";
-        assert_eq!(run(line), Ok(bench(Kind::Fanout(fanout))));
+        assert_eq!(run(line), Ok(bench(Workload::Fanout(fanout))));
         let failover = Failover { runs: 10, hang: true, at_leader: true, rate: 500.0, seconds: None };
         let line = "bench failover --hang --at-leader";
-        assert_eq!(run(line), Ok(bench(Kind::Failover(failover))));
+        assert_eq!(run(line), Ok(bench(Workload::Failover(failover))));
         let idle = Idle { connections: 10, seconds: Span::from_ms(5_000) };
-        assert_eq!(run("bench idle --connections 10"), Ok(bench(Kind::Idle(idle))));
+        assert_eq!(run("bench idle --connections 10"), Ok(bench(Workload::Idle(idle))));
     }
 
     #[test]

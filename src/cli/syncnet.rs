@@ -3,9 +3,9 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use super::accounts::{self, Own};
-use super::{CLIENT_NOTES, CLIENT_OPTIONS, Found, Line, Misuse, Opt, Table};
-use crate::client::settings::Common;
+use super::accounts::{self, AccountCommand};
+use super::{CLIENT_NOTES, CLIENT_OPTIONS, Matches, Opt, Parsed, Table, UsageError};
+use crate::client::settings::ExplicitSettings;
 use crate::types::Seq;
 
 /// `syncnet` without a subcommand: the chat.
@@ -93,7 +93,7 @@ pub static SEARCH: Table = Table {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Args {
     /// Options shared by all subcommands.
-    pub common: Common,
+    pub common: ExplicitSettings,
     /// The subcommand and its arguments.
     pub command: Command,
 }
@@ -107,7 +107,7 @@ pub enum Command {
         room: Option<String>,
     },
     /// A command for the user's own account.
-    Own(Own),
+    Own(AccountCommand),
     /// `syncnet send`.
     Send {
         /// The room name; for a direct message, the recipients as typed.
@@ -135,7 +135,7 @@ pub enum Command {
         /// The room name.
         room: String,
         /// Where to start reading.
-        from: Begin,
+        from: TailStart,
         /// Exit after this many messages.
         count: Option<u64>,
         /// Keep printing new messages.
@@ -152,9 +152,9 @@ pub enum Command {
     },
 }
 
-/// Where `tail` starts reading.
+/// Where `parse_tail` starts reading.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Begin {
+pub enum TailStart {
     /// After the message with this sequence number.
     After(Seq),
     /// At the last N messages.
@@ -167,124 +167,125 @@ pub enum Begin {
 pub const LAST_DEFAULT: u32 = 10;
 
 /// Default for `search --count`.
-pub const FOUND_DEFAULT: u64 = 20;
+pub const SEARCH_COUNT_DEFAULT: u64 = 20;
 
 /// Parses the arguments that follow the program name.
 ///
 /// # Errors
 /// Returns a usage error if they are invalid.
-pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Misuse> {
-    let (table, line) = CHAT.walk(args, |table, word| match word {
+pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, UsageError> {
+    let (table, line) = CHAT.scan(args, |table, word| match word {
         "send" if table == &CHAT => Some(&SEND),
         "tail" if table == &CHAT => Some(&TAIL),
         "search" if table == &CHAT => Some(&SEARCH),
-        _ => accounts::own_table(table, word),
+        _ => accounts::account_table(table, word),
     })?;
-    let found = match line {
-        Line::Print(text) => return Ok(Line::Print(text)),
-        Line::Run(found) => found,
+    let matches = match line {
+        Parsed::Print(text) => return Ok(Parsed::Print(text)),
+        Parsed::Run(matches) => matches,
     };
-    let common = Common {
-        servers: table.servers(&found)?,
-        only: found.flag("only"),
-        user: found.last("user").map(|value| table.text("user", value)).transpose()?,
-        json: found.flag("json"),
-        timeout: table.seconds(&found, "timeout")?,
-        tls: table.tls(&found)?,
-        config: found.last("config").map(PathBuf::from),
+    let common = ExplicitSettings {
+        servers: table.servers(&matches)?,
+        only: matches.flag("only"),
+        user: matches.last("user").map(|value| table.text("user", value)).transpose()?,
+        json: matches.flag("json"),
+        timeout: table.seconds(&matches, "timeout")?,
+        tls: table.tls(&matches)?,
+        config: matches.last("config").map(PathBuf::from),
     };
-    let command = if let Some(own) = accounts::own(table, &found)? {
-        Command::Own(own)
+    let command = if let Some(account) = accounts::parse_account(table, &matches)? {
+        Command::Own(account)
     } else if table == &SEND {
-        send(table, &found)?
+        parse_send(table, &matches)?
     } else if table == &TAIL {
-        tail(table, &found)?
+        parse_tail(table, &matches)?
     } else if table == &SEARCH {
-        let count = table.number(&found, "count")?.unwrap_or(FOUND_DEFAULT);
-        Command::Search { words: table.words(&found)?, count }
+        let count = table.number(&matches, "count")?.unwrap_or(SEARCH_COUNT_DEFAULT);
+        Command::Search { words: table.positionals(&matches)?, count }
     } else {
-        let mut rest = table.words(&found)?.into_iter();
+        let mut rest = table.positionals(&matches)?.into_iter();
         let room = rest.next();
-        table.no_more(rest.map(OsString::from))?;
+        table.reject_extra(rest.map(OsString::from))?;
         Command::Chat { room }
     };
-    Ok(Line::Run(Args { common, command }))
+    Ok(Parsed::Run(Args { common, command }))
 }
 
-fn send(table: &Table, found: &Found) -> Result<Command, Misuse> {
-    let mut rest = table.words(found)?.into_iter();
-    let people = found.last("to").map(|value| table.text("to", value)).transpose()?;
-    let to: Vec<String> = people.iter().flat_map(|people| people.split(',')).map(|name| name.trim().into()).collect();
+fn parse_send(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
+    let mut rest = table.positionals(matches)?.into_iter();
+    let recipients = matches.last("to").map(|value| table.text("to", value)).transpose()?;
+    let to: Vec<String> =
+        recipients.iter().flat_map(|recipients| recipients.split(',')).map(|name| name.trim().into()).collect();
     if to.iter().any(String::is_empty) {
-        return Err(table.misuse("--to requires a comma-separated list of names"));
+        return Err(table.usage_error("--to requires a comma-separated list of names"));
     }
-    let room = people.or_else(|| rest.next()).ok_or_else(|| table.misuse("ROOM is missing"))?;
+    let room = recipients.or_else(|| rest.next()).ok_or_else(|| table.usage_error("ROOM is missing"))?;
     let text: Vec<String> = rest.collect();
-    let id = found.last("id").map(|value| table.text("id", value)).transpose()?;
+    let id = matches.last("id").map(|value| table.text("id", value)).transpose()?;
     if id.as_deref() == Some("") {
-        return Err(table.misuse("--id must not be empty: unrelated messages would share the key"));
+        return Err(table.usage_error("--id must not be empty: unrelated messages would share the key"));
     }
-    let replace = found.last("replace").map(|value| table.text("replace", value)).transpose()?;
+    let replace = matches.last("replace").map(|value| table.text("replace", value)).transpose()?;
     if replace.as_deref() == Some("") {
-        return Err(table.misuse("--replace must not be empty: use a key that names the message's subject"));
+        return Err(table.usage_error("--replace must not be empty: use a key that names the message's subject"));
     }
     let text = (!text.is_empty()).then(|| text.join(" "));
-    let create = !found.flag("no-create") || !to.is_empty();
+    let create = !matches.flag("no-create") || !to.is_empty();
     Ok(Command::Send { room, to, text, id, replace, create })
 }
 
-fn tail(table: &Table, found: &Found) -> Result<Command, Misuse> {
-    let mut rest = table.words(found)?.into_iter();
-    let room = rest.next().ok_or_else(|| table.misuse("ROOM is missing"))?;
-    table.no_more(rest.map(OsString::from))?;
-    let moment = |name: &str| found.last(name).map(|value| table.text(name, value)).transpose();
-    let until = moment("until")?;
-    let from = match (table.number(found, "after")?, table.number(found, "last")?, moment("since")?) {
+fn parse_tail(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
+    let mut rest = table.positionals(matches)?.into_iter();
+    let room = rest.next().ok_or_else(|| table.usage_error("ROOM is missing"))?;
+    table.reject_extra(rest.map(OsString::from))?;
+    let time_arg = |name: &str| matches.last(name).map(|value| table.text(name, value)).transpose();
+    let until = time_arg("until")?;
+    let from = match (table.number(matches, "after")?, table.number(matches, "last")?, time_arg("since")?) {
         (Some(_), Some(_), None) => {
-            return Err(table.misuse("--after and --last are mutually exclusive"));
+            return Err(table.usage_error("--after and --last are mutually exclusive"));
         }
         (Some(_), _, Some(_)) | (_, Some(_), Some(_)) => {
-            return Err(table.misuse("--since, --after and --last are mutually exclusive"));
+            return Err(table.usage_error("--since, --after and --last are mutually exclusive"));
         }
-        (None, None, Some(since)) => Begin::Since(since),
-        (Some(seq), None, None) => Begin::After(Seq(seq)),
+        (None, None, Some(since)) => TailStart::Since(since),
+        (Some(seq), None, None) => TailStart::After(Seq(seq)),
         // `--until` alone prints everything up to that time.
-        (None, None, None) if until.is_some() => Begin::After(Seq(0)),
+        (None, None, None) if until.is_some() => TailStart::After(Seq(0)),
         (None, last, None) => {
             let last = last.unwrap_or(u64::from(LAST_DEFAULT));
             // An oversized count means all messages.
-            Begin::Last(u32::try_from(last).unwrap_or(u32::MAX))
+            TailStart::Last(u32::try_from(last).unwrap_or(u32::MAX))
         }
     };
     Ok(Command::Tail {
         room,
         from,
-        count: table.number(found, "count")?,
-        follow: !found.flag("no-follow") && until.is_none(),
-        wait: found.flag("wait"),
-        stale: found.flag("stale"),
-        events: found.flag("events"),
+        count: table.number(matches, "count")?,
+        follow: !matches.flag("no-follow") && until.is_none(),
+        wait: matches.flag("wait"),
+        stale: matches.flag("stale"),
+        events: matches.flag("events"),
         until,
-        markdown: found.flag("markdown"),
+        markdown: matches.flag("markdown"),
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tls::trust::Verify;
+    use crate::tls::trust::TlsMode;
     use crate::types::Span;
 
     fn run(line: &str) -> Args {
         match parse(line.split_whitespace().map(OsString::from)) {
-            Ok(Line::Run(args)) => args,
+            Ok(Parsed::Run(args)) => args,
             other => panic!("{line}: {other:?}"),
         }
     }
 
-    fn misuse(line: &str) -> String {
+    fn usage_error(line: &str) -> String {
         match parse(line.split_whitespace().map(OsString::from)) {
-            Err(misuse) if misuse.code == 2 => misuse.text,
+            Err(error) if error.code == 2 => error.text,
             other => panic!("{line}: {other:?}"),
         }
     }
@@ -293,19 +294,19 @@ mod tests {
     fn chat_accepts_one_room() {
         assert_eq!(run("").command, Command::Chat { room: None });
         assert_eq!(run("ops").command, Command::Chat { room: Some("ops".to_string()) });
-        assert!(misuse("ops dev").contains("\"dev\""));
+        assert!(usage_error("ops dev").contains("\"dev\""));
     }
 
     #[test]
     fn common_options_parse_before_and_after_the_subcommand() {
         let options = "-s a:1 --server b:2 --only -u ann --json --timeout 1.5 --tls system --config f";
-        let common = Common {
+        let common = ExplicitSettings {
             servers: vec!["a:1".to_string(), "b:2".to_string()],
             only: true,
             user: Some("ann".to_string()),
             json: true,
             timeout: Some(Span::from_ms(1500)),
-            tls: Some(Verify::System),
+            tls: Some(TlsMode::System),
             config: Some("f".into()),
         };
         for line in [
@@ -337,17 +338,17 @@ mod tests {
             Command::Send { to, text, .. } => assert_eq!((to.len(), text.as_deref()), (2, Some("disk full"))),
             other => panic!("{other:?}"),
         }
-        assert!(misuse("send --to ann, x").contains("--to"));
-        assert!(misuse("send").contains("ROOM is missing; see syncnet send --help"));
-        assert!(misuse("send --id= ops x").contains("--id"));
-        assert!(misuse("send --replace= ops x").contains("--replace"));
-        assert!(misuse("send --after 1 ops").contains("--after"));
+        assert!(usage_error("send --to ann, x").contains("--to"));
+        assert!(usage_error("send").contains("ROOM is missing; see syncnet send --help"));
+        assert!(usage_error("send --id= ops x").contains("--id"));
+        assert!(usage_error("send --replace= ops x").contains("--replace"));
+        assert!(usage_error("send --after 1 ops").contains("--after"));
     }
 
     #[test]
     fn text_may_start_with_a_dash() {
         let send = |args: &[&str]| match parse(["send", "ops"].iter().chain(args).map(OsString::from)) {
-            Ok(Line::Run(Args { common, command: Command::Send { text, id, .. } })) => (text, common.user, id),
+            Ok(Parsed::Run(Args { common, command: Command::Send { text, id, .. } })) => (text, common.user, id),
             other => panic!("{args:?}: {other:?}"),
         };
         for text in ["-uplink of site 2 is down", "- db1 is full", "-5 °C", "--- build ---", "--user=x can't log in"] {
@@ -374,26 +375,26 @@ mod tests {
             until: None,
             markdown: false,
         };
-        assert_eq!(run("tail ops").command, tail(Begin::Last(10), None, true, false, false, false));
+        assert_eq!(run("tail ops").command, tail(TailStart::Last(10), None, true, false, false, false));
         assert_eq!(
             run("tail ops --after 0 --count 5 --no-follow --wait --stale --events").command,
-            tail(Begin::After(Seq(0)), Some(5), false, true, true, true)
+            tail(TailStart::After(Seq(0)), Some(5), false, true, true, true)
         );
         assert_eq!(
             run("tail ops --last 99999999999").command,
-            tail(Begin::Last(u32::MAX), None, true, false, false, false)
+            tail(TailStart::Last(u32::MAX), None, true, false, false, false)
         );
         match run("tail ops --since 02:10 --until 04:00 --markdown").command {
             Command::Tail { from, until, follow: false, markdown: true, .. } => {
-                assert_eq!((from, until.as_deref()), (Begin::Since("02:10".to_string()), Some("04:00")));
+                assert_eq!((from, until.as_deref()), (TailStart::Since("02:10".to_string()), Some("04:00")));
             }
             other => panic!("{other:?}"),
         }
-        assert!(misuse("tail ops --since 10m --last 2").contains("--since"));
-        assert!(misuse("tail ops --after 1 --last 2").contains("--after and --last"));
-        assert!(misuse("tail ops --last -1").contains("--last"));
-        assert!(misuse("tail ops more").contains("\"more\""));
-        assert!(misuse("--after 1 tail").contains("--after"));
+        assert!(usage_error("tail ops --since 10m --last 2").contains("--since"));
+        assert!(usage_error("tail ops --after 1 --last 2").contains("--after and --last"));
+        assert!(usage_error("tail ops --last -1").contains("--last"));
+        assert!(usage_error("tail ops more").contains("\"more\""));
+        assert!(usage_error("--after 1 tail").contains("--after"));
     }
 
     #[test]
@@ -404,11 +405,11 @@ mod tests {
 
     #[test]
     fn usage_errors_name_the_invalid_argument() {
-        assert!(misuse("--tiemout 3").contains("did you mean --timeout?"));
-        assert!(misuse("-s localhost").contains("\"localhost\""));
-        assert!(misuse("--timeout soon").contains("\"soon\""));
-        assert!(misuse("--timeout -1").contains("--timeout"));
-        assert!(misuse("--timeout nan").contains("--timeout"));
+        assert!(usage_error("--tiemout 3").contains("did you mean --timeout?"));
+        assert!(usage_error("-s localhost").contains("\"localhost\""));
+        assert!(usage_error("--timeout soon").contains("\"soon\""));
+        assert!(usage_error("--timeout -1").contains("--timeout"));
+        assert!(usage_error("--timeout nan").contains("--timeout"));
     }
 
     #[test]
@@ -416,7 +417,7 @@ mod tests {
         for (line, what) in
             [("--help", "syncnet tail [OPTIONS] ROOM"), ("send -h", "--no-create"), ("tail --help", "--no-follow")]
         {
-            let Ok(Line::Print(help)) = parse(line.split(' ').map(OsString::from)) else { panic!("{line}") };
+            let Ok(Parsed::Print(help)) = parse(line.split(' ').map(OsString::from)) else { panic!("{line}") };
             assert!(help.contains(what), "{help}");
         }
     }

@@ -3,10 +3,10 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use super::accounts::{self, Admin};
+use super::accounts::{self, AdminCommand};
 use super::bench::{self, Bench, COMMON};
-use super::{Line, Misuse, Opt, Table};
-use crate::tls::trust::Verify;
+use super::{Opt, Parsed, Table, UsageError};
+use crate::tls::trust::TlsMode;
 use crate::types::{LogIndex, ServerId, Span};
 
 /// `syncnetctl`, which requires a subcommand.
@@ -174,7 +174,7 @@ pub struct Args {
     /// Response timeout.
     pub timeout: Span,
     /// Server verification mode from `--tls`.
-    pub tls: Option<Verify>,
+    pub tls: Option<TlsMode>,
     /// The subcommand and its arguments.
     pub command: Command,
 }
@@ -185,7 +185,7 @@ pub enum Command {
     /// Print the cluster status once.
     Status {
         /// Output format.
-        form: Form,
+        form: StatusFormat,
     },
     /// Print the cluster status periodically.
     Watch {
@@ -220,7 +220,7 @@ pub enum Command {
     /// Administer accounts, invitations and bans.
     Admin {
         /// The administration command.
-        admin: Admin,
+        admin: AdminCommand,
         /// Print JSON.
         json: bool,
         /// Cluster configuration from `--config`.
@@ -241,7 +241,7 @@ pub enum Command {
 
 /// Output format of the cluster status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Form {
+pub enum StatusFormat {
     /// A human-readable table.
     Table,
     /// One JSON object.
@@ -259,8 +259,8 @@ const INTERVAL_DEFAULT: Span = Span::from_ms(5_000);
 ///
 /// # Errors
 /// Returns a usage error if they are invalid.
-pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Misuse> {
-    let (table, line) = MAIN.walk(args, |table, word| match word {
+pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, UsageError> {
+    let (table, line) = MAIN.scan(args, |table, word| match word {
         "status" if table == &MAIN => Some(&STATUS),
         "check" if table == &MAIN => Some(&CHECK),
         "watch" if table == &MAIN => Some(&WATCH),
@@ -277,84 +277,87 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
         "idle" if table == &bench::BENCH => Some(&bench::IDLE),
         _ => accounts::admin_table(table, word),
     })?;
-    let mut found = match line {
-        Line::Print(text) => return Ok(Line::Print(text)),
-        Line::Run(found) => found,
+    let mut matches = match line {
+        Parsed::Print(text) => return Ok(Parsed::Print(text)),
+        Parsed::Run(matches) => matches,
     };
-    let admin = accounts::admin(table, &mut found)?;
-    let mut rest = std::mem::take(&mut found.rest).into_iter();
-    let positive = |long, default| match table.seconds(&found, long)? {
-        Some(Span(0)) => Err(table.misuse(format!("--{long} must be greater than 0"))),
+    let admin = accounts::parse_admin(table, &mut matches)?;
+    let mut rest = std::mem::take(&mut matches.positional).into_iter();
+    let positive = |long, default| match table.seconds(&matches, long)? {
+        Some(Span(0)) => Err(table.usage_error(format!("--{long} must be greater than 0"))),
         span => Ok(span.unwrap_or(default)),
     };
-    let number = |long| Ok(table.number(&found, long)?.map(LogIndex));
+    let number = |long| Ok(table.number(&matches, long)?.map(LogIndex));
     let command = if let Some(admin) = admin {
-        let (json, config) = (found.flag("json"), found.last("config").map(PathBuf::from));
+        let (json, config) = (matches.flag("json"), matches.last("config").map(PathBuf::from));
         Command::Admin { admin, json, config }
     } else if table == &STATUS {
-        let form = match (found.flag("json"), found.flag("simple")) {
-            (true, true) => return Err(table.misuse("--json and --simple are mutually exclusive")),
-            (true, false) => Form::Json,
-            (false, true) => Form::Simple,
-            (false, false) => Form::Table,
+        let form = match (matches.flag("json"), matches.flag("simple")) {
+            (true, true) => return Err(table.usage_error("--json and --simple are mutually exclusive")),
+            (true, false) => StatusFormat::Json,
+            (false, true) => StatusFormat::Simple,
+            (false, false) => StatusFormat::Table,
         };
         Command::Status { form }
     } else if table == &CHECK {
-        Command::Status { form: Form::Check }
+        Command::Status { form: StatusFormat::Check }
     } else if table == &LEAD {
-        let name = rest.next().ok_or_else(|| table.misuse("SERVER is missing; specify the new leader"))?;
+        let name = rest.next().ok_or_else(|| table.usage_error("SERVER is missing; specify the new leader"))?;
         let server = name
             .to_str()
             .and_then(ServerId::new)
-            .ok_or_else(|| table.misuse(format!("{name:?} is not a valid server ID")))?;
+            .ok_or_else(|| table.usage_error(format!("{name:?} is not a valid server ID")))?;
         Command::Lead { server }
     } else if table == &DEMO {
         Command::Demo
     } else if table == &CERT {
-        let path = |long| found.last(long).map(PathBuf::from);
-        Command::Cert { config: path("config"), out: path("out"), json: found.flag("json") }
+        let path = |long| matches.last(long).map(PathBuf::from);
+        Command::Cert { config: path("config"), out: path("out"), json: matches.flag("json") }
     } else if table == &WATCH {
         Command::Watch { interval: positive("interval", INTERVAL_DEFAULT)? }
     } else if table == &VERIFY || table == &DUMP {
         let (from, to) = (number("from")?, number("to")?);
         if from.zip(to).is_some_and(|(from, to)| from > to) {
-            return Err(table.misuse("--from must not be greater than --to"));
+            return Err(table.usage_error("--from must not be greater than --to"));
         }
         let directory = rest.next().map(PathBuf::from);
-        let directory = directory.ok_or_else(|| table.misuse("DIR is missing; specify a server's data directory"))?;
-        let json = found.flag("json");
+        let directory =
+            directory.ok_or_else(|| table.usage_error("DIR is missing; specify a server's data directory"))?;
+        let json = matches.flag("json");
         if table == &VERIFY { Command::Verify { directory, json } } else { Command::Dump { directory, json, from, to } }
     } else if table != &MAIN && table != &LOG && table != &bench::BENCH {
-        Command::Bench(bench::parse(table, &found)?)
+        Command::Bench(bench::parse(table, &matches)?)
     } else {
         let words: Vec<&str> = table.subcommands.iter().map(|(name, _)| *name).collect();
         let (last, before) = words.split_last().unwrap_or((&"", &[]));
-        let choice = |and: &str| format!("{} {and} {last}", before.join(", "));
+        let choice = |conjunction: &str| format!("{} {conjunction} {last}", before.join(", "));
         return Err(match rest.next() {
-            Some(word) => table.misuse(format!("unknown command {word:?}; available commands are {}", choice("and"))),
-            None => table.misuse(format!("missing command: expected {}", choice("or"))),
+            Some(word) => {
+                table.usage_error(format!("unknown command {word:?}; available commands are {}", choice("and")))
+            }
+            None => table.usage_error(format!("missing command: expected {}", choice("or"))),
         });
     };
     let args = Args {
-        servers: table.servers(&found)?,
+        servers: table.servers(&matches)?,
         timeout: positive("timeout", TIMEOUT_DEFAULT)?,
-        tls: table.tls(&found)?,
+        tls: table.tls(&matches)?,
         command,
     };
-    table.no_more(rest)?;
-    Ok(Line::Run(args))
+    table.reject_extra(rest)?;
+    Ok(Parsed::Run(args))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn run(line: &str) -> Result<Line<Args>, Misuse> {
+    fn run(line: &str) -> Result<Parsed<Args>, UsageError> {
         parse(line.split_whitespace().map(OsString::from))
     }
 
-    fn args(servers: &[&str], timeout_ms: u64, command: Command) -> Result<Line<Args>, Misuse> {
-        Ok(Line::Run(Args {
+    fn args(servers: &[&str], timeout_ms: u64, command: Command) -> Result<Parsed<Args>, UsageError> {
+        Ok(Parsed::Run(Args {
             servers: servers.iter().map(|s| (*s).to_string()).collect(),
             timeout: Span::from_ms(timeout_ms),
             tls: None,
@@ -364,14 +367,14 @@ mod tests {
 
     #[test]
     fn parses_all_options() {
-        let form = Form::Table;
+        let form = StatusFormat::Table;
         assert_eq!(run("status"), args(&[], 3000, Command::Status { form }));
-        let form = Form::Json;
+        let form = StatusFormat::Json;
         let line = "status --json -s a:1 -s b:2 --timeout 0.5";
         assert_eq!(run(line), args(&["a:1", "b:2"], 500, Command::Status { form }));
-        let form = Form::Simple;
+        let form = StatusFormat::Simple;
         assert_eq!(run("-s a:1 status --simple"), args(&["a:1"], 3000, Command::Status { form }));
-        assert_eq!(run("check -s a:1"), args(&["a:1"], 3000, Command::Status { form: Form::Check }));
+        assert_eq!(run("check -s a:1"), args(&["a:1"], 3000, Command::Status { form: StatusFormat::Check }));
         let interval = Span::from_ms(5000);
         assert_eq!(run("watch"), args(&[], 3000, Command::Watch { interval }));
         let interval = Span::from_ms(200);
@@ -412,7 +415,7 @@ mod tests {
             ("log dump --from 2 --to 1 data", 2),
             ("verify data", 2),
         ] {
-            assert_eq!(run(line).map_err(|misuse| misuse.code), Err(code), "{line}");
+            assert_eq!(run(line).map_err(|error| error.code), Err(code), "{line}");
         }
     }
 }

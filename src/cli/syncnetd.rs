@@ -4,7 +4,7 @@ use log::LevelFilter;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use super::{Line, Misuse, Opt, Table};
+use super::{Opt, Parsed, Table, UsageError};
 
 /// The options of `syncnetd`.
 pub static TABLE: Table = Table {
@@ -50,13 +50,13 @@ pub struct Args {
 ///
 /// # Errors
 /// Returns a usage error if they are invalid.
-pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Misuse> {
-    let (table, line) = TABLE.walk(args, |_, _| None)?;
-    let found = match line {
-        Line::Print(text) => return Ok(Line::Print(text)),
-        Line::Run(found) => found,
+pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, UsageError> {
+    let (table, line) = TABLE.scan(args, |_, _| None)?;
+    let matches = match line {
+        Parsed::Print(text) => return Ok(Parsed::Print(text)),
+        Parsed::Run(matches) => matches,
     };
-    let log_level = match found.last("log-level") {
+    let log_level = match matches.last("log-level") {
         None => LevelFilter::Info,
         Some(value) => {
             // Case-insensitive, with "warning" as a common alias.
@@ -68,29 +68,29 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Line<Args>, Mis
                 Some(Ok(level)) => level,
                 _ => {
                     let what = format!("--log-level {value:?} must be error, warn, info, debug or trace");
-                    return Err(table.misuse(what));
+                    return Err(table.usage_error(what));
                 }
             }
         }
     };
-    let path = |long| found.last(long).map(PathBuf::from);
+    let path = |long| matches.last(long).map(PathBuf::from);
     let args = Args {
         config: path("config"),
-        server_id: found.last("server-id").map(|value| table.text("server-id", value)).transpose()?,
+        server_id: matches.last("server-id").map(|value| table.text("server-id", value)).transpose()?,
         data_dir: path("data-dir"),
-        check_config: found.flag("check-config"),
+        check_config: matches.flag("check-config"),
         log_level,
         log_file: path("log-file"),
     };
-    table.no_more(found.rest.into_iter())?;
-    Ok(Line::Run(args))
+    table.reject_extra(matches.positional.into_iter())?;
+    Ok(Parsed::Run(args))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn run(line: &str) -> Result<Line<Args>, Misuse> {
+    fn run(line: &str) -> Result<Parsed<Args>, UsageError> {
         parse(line.split_whitespace().map(OsString::from))
     }
 
@@ -105,8 +105,8 @@ mod tests {
             log_level: LevelFilter::Debug,
             log_file: Some("l".into()),
         };
-        assert_eq!(run(line), Ok(Line::Run(args)));
-        let Ok(Line::Run(args)) = run("") else { panic!("an empty command line should be valid") };
+        assert_eq!(run(line), Ok(Parsed::Run(args)));
+        let Ok(Parsed::Run(args)) = run("") else { panic!("an empty command line should be valid") };
         assert_eq!((args.log_level, args.check_config, args.config), (LevelFilter::Info, false, None));
     }
 
@@ -120,18 +120,18 @@ mod tests {
             ("server1", "\"server1\""),
             ("--check-config=yes", "--check-config"),
         ] {
-            let misuse = run(line).unwrap_err();
-            assert!(misuse.text.contains(what), "{misuse}");
-            assert!(misuse.text.ends_with("see syncnetd --help"), "{misuse}");
-            assert_eq!(misuse.code, 2);
+            let error = run(line).unwrap_err();
+            assert!(error.text.contains(what), "{error}");
+            assert!(error.text.ends_with("see syncnetd --help"), "{error}");
+            assert_eq!(error.code, 2);
         }
     }
 
     #[test]
     fn prints_help_and_version() {
-        let Ok(Line::Print(help)) = run("--config x --help") else { panic!("help") };
+        let Ok(Parsed::Print(help)) = run("--config x --help") else { panic!("help") };
         assert!(help.contains("Usage: syncnetd [OPTIONS]"));
         let version = format!("syncnetd {}\n", env!("CARGO_PKG_VERSION"));
-        assert_eq!(run("-V"), Ok(Line::Print(version)));
+        assert_eq!(run("-V"), Ok(Parsed::Print(version)));
     }
 }

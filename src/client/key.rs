@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use sha2::{Digest, Sha256};
 
-use crate::talk::DedupKey;
+use crate::talk::IdempotencyKey;
 
 /// A client key.
 pub type Key = [u8; 32];
@@ -34,7 +34,7 @@ pub fn existing(path: Option<&Path>) -> Option<Key> {
 }
 
 fn load_from(path: &Path) -> (Key, Option<String>) {
-    match read_or_make(path) {
+    match read_or_create(path) {
         Ok(key) => (key, None),
         Err(error) => {
             let text = format!(
@@ -54,24 +54,24 @@ pub fn session_secret() -> [u8; 16] {
     secret
 }
 
-fn read_or_make(path: &Path) -> io::Result<Key> {
+fn read_or_create(path: &Path) -> io::Result<Key> {
     match read(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         result => return result,
     }
-    if let Some(folder) = path.parent().filter(|folder| !folder.as_os_str().is_empty()) {
-        fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+    if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     }
     // 1. Another client may be doing the same, and this one may be killed midway. So write and sync the key under a
     //    temporary name before publishing it.
     // 2. Unlike a rename, a hard link fails if the target exists, so the loser of a race uses the winner's key.
-    let own = temporary(path);
-    let made = make(&own).and_then(|()| match fs::hard_link(&own, path) {
-        Err(error) if error.kind() != io::ErrorKind::AlreadyExists => rename_new(&own, path),
+    let temp_path = temporary(path);
+    let created = create_random(&temp_path).and_then(|()| match fs::hard_link(&temp_path, path) {
+        Err(error) if error.kind() != io::ErrorKind::AlreadyExists => rename_new(&temp_path, path),
         linked => linked,
     });
-    let _ = fs::remove_file(&own);
-    match made {
+    let _ = fs::remove_file(&temp_path);
+    match created {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(error),
         _ => read(path),
     }
@@ -125,7 +125,7 @@ fn rename_new(from: &Path, to: &Path) -> io::Result<()> {
     Ok(renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE)?)
 }
 
-fn make(path: &Path) -> io::Result<()> {
+fn create_random(path: &Path) -> io::Result<()> {
     create(path, &random())
 }
 
@@ -138,11 +138,11 @@ fn create(path: &Path, key: &Key) -> io::Result<()> {
 fn read(path: &Path) -> io::Result<Key> {
     let mut bytes = Vec::new();
     fs::File::open(path)?.take(33).read_to_end(&mut bytes)?;
-    let wrong = |bytes: Vec<u8>| {
+    let wrong_length = |bytes: Vec<u8>| {
         let text = format!("expected 32 bytes but found {}; remove the file to generate a new key", bytes.len());
         io::Error::new(io::ErrorKind::InvalidData, text)
     };
-    bytes.try_into().map_err(wrong)
+    bytes.try_into().map_err(wrong_length)
 }
 
 /// Generates a random key.
@@ -160,7 +160,7 @@ fn fill(bytes: &mut [u8]) {
 
 /// Derives a line's idempotency key from `--id` and the line number. The zero byte separates the two.
 #[must_use]
-pub fn dedup_key(id: &str, line: u64) -> DedupKey {
+pub fn idempotency_key(id: &str, line: u64) -> IdempotencyKey {
     let digest = Sha256::new()
         .chain_update(id.as_bytes())
         .chain_update([0])
@@ -170,7 +170,7 @@ pub fn dedup_key(id: &str, line: u64) -> DedupKey {
     for (byte, from) in key.iter_mut().zip(digest) {
         *byte = from;
     }
-    DedupKey(key)
+    IdempotencyKey(key)
 }
 
 #[cfg(test)]
@@ -180,15 +180,15 @@ mod tests {
 
     #[test]
     fn idempotency_key_is_unique_per_id_and_line() {
-        assert_eq!(dedup_key("a", 1), dedup_key("a", 1));
-        assert_ne!(dedup_key("a", 1), dedup_key("a", 2));
-        assert_ne!(dedup_key("a1", 1), dedup_key("a", 11));
+        assert_eq!(idempotency_key("a", 1), idempotency_key("a", 1));
+        assert_ne!(idempotency_key("a", 1), idempotency_key("a", 2));
+        assert_ne!(idempotency_key("a1", 1), idempotency_key("a", 11));
     }
 
     #[test]
     fn concurrent_clients_get_the_same_key() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("state/syncnet/key");
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("state/syncnet/key");
         let keys: Vec<(Key, Option<String>)> = std::thread::scope(|scope| {
             let threads: Vec<_> = (0..8).map(|_| scope.spawn(|| load_from(&path))).collect();
             threads.into_iter().map(|thread| thread.join().unwrap()).collect()
@@ -202,10 +202,10 @@ mod tests {
 
     #[test]
     fn rename_fallback_does_not_replace_an_existing_key() {
-        let folder = tempfile::tempdir().unwrap();
-        let [first, second, key] = ["first", "second", "key"].map(|name| folder.path().join(name));
-        make(&first).unwrap();
-        make(&second).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let [first, second, key] = ["first", "second", "key"].map(|name| dir.path().join(name));
+        create_random(&first).unwrap();
+        create_random(&second).unwrap();
         let kept = read(&first).unwrap();
         rename_new(&first, &key).unwrap();
         assert_eq!(rename_new(&second, &key).unwrap_err().kind(), io::ErrorKind::AlreadyExists);
@@ -214,13 +214,13 @@ mod tests {
 
     #[test]
     fn falls_back_to_a_temporary_key() {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("file");
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("file");
         fs::write(&file, b"x").unwrap();
-        let (one, note) = load_from(&file.join("key"));
-        assert!(note.is_some());
+        let (one, warning) = load_from(&file.join("key"));
+        assert!(warning.is_some());
         assert_ne!(one, load_from(&file.join("key")).0);
-        let (_, note) = load_from(&file);
-        assert!(note.unwrap().contains("expected 32 bytes"));
+        let (_, warning) = load_from(&file);
+        assert!(warning.unwrap().contains("expected 32 bytes"));
     }
 }

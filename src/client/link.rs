@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, SendTimeoutError, Sender, TryRecvError, TrySendError, bounded};
 use mio::{Events, Poll, Token, Waker};
 
-use super::socket::{CONNECTION, Happened, Socket};
-use crate::agent::Core;
-use crate::agent::calls::{Call, Event, Input, Options, Output, Question, Ticket};
+use super::socket::{CONNECTION, ClientSocket, SocketEvent};
+use crate::agent::ClientCore;
+use crate::agent::calls::{Call, Event, Input, Options, Output, Query, Ticket};
 use crate::limits;
-use crate::talk::{Act, Begin, Until};
-use crate::tls::trust::Trust;
+use crate::talk::{Operation, StartAt, StopAt};
+use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Tick};
 
 const WAKE: Token = Token(0);
@@ -23,7 +23,7 @@ const EVENTS_WAIT: Duration = Duration::from_millis(100);
 
 /// The application's handle to a cluster client. Dropping it closes the connection but not the session.
 pub struct Client {
-    actions: Sender<Call>,
+    operations: Sender<Call>,
     calls: Sender<Call>,
     waker: Arc<Waker>,
     start: Instant,
@@ -32,43 +32,43 @@ pub struct Client {
 
 /// The client thread has exited and accepts no more calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ended;
+pub struct ClientStopped;
 
-impl std::fmt::Display for Ended {
+impl std::fmt::Display for ClientStopped {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("the client thread has exited")
     }
 }
 
-impl std::error::Error for Ended {}
+impl std::error::Error for ClientStopped {}
 
 impl Client {
-    /// Starts the client thread, which connects using `trust`. The application must consume the events: while it does
+    /// Starts the client thread, which connects using `connector`. The application must consume the events: while it does
     /// not, the connection is not read.
     ///
     /// # Errors
     /// Returns the OS error if file descriptors or threads run out.
-    pub fn start(options: Options, trust: Trust) -> io::Result<(Client, Receiver<Event>)> {
+    pub fn start(options: Options, connector: TlsConnector) -> io::Result<(Client, Receiver<Event>)> {
         let poll = Poll::new()?;
         let waker = Arc::new(Waker::new(poll.registry(), WAKE)?);
-        let (actions, actions_in) = bounded(limits::CLIENT_CALLS_MAX);
+        let (operations, operations_in) = bounded(limits::CLIENT_CALLS_MAX);
         let (calls, calls_in) = bounded(limits::CLIENT_CALLS_MAX);
         let (events, events_in) = bounded(limits::CLIENT_EVENTS_MAX);
         let start = Instant::now();
         let seed = getrandom::u64().unwrap_or_else(|_| u64::from(std::process::id()));
-        let thread = Thread {
-            core: Core::new(options, seed),
-            socket: Socket::new(Arc::clone(&waker), trust),
+        let thread = ClientThread {
+            core: ClientCore::new(options, seed),
+            socket: ClientSocket::new(Arc::clone(&waker), connector),
             poll,
             start,
-            actions: actions_in,
+            operations: operations_in,
             calls: calls_in,
             events,
             pending: VecDeque::new(),
-            held: false,
+            backpressured: false,
         };
         std::thread::Builder::new().name("syncnet-client".to_string()).spawn(move || thread.run())?;
-        let client = Client { actions, calls, waker, start, last_ticket: AtomicU64::new(0) };
+        let client = Client { operations, calls, waker, start, last_ticket: AtomicU64::new(0) };
         Ok((client, events_in))
     }
 
@@ -76,10 +76,10 @@ impl Client {
     /// unacknowledged operations.
     ///
     /// # Errors
-    /// Returns [`Ended`] if the client thread has exited.
-    pub fn submit(&self, act: Act<'static>, deadline: Option<Instant>) -> Result<Ticket, Ended> {
-        let (ticket, call) = self.submission(act, deadline);
-        self.actions.send(call).map_err(|_| Ended)?;
+    /// Returns [`ClientStopped`] if the client thread has exited.
+    pub fn submit(&self, operation: Operation<'static>, deadline: Option<Instant>) -> Result<Ticket, ClientStopped> {
+        let (ticket, call) = self.submission(operation, deadline);
+        self.operations.send(call).map_err(|_| ClientStopped)?;
         self.wake();
         Ok(ticket)
     }
@@ -87,68 +87,72 @@ impl Client {
     /// Adds an operation to the outbox. Returns `None` if the outbox is full.
     ///
     /// # Errors
-    /// Returns [`Ended`] if the client thread has exited.
-    pub fn try_submit(&self, act: Act<'static>, deadline: Option<Instant>) -> Result<Option<Ticket>, Ended> {
-        let (ticket, call) = self.submission(act, deadline);
+    /// Returns [`ClientStopped`] if the client thread has exited.
+    pub fn try_submit(
+        &self,
+        operation: Operation<'static>,
+        deadline: Option<Instant>,
+    ) -> Result<Option<Ticket>, ClientStopped> {
+        let (ticket, call) = self.submission(operation, deadline);
         Ok(self.try_call(call)?.then_some(ticket))
     }
 
     /// Makes a call with a caller-assigned ticket. Do not mix these with tickets from [`Client::submit`] and
-    /// [`Client::ask`]. Returns false if the call is an operation and the outbox is full.
+    /// [`Client::query`]. Returns false if the call is an operation and the outbox is full.
     ///
     /// # Errors
-    /// Returns [`Ended`] if the client thread has exited.
-    pub fn try_call(&self, call: Call) -> Result<bool, Ended> {
+    /// Returns [`ClientStopped`] if the client thread has exited.
+    pub fn try_call(&self, call: Call) -> Result<bool, ClientStopped> {
         if !matches!(call, Call::Submit { .. }) {
             return self.call(call).map(|()| true);
         }
-        match self.actions.try_send(call) {
+        match self.operations.try_send(call) {
             Ok(()) => {
                 self.wake();
                 Ok(true)
             }
             Err(TrySendError::Full(_)) => Ok(false),
-            Err(TrySendError::Disconnected(_)) => Err(Ended),
+            Err(TrySendError::Disconnected(_)) => Err(ClientStopped),
         }
     }
 
     /// Returns whether the outbox has room for another operation.
     #[must_use]
     pub fn room_in_outbox(&self) -> bool {
-        !self.actions.is_full()
+        !self.operations.is_full()
     }
 
     /// Sends a query.
     ///
     /// # Errors
-    /// Returns [`Ended`] if the client thread has exited.
-    pub fn ask(&self, question: Question) -> Result<Ticket, Ended> {
+    /// Returns [`ClientStopped`] if the client thread has exited.
+    pub fn query(&self, query: Query) -> Result<Ticket, ClientStopped> {
         let ticket = self.ticket();
-        self.call(Call::Ask { ticket, question })?;
+        self.call(Call::Ask { ticket, question: query })?;
         Ok(ticket)
     }
 
     /// Opens the session immediately.
     ///
     /// # Errors
-    /// Returns [`Ended`] if the client thread has exited.
-    pub fn open(&self) -> Result<(), Ended> {
+    /// Returns [`ClientStopped`] if the client thread has exited.
+    pub fn open(&self) -> Result<(), ClientStopped> {
         self.call(Call::Open)
     }
 
     /// Subscribes to a room.
     ///
     /// # Errors
-    /// Returns [`Ended`] if the client thread has exited.
-    pub fn subscribe(&self, room: RoomId, from: Begin, until: Until, stale: bool) -> Result<(), Ended> {
+    /// Returns [`ClientStopped`] if the client thread has exited.
+    pub fn subscribe(&self, room: RoomId, from: StartAt, until: StopAt, stale: bool) -> Result<(), ClientStopped> {
         self.call(Call::Subscribe { room, from, until, stale })
     }
 
     /// Closes the session and the connection. [`Event::Closed`] is the last event.
     ///
     /// # Errors
-    /// Returns [`Ended`] if the client thread has exited.
-    pub fn close(&self) -> Result<(), Ended> {
+    /// Returns [`ClientStopped`] if the client thread has exited.
+    pub fn close(&self) -> Result<(), ClientStopped> {
         self.call(Call::Close)
     }
 
@@ -166,10 +170,10 @@ impl Client {
         }
     }
 
-    fn submission(&self, act: Act<'static>, deadline: Option<Instant>) -> (Ticket, Call) {
+    fn submission(&self, operation: Operation<'static>, deadline: Option<Instant>) -> (Ticket, Call) {
         let ticket = self.ticket();
         let deadline = deadline.map(|at| tick(self.start, at));
-        let call = Call::Submit { ticket, act, deadline };
+        let call = Call::Submit { ticket, act: operation, deadline };
         (ticket, call)
     }
 
@@ -177,8 +181,8 @@ impl Client {
         Ticket(self.last_ticket.fetch_add(1, Ordering::Relaxed) + 1)
     }
 
-    fn call(&self, call: Call) -> Result<(), Ended> {
-        self.calls.send(call).map_err(|_| Ended)?;
+    fn call(&self, call: Call) -> Result<(), ClientStopped> {
+        self.calls.send(call).map_err(|_| ClientStopped)?;
         self.wake();
         Ok(())
     }
@@ -193,7 +197,7 @@ impl Drop for Client {
     fn drop(&mut self) {
         // Disconnect the channels first, then wake the thread so that it notices.
         let (closed, _) = bounded(0);
-        self.actions = closed.clone();
+        self.operations = closed.clone();
         self.calls = closed;
         self.wake();
     }
@@ -205,20 +209,20 @@ fn tick(start: Instant, at: Instant) -> Tick {
 }
 
 /// The state of the client thread.
-struct Thread {
-    core: Core,
-    socket: Socket,
+struct ClientThread {
+    core: ClientCore,
+    socket: ClientSocket,
     poll: Poll,
     start: Instant,
-    actions: Receiver<Call>,
+    operations: Receiver<Call>,
     calls: Receiver<Call>,
     events: Sender<Event>,
     /// Events that did not fit into the channel.
     pending: VecDeque<Event>,
-    held: bool,
+    backpressured: bool,
 }
 
-impl Thread {
+impl ClientThread {
     fn run(mut self) {
         let mut ready = Events::with_capacity(16);
         self.step(Input::Timer);
@@ -231,16 +235,16 @@ impl Thread {
             let readable = ready
                 .iter()
                 .any(|event| event.token() == CONNECTION && (event.is_readable() || event.is_read_closed()));
-            self.socket.mark(readable, writable);
-            self.connection();
+            self.socket.set_ready(readable, writable);
+            self.poll_connection();
             if self.take_calls().is_err() {
                 return;
             }
             if self.core.deadline().is_some_and(|deadline| deadline <= self.now()) {
                 self.step(Input::Timer);
             }
-            if let Some(happened) = self.socket.flush() {
-                self.happened(happened);
+            if let Some(socket_event) = self.socket.flush() {
+                self.on_socket_event(socket_event);
             }
             if self.deliver().is_err() {
                 return;
@@ -253,7 +257,7 @@ impl Thread {
     }
 
     fn wait(&mut self, ready: &mut Events) -> io::Result<()> {
-        let timeout = if self.socket.unread() {
+        let timeout = if self.socket.has_unread() {
             Some(Duration::ZERO)
         } else {
             // Round up, to avoid spinning through the last fraction of a millisecond.
@@ -266,19 +270,19 @@ impl Thread {
         }
     }
 
-    fn connection(&mut self) {
-        if let Some(happened) = self.socket.progress(self.poll.registry()) {
-            self.happened(happened);
+    fn poll_connection(&mut self) {
+        if let Some(socket_event) = self.socket.progress(self.poll.registry()) {
+            self.on_socket_event(socket_event);
         }
-        if self.held {
+        if self.backpressured {
             return;
         }
-        let mut came = self.socket.fill();
+        let mut received = self.socket.fill();
         loop {
-            match self.socket.answer() {
-                Ok(Some(answer)) => {
-                    came = false;
-                    self.step(Input::Answer(answer));
+            match self.socket.next_response() {
+                Ok(Some(response)) => {
+                    received = false;
+                    self.step(Input::Answer(response));
                 }
                 Ok(None) => break,
                 Err(reason) => {
@@ -288,43 +292,43 @@ impl Thread {
                 }
             }
         }
-        if came {
+        if received {
             // Partial input proves liveness: on a slow link, a large frame may take longer than the idle timeout.
             self.step(Input::Heard);
         }
     }
 
-    fn happened(&mut self, happened: Happened) {
-        match happened {
-            Happened::Connected => self.step(Input::Connected),
-            Happened::Failed(reason) => self.step(Input::ConnectFailed(reason)),
-            Happened::Lost(reason) => self.step(Input::Lost(reason)),
+    fn on_socket_event(&mut self, socket_event: SocketEvent) {
+        match socket_event {
+            SocketEvent::Connected => self.step(Input::Connected),
+            SocketEvent::Failed(reason) => self.step(Input::ConnectFailed(reason)),
+            SocketEvent::Lost(reason) => self.step(Input::Lost(reason)),
         }
     }
 
-    fn take_calls(&mut self) -> Result<(), Ended> {
+    fn take_calls(&mut self) -> Result<(), ClientStopped> {
         loop {
             match self.calls.try_recv() {
                 Ok(Call::Close) => {
                     // Send the operations that were submitted before closing.
-                    self.take_actions(true)?;
+                    self.take_operations(true)?;
                     self.step(Input::Call(Call::Close));
                 }
                 Ok(call) => self.step(Input::Call(call)),
                 Err(TryRecvError::Empty) => break,
-                Err(TryRecvError::Disconnected) => return Err(Ended),
+                Err(TryRecvError::Disconnected) => return Err(ClientStopped),
             }
         }
-        self.take_actions(false)
+        self.take_operations(false)
     }
 
     /// Takes as many submitted operations as fit into the outbox, or all of them if `all` is set.
-    fn take_actions(&mut self, all: bool) -> Result<(), Ended> {
-        while all || self.core.room_in_outbox() {
-            match self.actions.try_recv() {
+    fn take_operations(&mut self, all: bool) -> Result<(), ClientStopped> {
+        while all || self.core.has_outbox_capacity() {
+            match self.operations.try_recv() {
                 Ok(call) => self.step(Input::Call(call)),
                 Err(TryRecvError::Empty) => break,
-                Err(TryRecvError::Disconnected) => return Err(Ended),
+                Err(TryRecvError::Disconnected) => return Err(ClientStopped),
             }
         }
         Ok(())
@@ -353,15 +357,15 @@ impl Thread {
     }
 
     /// Passes events to the application. If its channel is full, waits and stops reading the connection meanwhile.
-    fn deliver(&mut self) -> Result<(), Ended> {
+    fn deliver(&mut self) -> Result<(), ClientStopped> {
         while let Some(event) = self.pending.pop_front() {
             let last = event == Event::Closed;
             match self.events.try_send(event) {
-                Ok(()) if last => return Err(Ended),
+                Ok(()) if last => return Err(ClientStopped),
                 Ok(()) => {}
                 Err(TrySendError::Disconnected(_)) => {}
                 Err(TrySendError::Full(event)) => {
-                    self.hold(true);
+                    self.set_backpressure(true);
                     match self.events.send_timeout(event, EVENTS_WAIT) {
                         Ok(()) | Err(SendTimeoutError::Disconnected(_)) => {}
                         Err(SendTimeoutError::Timeout(event)) => {
@@ -374,15 +378,15 @@ impl Thread {
                 }
             }
         }
-        self.hold(false);
+        self.set_backpressure(false);
         Ok(())
     }
 
-    fn hold(&mut self, held: bool) {
-        if self.held != held {
-            self.held = held;
-            self.step(Input::Held(held));
-            if !held {
+    fn set_backpressure(&mut self, backpressured: bool) {
+        if self.backpressured != backpressured {
+            self.backpressured = backpressured;
+            self.step(Input::Held(backpressured));
+            if !backpressured {
                 self.wake_soon();
             }
         }

@@ -1,5 +1,5 @@
 //! Client settings, in order of precedence: command line, environment, client configuration file, and defaults for a
-//! local cluster. They are resolved once by a pure function. Only [`Environment::of_process`] and reading the file
+//! local cluster. They are resolved once by a pure function. Only [`Environment::from_process`] and reading the file
 //! perform I/O.
 
 use serde::Deserialize;
@@ -7,9 +7,9 @@ use std::fmt;
 use std::net::Ipv6Addr;
 use std::path::{Path, PathBuf};
 
-use crate::config::{text_of, unreadable};
-use crate::talk::{Hidden, KeySecret};
-use crate::tls::trust::{Trust, Verify};
+use crate::config::{decode_utf8, toml_error};
+use crate::talk::{KeySecret, SecretString};
+use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::Span;
 
 /// The servers of `conf/cluster.toml`, used by default so that a freshly started local cluster just works.
@@ -17,7 +17,7 @@ pub const LOCAL_SERVERS: [&str; 3] = ["127.0.0.1:8000", "127.0.0.1:8001", "127.0
 
 /// Settings that were given explicitly: the options that all `syncnet` subcommands share.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Common {
+pub struct ExplicitSettings {
     /// `host:port` of servers to try first.
     pub servers: Vec<String>,
     /// Do not use discovered servers.
@@ -29,7 +29,7 @@ pub struct Common {
     /// Value of `--timeout`; 0 means no timeout.
     pub timeout: Option<Span>,
     /// Server verification mode from `--tls`.
-    pub tls: Option<Verify>,
+    pub tls: Option<TlsMode>,
     /// Client config file from `--config`.
     pub config: Option<PathBuf>,
 }
@@ -54,7 +54,7 @@ pub struct Settings {
     /// The path of the client key file. `None` if there is no location for it.
     pub key_file: Option<PathBuf>,
     /// How servers are verified.
-    pub tls: Verify,
+    pub tls: TlsMode,
 }
 
 /// The relevant parts of the process environment.
@@ -67,7 +67,7 @@ pub struct Environment {
     /// `SYNCNET_KEY_FILE`.
     pub key_file: Option<PathBuf>,
     /// `SYNCNET_TOKEN`.
-    pub token: Option<Hidden>,
+    pub token: Option<SecretString>,
     /// `SYNCNET_TLS`.
     pub tls: Option<String>,
     /// The user's configuration directory: `XDG_CONFIG_HOME`, or else `~/.config`.
@@ -83,23 +83,23 @@ pub struct Environment {
 impl Environment {
     /// Reads the environment of this process. Empty variables count as unset.
     #[must_use]
-    pub fn of_process() -> Environment {
+    pub fn from_process() -> Environment {
         let var = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
         let text = |name: &str| var(name).and_then(|value| value.into_string().ok());
         let home = var("HOME").map(PathBuf::from);
         // The XDG specification requires ignoring relative paths.
-        let place = |name: &str, below: &str| {
+        let resolve_path = |name: &str, relative: &str| {
             let named = var(name).map(PathBuf::from).filter(|path| path.is_absolute());
-            named.or_else(|| home.as_ref().map(|home| home.join(below)))
+            named.or_else(|| home.as_ref().map(|home| home.join(relative)))
         };
         Environment {
             servers: text("SYNCNET_SERVERS"),
             user: text("SYNCNET_USER"),
             key_file: var("SYNCNET_KEY_FILE").map(PathBuf::from),
-            token: text("SYNCNET_TOKEN").map(Hidden),
+            token: text("SYNCNET_TOKEN").map(SecretString),
             tls: text("SYNCNET_TLS"),
-            config_home: place("XDG_CONFIG_HOME", ".config"),
-            state_home: place("XDG_STATE_HOME", ".local/state"),
+            config_home: resolve_path("XDG_CONFIG_HOME", ".config"),
+            state_home: resolve_path("XDG_STATE_HOME", ".local/state"),
             login: text("USER").or_else(|| text("LOGNAME")).or_else(login_name),
             home,
         }
@@ -108,12 +108,12 @@ impl Environment {
 
 /// Looks up the login name in `/etc/passwd`, for processes without `USER` or `LOGNAME`, such as scheduled jobs.
 fn login_name() -> Option<String> {
-    let own = rustix::process::getuid().as_raw().to_string();
+    let uid = rustix::process::getuid().as_raw().to_string();
     let users = std::fs::read_to_string("/etc/passwd").ok()?;
     users.lines().find_map(|line| {
         let mut fields = line.split(':');
         let name = fields.next()?;
-        (fields.nth(1)? == own).then(|| name.to_string())
+        (fields.nth(1)? == uid).then(|| name.to_string())
     })
 }
 
@@ -132,7 +132,7 @@ impl std::error::Error for SettingsError {}
 /// The contents of the client configuration file.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct RawClientConfig {
     #[serde(default)]
     servers: Vec<String>,
     user: Option<String>,
@@ -145,14 +145,14 @@ impl Settings {
     ///
     /// # Errors
     /// Fails if the file cannot be read or a setting is invalid.
-    pub fn gather(given: &Common, environment: &Environment) -> Result<Settings, SettingsError> {
-        let usual = environment.config_home.as_ref().map(|home| home.join("syncnet/client.toml"));
-        let file = given.config.as_ref().or(usual.as_ref());
-        let written = match file {
+    pub fn resolve(given: &ExplicitSettings, environment: &Environment) -> Result<Settings, SettingsError> {
+        let default_path = environment.config_home.as_ref().map(|home| home.join("syncnet/client.toml"));
+        let file = given.config.as_ref().or(default_path.as_ref());
+        let raw = match file {
             None => None,
             Some(path) => match std::fs::read(path) {
                 Ok(bytes) => {
-                    let text = text_of(bytes, path).map_err(|error| SettingsError(error.to_string()))?;
+                    let text = decode_utf8(bytes, path).map_err(|error| SettingsError(error.to_string()))?;
                     Some((path.as_path(), text))
                 }
                 // The default file is optional.
@@ -165,7 +165,7 @@ impl Settings {
                 }
             },
         };
-        let file = written.as_ref().map(|(path, text)| (*path, text.as_str()));
+        let file = raw.as_ref().map(|(path, text)| (*path, text.as_str()));
         Settings::combine(given, environment, file)
     }
 
@@ -173,35 +173,35 @@ impl Settings {
     ///
     /// # Errors
     /// Fails if no usable CA certificate is found.
-    pub fn trust(&self) -> Result<Trust, SettingsError> {
-        Trust::new(&self.tls).map_err(SettingsError)
+    pub fn trust(&self) -> Result<TlsConnector, SettingsError> {
+        TlsConnector::new(&self.tls).map_err(SettingsError)
     }
 
-    /// Like [`Settings::gather`], but takes the path and contents of the client configuration file.
+    /// Like [`Settings::resolve`], but takes the path and contents of the client configuration file.
     ///
     /// # Errors
     /// Fails if a setting is invalid.
     pub fn combine(
-        given: &Common,
+        given: &ExplicitSettings,
         environment: &Environment,
         file: Option<(&Path, &str)>,
     ) -> Result<Settings, SettingsError> {
-        let (mut written, mut written_tls) = (Written::default(), None);
+        let (mut raw, mut file_tls) = (RawClientConfig::default(), None);
         if let Some((path, text)) = file {
-            written = toml::from_str(text).map_err(|e| SettingsError(unreadable(text, path, &e).to_string()))?;
-            for server in &written.servers {
+            raw = toml::from_str(text).map_err(|e| SettingsError(toml_error(text, path, &e).to_string()))?;
+            for server in &raw.servers {
                 host_port(server).map_err(|e| SettingsError(format!("{}: servers: {e}", path.display())))?;
             }
-            let beside = path.parent().unwrap_or(Path::new(""));
-            let place = |file: PathBuf| match file.strip_prefix("~") {
-                Ok(below) => environment.home.as_deref().unwrap_or(beside).join(below),
-                Err(_) => beside.join(file),
+            let base_dir = path.parent().unwrap_or(Path::new(""));
+            let resolve_path = |file: PathBuf| match file.strip_prefix("~") {
+                Ok(relative) => environment.home.as_deref().unwrap_or(base_dir).join(relative),
+                Err(_) => base_dir.join(file),
             };
-            written.key_file = written.key_file.map(place);
-            let verify = written.tls.as_deref().map(Verify::read).transpose();
+            raw.key_file = raw.key_file.map(resolve_path);
+            let verify = raw.tls.as_deref().map(TlsMode::parse).transpose();
             let verify = verify.map_err(|e| SettingsError(format!("{}: tls: {e}", path.display())))?;
-            written_tls = verify.map(|verify| match verify {
-                Verify::Authorities(file) => Verify::Authorities(place(file)),
+            file_tls = verify.map(|verify| match verify {
+                TlsMode::Authorities(file) => TlsMode::Authorities(resolve_path(file)),
                 verify => verify,
             });
         }
@@ -213,20 +213,20 @@ impl Settings {
         }
         let local = LOCAL_SERVERS.map(str::to_string).to_vec();
         let explicit = !given.servers.is_empty();
-        let named = [given.servers.clone(), from_environment, written.servers];
+        let named = [given.servers.clone(), from_environment, raw.servers];
         let named = named.into_iter().find(|servers| !servers.is_empty());
         let (is_local, servers) = (named.is_none(), named.unwrap_or(local));
-        let named = given.user.clone().or_else(|| environment.user.clone()).or(written.user);
+        let named = given.user.clone().or_else(|| environment.user.clone()).or(raw.user);
         let token = environment.token.as_ref().map(|token| {
-            let wrong = || {
+            let invalid = || {
                 "SYNCNET_TOKEN is not a valid token: tokens start with syncnet_ and are created by `syncnet \
                      token new`"
                     .to_string()
             };
-            KeySecret::of_token(&token.0).ok_or_else(|| SettingsError(wrong()))
+            KeySecret::from_token(&token.0).ok_or_else(|| SettingsError(invalid()))
         });
         let state = environment.state_home.as_ref();
-        let tls = environment.tls.as_deref().filter(|_| given.tls.is_none()).map(Verify::read).transpose();
+        let tls = environment.tls.as_deref().filter(|_| given.tls.is_none()).map(TlsMode::parse).transpose();
         let tls = tls.map_err(|e| SettingsError(format!("SYNCNET_TLS: {e}")))?;
         Ok(Settings {
             servers,
@@ -239,9 +239,9 @@ impl Settings {
             key_file: environment
                 .key_file
                 .clone()
-                .or(written.key_file)
+                .or(raw.key_file)
                 .or_else(|| state.map(|home| home.join("syncnet/key"))),
-            tls: given.tls.clone().or(tls).or(written_tls).unwrap_or_default(),
+            tls: given.tls.clone().or(tls).or(file_tls).unwrap_or_default(),
         })
     }
 }
@@ -251,7 +251,7 @@ impl Settings {
 /// # Errors
 /// Returns a message that quotes the input and shows the expected form.
 pub fn host_port(text: &str) -> Result<(&str, u16), String> {
-    let form = || {
+    let invalid = || {
         let advice = match text.rsplit_once(':') {
             _ if text.contains("://") => "; omit the scheme and path",
             _ if text.contains([',', ' ']) => "; specify each address separately",
@@ -260,17 +260,17 @@ pub fn host_port(text: &str) -> Result<(&str, u16), String> {
         };
         format!("{text:?} is not HOST:PORT, such as 127.0.0.1:8000{advice}")
     };
-    let (host, port) = text.rsplit_once(':').ok_or_else(form)?;
+    let (host, port) = text.rsplit_once(':').ok_or_else(invalid)?;
     let bracketed = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
     let host = match bracketed {
         Some(host) => host,
-        None if host.contains(':') => return Err(form()),
+        None if host.contains(':') => return Err(invalid()),
         None => host,
     };
     let clean = !host.is_empty() && !host.chars().any(|c| c.is_whitespace() || c.is_control());
     match port.parse() {
         Ok(port) if port != 0 && clean => Ok((host, port)),
-        _ => Err(form()),
+        _ => Err(invalid()),
     }
 }
 
@@ -295,28 +295,28 @@ mod tests {
 
     const FILE: &str = "servers = [\"file:1\"]\nuser = \"file\"\nkey_file = \"key\"\ntls = \"ca.crt\"\n";
 
-    fn combine(given: &Common, environment: &Environment, file: Option<&str>) -> Result<Settings, String> {
+    fn combine(given: &ExplicitSettings, environment: &Environment, file: Option<&str>) -> Result<Settings, String> {
         let file = file.map(|text| (Path::new("/c/syncnet/client.toml"), text));
         Settings::combine(given, environment, file).map_err(|e| e.to_string())
     }
 
     #[test]
     fn precedence_is_command_line_environment_file_defaults() {
-        let given = Common {
+        let given = ExplicitSettings {
             servers: vec!["b:2".to_string(), "a:1".to_string()],
             user: Some("given".to_string()),
             only: true,
-            tls: Some(Verify::Off),
-            ..Common::default()
+            tls: Some(TlsMode::Off),
+            ..ExplicitSettings::default()
         };
         let all = combine(&given, &environment(), Some(FILE)).unwrap();
         assert_eq!(all.servers, ["b:2", "a:1"]);
         assert_eq!((all.explicit, all.only, all.user.as_deref()), (true, true, Some("given")));
-        assert_eq!((all.key_file, all.tls), (Some("env-key".into()), Verify::Off));
+        assert_eq!((all.key_file, all.tls), (Some("env-key".into()), TlsMode::Off));
 
-        let given = Common::default();
+        let given = ExplicitSettings::default();
         let all = combine(&given, &environment(), Some(FILE)).unwrap();
-        assert_eq!(all.tls, Verify::System);
+        assert_eq!(all.tls, TlsMode::System);
         assert_eq!(all.servers, ["env:1", "env:2"]);
         assert_eq!((all.explicit, all.only, all.user.as_deref()), (false, false, Some("env")));
 
@@ -326,13 +326,13 @@ mod tests {
         let all = combine(&given, &environment, Some(FILE)).unwrap();
         assert_eq!((all.servers.as_slice(), all.user.as_deref()), (["file:1".to_string()].as_slice(), Some("file")));
         assert_eq!(all.key_file, Some("/c/syncnet/key".into()));
-        assert_eq!(all.tls, Verify::Authorities("/c/syncnet/ca.crt".into()));
+        assert_eq!(all.tls, TlsMode::Authorities("/c/syncnet/ca.crt".into()));
         let all = combine(&given, &environment, Some("key_file = \"~/k\"")).unwrap();
         assert_eq!(all.key_file, Some("/h/k".into()));
 
         let all = combine(&given, &environment, None).unwrap();
         assert_eq!((all.servers, all.user.as_deref()), (LOCAL_SERVERS.map(String::from).to_vec(), Some("login")));
-        assert_eq!((all.key_file, all.tls), (Some("/s/syncnet/key".into()), Verify::Off));
+        assert_eq!((all.key_file, all.tls), (Some("/s/syncnet/key".into()), TlsMode::Off));
         assert_eq!(combine(&given, &Environment::default(), None).unwrap().key_file, None);
     }
 
@@ -345,7 +345,7 @@ mod tests {
 
     #[test]
     fn errors_name_the_source_of_the_setting() {
-        let given = Common::default();
+        let given = ExplicitSettings::default();
         let error = combine(&given, &environment(), Some("usr = \"x\"")).unwrap_err();
         assert!(error.starts_with("/c/syncnet/client.toml:1: ") && error.contains("did you mean `user`?"), "{error}");
         let error = combine(&given, &environment(), Some("servers = \"host:1\"")).unwrap_err();
@@ -360,13 +360,13 @@ mod tests {
     fn only_an_explicit_configuration_file_must_exist() {
         let dir = tempfile::tempdir().unwrap();
         let environment = Environment { config_home: Some(dir.path().to_path_buf()), ..Environment::default() };
-        let mut given = Common::default();
-        assert!(Settings::gather(&given, &environment).is_ok());
+        let mut given = ExplicitSettings::default();
+        assert!(Settings::resolve(&given, &environment).is_ok());
         given.config = Some(dir.path().join("mine.toml"));
-        assert!(Settings::gather(&given, &environment).unwrap_err().0.contains("mine.toml"));
+        assert!(Settings::resolve(&given, &environment).unwrap_err().0.contains("mine.toml"));
         std::fs::create_dir(dir.path().join("syncnet")).unwrap();
         std::fs::write(dir.path().join("syncnet/client.toml"), FILE).unwrap();
         given.config = None;
-        assert_eq!(Settings::gather(&given, &environment).unwrap().servers, ["file:1"]);
+        assert_eq!(Settings::resolve(&given, &environment).unwrap().servers, ["file:1"]);
     }
 }

@@ -9,11 +9,11 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token, Waker};
 
-use crate::doors::native::{Decoded, decode_answer, encode_ask};
+use crate::doors::native::{ResponseFrame, decode_response, encode_request};
 use crate::limits;
-use crate::talk::{Answer, Ask};
-use crate::tls::stream::Stream;
-use crate::tls::trust::Trust;
+use crate::talk::{Request, Response};
+use crate::tls::stream::MaybeTlsStream;
+use crate::tls::trust::TlsConnector;
 use crate::wire::frame::{self, Split};
 
 /// The poll token of the connection.
@@ -21,7 +21,7 @@ pub(super) const CONNECTION: Token = Token(1);
 
 /// A change in the state of the connection.
 #[derive(Debug)]
-pub(super) enum Happened {
+pub(super) enum SocketEvent {
     /// The connection was established.
     Connected,
     /// The connection attempt failed.
@@ -31,32 +31,32 @@ pub(super) enum Happened {
 }
 
 #[derive(Debug)]
-enum State {
+enum SocketState {
     None,
     /// Waiting for the resolver thread.
     Resolving,
     /// Connecting to the given address. The remaining addresses are tried if that fails.
     Connecting(TcpStream, SocketAddr, Vec<SocketAddr>),
-    Open(Stream<TcpStream>),
+    Open(MaybeTlsStream<TcpStream>),
 }
 
 /// A host name and the result of resolving it.
-type Found = (String, Result<Vec<SocketAddr>, String>);
+type LookupResult = (String, Result<Vec<SocketAddr>, String>);
 
 /// The connection and its buffers.
-pub(super) struct Socket {
-    state: State,
-    trust: Trust,
+pub(super) struct ClientSocket {
+    state: SocketState,
+    connector: TlsConnector,
     address: String,
     /// The protocol version chosen by the server.
     version: u16,
     waker: Arc<Waker>,
     /// The channels to the resolver thread, which is spawned for the first host that is not an IP address.
-    resolver: Option<(Sender<String>, Receiver<Found>)>,
+    resolver: Option<(Sender<String>, Receiver<LookupResult>)>,
     /// The last known addresses of each name. Resolving may take longer than a connection attempt is allowed to.
     known: BTreeMap<String, Vec<SocketAddr>>,
     /// Addresses that timed out, most recent last. They are tried after the other addresses of their host.
-    silent: Vec<SocketAddr>,
+    unresponsive: Vec<SocketAddr>,
     readable: bool,
     writable: bool,
     input: Vec<u8>,
@@ -69,17 +69,17 @@ pub(super) struct Socket {
     ended: Option<String>,
 }
 
-impl Socket {
-    pub(super) fn new(waker: Arc<Waker>, trust: Trust) -> Socket {
-        Socket {
-            state: State::None,
-            trust,
+impl ClientSocket {
+    pub(super) fn new(waker: Arc<Waker>, connector: TlsConnector) -> ClientSocket {
+        ClientSocket {
+            state: SocketState::None,
+            connector,
             address: String::new(),
             version: 1,
             waker,
             resolver: None,
             known: BTreeMap::new(),
-            silent: Vec::new(),
+            unresponsive: Vec::new(),
             readable: false,
             writable: false,
             input: Vec::new(),
@@ -96,14 +96,14 @@ impl Socket {
     }
 
     /// Records a readiness event.
-    pub(super) fn mark(&mut self, readable: bool, writable: bool) {
+    pub(super) fn set_ready(&mut self, readable: bool, writable: bool) {
         self.readable |= readable;
         self.writable |= writable;
     }
 
     /// Returns whether the socket may have unread data for which no new event will arrive.
-    pub(super) fn unread(&self) -> bool {
-        matches!(self.state, State::Open(_)) && self.readable
+    pub(super) fn has_unread(&self) -> bool {
+        matches!(self.state, SocketState::Open(_)) && self.readable
     }
 
     /// Starts connecting.
@@ -115,15 +115,15 @@ impl Socket {
         }
         // Resolving can take many seconds, so it runs on another thread.
         let waker = Arc::clone(&self.waker);
-        let (names, _) = self.resolver.get_or_insert_with(|| resolver(waker));
-        let asked = names.try_send(address.to_string());
+        let (names, _) = self.resolver.get_or_insert_with(|| spawn_resolver(waker));
+        let queued = names.try_send(address.to_string());
         if let Some(known) = self.known.get(address).cloned() {
             // If the cached addresses are stale, the new result is ready for the next attempt.
             return self.connect_to(registry, known);
         }
-        match asked {
+        match queued {
             Ok(()) => {
-                self.state = State::Resolving;
+                self.state = SocketState::Resolving;
                 Ok(())
             }
             Err(_) => Err("a previous host name lookup is still in progress".to_string()),
@@ -133,7 +133,9 @@ impl Socket {
     fn connect_to(&mut self, registry: &Registry, mut addresses: Vec<SocketAddr>) -> Result<(), String> {
         // Prefer IPv4, which servers bind if their host has both families. An unresponsive address costs a whole
         // attempt.
-        addresses.sort_by_key(|address| (self.silent.iter().position(|silent| silent == address), address.is_ipv6()));
+        addresses.sort_by_key(|address| {
+            (self.unresponsive.iter().position(|candidate| candidate == address), address.is_ipv6())
+        });
         let mut reason = "the host has no addresses".to_string();
         while !addresses.is_empty() {
             let address = addresses.remove(0);
@@ -145,37 +147,38 @@ impl Socket {
                 Ok(stream) => {
                     self.readable = false;
                     self.writable = false;
-                    self.state = State::Connecting(stream, address, addresses);
+                    self.state = SocketState::Connecting(stream, address, addresses);
                     return Ok(());
                 }
-                Err(error) => reason = words(&error),
+                Err(error) => reason = describe_error(&error),
             }
         }
-        self.state = State::None;
+        self.state = SocketState::None;
         Err(reason)
     }
 
     /// Advances a pending connection attempt.
-    pub(super) fn progress(&mut self, registry: &Registry) -> Option<Happened> {
+    pub(super) fn progress(&mut self, registry: &Registry) -> Option<SocketEvent> {
         while let Some((_, found)) = &self.resolver
             && let Ok((name, addresses)) = found.try_recv()
         {
             if let Ok(addresses) = &addresses {
                 self.known.insert(name.clone(), addresses.clone());
             }
-            if !matches!(self.state, State::Resolving) || name != self.address {
+            if !matches!(self.state, SocketState::Resolving) || name != self.address {
                 continue;
             }
             let connecting = addresses.and_then(|addresses| self.connect_to(registry, addresses));
             if let Err(reason) = connecting {
                 self.close();
-                return Some(Happened::Failed(reason));
+                return Some(SocketEvent::Failed(reason));
             }
         }
-        if !self.writable || !matches!(self.state, State::Connecting(..)) {
+        if !self.writable || !matches!(self.state, SocketState::Connecting(..)) {
             return None;
         }
-        let State::Connecting(stream, address, rest) = std::mem::replace(&mut self.state, State::None) else {
+        let SocketState::Connecting(stream, address, rest) = std::mem::replace(&mut self.state, SocketState::None)
+        else {
             return None;
         };
         let connected = match stream.take_error() {
@@ -186,32 +189,32 @@ impl Socket {
             Ok(()) => {
                 // Frames are small and latency-sensitive.
                 let _ = stream.set_nodelay(true);
-                match self.trust.connect(stream, &self.address) {
-                    Ok(stream) => self.state = State::Open(stream),
-                    Err(error) => return Some(Happened::Failed(words(&error))),
+                match self.connector.connect(stream, &self.address) {
+                    Ok(stream) => self.state = SocketState::Open(stream),
+                    Err(error) => return Some(SocketEvent::Failed(describe_error(&error))),
                 }
                 self.version = 1;
-                Some(Happened::Connected)
+                Some(SocketEvent::Connected)
             }
             Err(error) if error.kind() == io::ErrorKind::NotConnected => {
                 self.writable = false;
-                self.state = State::Connecting(stream, address, rest);
+                self.state = SocketState::Connecting(stream, address, rest);
                 None
             }
-            Err(error) if rest.is_empty() => Some(Happened::Failed(words(&error))),
-            Err(_) => self.connect_to(registry, rest).err().map(Happened::Failed),
+            Err(error) if rest.is_empty() => Some(SocketEvent::Failed(describe_error(&error))),
+            Err(_) => self.connect_to(registry, rest).err().map(SocketEvent::Failed),
         }
     }
 
     /// Reads a bounded amount of input. Returns whether any bytes were received.
     pub(super) fn fill(&mut self) -> bool {
-        let State::Open(stream) = &mut self.state else {
+        let SocketState::Open(stream) = &mut self.state else {
             return false;
         };
-        let mut came = false;
+        let mut received = false;
         self.input.drain(..self.used);
         self.used = 0;
-        let mut budget = limits::CLIENT_READ_BYTES_PER_TURN;
+        let mut budget = limits::CLIENT_READ_BYTES_PER_ITERATION;
         while self.readable && budget > 0 {
             let old = self.input.len();
             self.input.resize(old + budget.min(64 * 1024), 0);
@@ -219,7 +222,7 @@ impl Socket {
             let read = *result.as_ref().unwrap_or(&0);
             self.input.truncate(old + read);
             budget -= read;
-            came |= read > 0;
+            received |= read > 0;
             match result {
                 Ok(0) => {
                     self.readable = false;
@@ -230,16 +233,16 @@ impl Socket {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => {
                     self.readable = false;
-                    self.ended = Some(words(&error));
+                    self.ended = Some(describe_error(&error));
                 }
             }
         }
-        came
+        received
     }
 
     /// Returns the next complete response, skipping unknown ones from newer servers. An error ends the connection.
-    pub(super) fn answer(&mut self) -> Result<Option<Answer>, String> {
-        while matches!(self.state, State::Open(_)) {
+    pub(super) fn next_response(&mut self) -> Result<Option<Response>, String> {
+        while matches!(self.state, SocketState::Open(_)) {
             let bytes = self.input.get(self.used..).unwrap_or_default();
             let (body, consumed) = match frame::split(bytes, limits::CLIENT_FRAME_BYTES_MAX) {
                 Split::Complete { body, consumed } => (body, consumed),
@@ -247,33 +250,33 @@ impl Socket {
                 Split::TooLong(length) => return Err(format!("the server sent an oversized frame ({length} bytes)")),
             };
             let decoded =
-                decode_answer(self.version, body).map_err(|error| format!("invalid server response: {error}"))?;
+                decode_response(self.version, body).map_err(|error| format!("invalid server response: {error}"))?;
             self.used += consumed;
             match decoded {
-                Decoded::Welcome(version, answer) => {
+                ResponseFrame::Welcome(version, response) => {
                     self.version = version;
-                    return Ok(Some(answer));
+                    return Ok(Some(response));
                 }
-                Decoded::Answer(answer) => return Ok(Some(answer)),
-                Decoded::Unknown(_) => {}
+                ResponseFrame::Answer(response) => return Ok(Some(response)),
+                ResponseFrame::Unknown(_) => {}
             }
         }
         Ok(None)
     }
 
     /// Buffers a request. The buffer is bounded by the core's limits on commands, queries and subscriptions in flight.
-    pub(super) fn send(&mut self, ask: &Ask) {
-        if matches!(self.state, State::Open(_)) {
-            encode_ask(ask, &mut self.output);
+    pub(super) fn send(&mut self, request: &Request) {
+        if matches!(self.state, SocketState::Open(_)) {
+            encode_request(request, &mut self.output);
         }
     }
 
     /// Writes as much as the socket accepts.
-    pub(super) fn flush(&mut self) -> Option<Happened> {
-        let State::Open(stream) = &mut self.state else {
+    pub(super) fn flush(&mut self) -> Option<SocketEvent> {
+        let SocketState::Open(stream) = &mut self.state else {
             return None;
         };
-        while self.writable && (self.sent < self.output.len() || stream.holds()) {
+        while self.writable && (self.sent < self.output.len() || stream.has_buffered_output()) {
             match stream.write(self.output.get(self.sent..).unwrap_or_default()) {
                 Ok(written) => self.sent += written,
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.writable = false,
@@ -286,7 +289,7 @@ impl Socket {
                         break;
                     }
                     self.close();
-                    return Some(Happened::Lost(words(&error)));
+                    return Some(SocketEvent::Lost(describe_error(&error)));
                 }
             }
         }
@@ -299,17 +302,17 @@ impl Socket {
 
     /// Closes the connection or aborts the attempt.
     pub(super) fn close(&mut self) {
-        if let State::Connecting(_, address, _) = self.state {
-            self.silent.retain(|silent| *silent != address);
-            self.silent.push(address);
-            if self.silent.len() > limits::CLIENT_SERVERS_MAX {
-                self.silent.remove(0);
+        if let SocketState::Connecting(_, address, _) = self.state {
+            self.unresponsive.retain(|candidate| *candidate != address);
+            self.unresponsive.push(address);
+            if self.unresponsive.len() > limits::CLIENT_SERVERS_MAX {
+                self.unresponsive.remove(0);
             }
         }
-        if let State::Open(stream) = &mut self.state {
+        if let SocketState::Open(stream) = &mut self.state {
             stream.finish();
         }
-        self.state = State::None;
+        self.state = SocketState::None;
         self.readable = false;
         self.writable = false;
         self.input.clear();
@@ -320,9 +323,9 @@ impl Socket {
     }
 }
 
-fn resolver(waker: Arc<Waker>) -> (Sender<String>, Receiver<Found>) {
+fn spawn_resolver(waker: Arc<Waker>) -> (Sender<String>, Receiver<LookupResult>) {
     let (names, jobs) = bounded::<String>(1);
-    let (answers, found) = bounded(1);
+    let (results, found) = bounded(1);
     // If spawning fails, the channel is disconnected and every lookup fails with an error.
     let _ = std::thread::Builder::new().name("syncnet-names".to_string()).spawn(move || {
         for name in jobs {
@@ -330,7 +333,7 @@ fn resolver(waker: Arc<Waker>) -> (Sender<String>, Receiver<Found>) {
                 Ok(addresses) => Ok(addresses.collect()),
                 Err(error) => Err(format!("cannot resolve host name: {error}")),
             };
-            if answers.send((name, addresses)).is_err() {
+            if results.send((name, addresses)).is_err() {
                 return;
             }
             let _ = waker.wake();
@@ -340,7 +343,7 @@ fn resolver(waker: Arc<Waker>) -> (Sender<String>, Receiver<Found>) {
 }
 
 /// Describes an I/O error, omitting the OS error number for the common cases.
-fn words(error: &io::Error) -> String {
+fn describe_error(error: &io::Error) -> String {
     match error.kind() {
         io::ErrorKind::ConnectionRefused => "connection refused".to_string(),
         io::ErrorKind::ConnectionReset => "connection reset".to_string(),
@@ -357,18 +360,18 @@ mod tests {
         let poll = mio::Poll::new().unwrap();
         let waker = Arc::new(Waker::new(poll.registry(), mio::Token(0)).unwrap());
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let mut socket = Socket::new(waker, Trust::off());
+        let mut socket = ClientSocket::new(waker, TlsConnector::off());
         let (names, _jobs) = bounded(1);
-        let (answers, found) = bounded(1);
+        let (results, found) = bounded(1);
         socket.resolver = Some((names, found));
         socket.connect(poll.registry(), "server1:8000").unwrap();
         socket.close();
         let addresses = vec![listener.local_addr().unwrap()];
-        answers.send(("server1:8000".to_string(), Ok(addresses))).unwrap();
+        results.send(("server1:8000".to_string(), Ok(addresses))).unwrap();
         assert!(socket.progress(poll.registry()).is_none());
         // The cached addresses are used even though the resolver is busy.
         socket.connect(poll.registry(), "server1:8000").unwrap();
-        assert!(matches!(socket.state, State::Connecting(..)), "{:?}", socket.state);
+        assert!(matches!(socket.state, SocketState::Connecting(..)), "{:?}", socket.state);
     }
 
     #[test]
@@ -377,11 +380,11 @@ mod tests {
         let waker = Arc::new(Waker::new(poll.registry(), mio::Token(0)).unwrap());
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let v4 = listener.local_addr().unwrap();
-        let mut socket = Socket::new(waker, Trust::off());
+        let mut socket = ClientSocket::new(waker, TlsConnector::off());
         socket
             .connect_to(poll.registry(), vec![SocketAddr::new(std::net::Ipv6Addr::LOCALHOST.into(), v4.port()), v4])
             .unwrap();
-        assert!(matches!(socket.state, State::Connecting(_, address, _) if address == v4), "{:?}", socket.state);
+        assert!(matches!(socket.state, SocketState::Connecting(_, address, _) if address == v4), "{:?}", socket.state);
     }
 
     #[test]
@@ -390,11 +393,11 @@ mod tests {
         let waker = Arc::new(Waker::new(poll.registry(), mio::Token(0)).unwrap());
         let listeners = [(); 2].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
         let [one, two] = listeners.each_ref().map(|listener| listener.local_addr().unwrap());
-        let mut socket = Socket::new(waker, Trust::off());
+        let mut socket = ClientSocket::new(waker, TlsConnector::off());
         for expected in [one, two, one] {
             socket.connect_to(poll.registry(), vec![one, two]).unwrap();
             assert!(
-                matches!(socket.state, State::Connecting(_, address, _) if address == expected),
+                matches!(socket.state, SocketState::Connecting(_, address, _) if address == expected),
                 "{:?}",
                 socket.state
             );

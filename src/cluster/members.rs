@@ -51,7 +51,7 @@ pub fn decode_members(bytes: &[u8]) -> Option<ClusterMembers> {
         members.push(ClusterMember { id, ring, directory });
     }
     let members = ClusterMembers { cluster, members };
-    (rest.is_empty() && is_sound(&members)).then_some(members)
+    (rest.is_empty() && is_valid(&members)).then_some(members)
 }
 
 fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
@@ -62,7 +62,7 @@ fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
 
 /// Returns whether the membership is valid: it has a cluster id and between 1 and [`limits::SERVERS_MAX`] members,
 /// sorted by id without duplicates.
-pub(super) fn is_sound(members: &ClusterMembers) -> bool {
+pub(super) fn is_valid(members: &ClusterMembers) -> bool {
     let sorted = members.members.windows(2).all(|pair| pair[0].id < pair[1].id);
     let count = members.members.len();
     sorted && count > 0 && count <= limits::SERVERS_MAX && members.cluster.0 != 0
@@ -82,7 +82,7 @@ pub(super) fn configured_digest(config: &Config) -> u64 {
 }
 
 /// Returns an error message if the membership in the log differs from the configured servers.
-pub(super) fn difference(members: &ClusterMembers, config: &Config) -> Option<String> {
+pub(super) fn config_mismatch(members: &ClusterMembers, config: &Config) -> Option<String> {
     let mut differences = Vec::new();
     for member in &members.members {
         match config.server(member.id) {
@@ -99,9 +99,9 @@ pub(super) fn difference(members: &ClusterMembers, config: &Config) -> Option<St
             differences.push(format!("{} is in the configuration but is not a member", server.id));
         }
     }
-    let what = differences.join("; ");
+    let details = differences.join("; ");
     (!differences.is_empty()).then(|| {
-        format!("the configuration does not match the cluster membership: {what}. Restore the previous server list")
+        format!("the configuration does not match the cluster membership: {details}. Restore the previous server list")
     })
 }
 

@@ -38,7 +38,7 @@ impl EntryKind {
     }
 
     #[must_use]
-    pub fn of_number(number: u8) -> Option<EntryKind> {
+    pub fn from_number(number: u8) -> Option<EntryKind> {
         [EntryKind::Noop, EntryKind::Members, EntryKind::Command].into_iter().find(|kind| kind.number() == number)
     }
 }
@@ -93,7 +93,7 @@ pub enum ClusterMessage {
         term: Term,
         /// Whether the voter would vote for the requester.
         granted: bool,
-        refusal: PreVoteRefusal,
+        refusal: PreVoteRejection,
     },
     /// Sent by a candidate to all other members (Raft's RequestVote).
     Vote {
@@ -213,7 +213,7 @@ pub enum ClusterMessage {
 
 /// The reason why a pre-vote was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum PreVoteRefusal {
+pub enum PreVoteRejection {
     /// The pre-vote was granted.
     None,
     /// The voter has an active leader on a working link.
@@ -248,15 +248,15 @@ pub enum AppendResult {
 /// the links.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Heartbeat {
-    pub flags: Flags,
+    pub flags: HeartbeatFlags,
     /// The servers to which the sender has a working peer link.
     pub links: Vec<ServerId>,
     /// One element per group.
-    pub groups: Vec<GroupBeat>,
+    pub groups: Vec<GroupHeartbeat>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Flags {
+pub struct HeartbeatFlags {
     /// The sender belongs to a formed cluster.
     pub formed: bool,
     /// The sender could lead: it can vote, has a working disk with free space and no unreadable entries, and its state
@@ -267,13 +267,13 @@ pub struct Flags {
 
 /// The per-group part of a heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct GroupBeat {
+pub struct GroupHeartbeat {
     pub group: GroupId,
     pub term: Term,
     pub leader: Option<ServerId>,
     pub last: LogPosition,
     pub commit: LogIndex,
-    /// The last multiple of `limits::DIGEST_EVERY` that the sender applied, and its state digest at that index.
+    /// The last multiple of `limits::DIGEST_INTERVAL` that the sender applied, and its state digest at that index.
     pub digest: (LogIndex, u64),
 }
 
@@ -285,14 +285,14 @@ pub enum Datagram {
     Token {
         to: ServerId,
         group: GroupId,
-        token: Token,
+        token: RingToken,
     },
 }
 
 /// The token of a ring election (Le Lann 1977, Chang and Roberts 1979). Each server passes it to its successor only if
 /// the token's candidate is better than itself. A token that returns to its origin nominates that server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Token {
+pub struct RingToken {
     /// The server that the token nominates.
     pub origin: ServerId,
     /// The term after the one that lost its leader. Tokens from earlier rounds are stale.

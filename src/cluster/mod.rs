@@ -27,7 +27,7 @@ mod tests;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-pub use crate::cluster::membership::peer::Sight;
+pub use crate::cluster::membership::peer::PeerStatus;
 
 use crate::cluster::membership::peer::PeerState;
 use crate::cluster::membership::roster::Roster;
@@ -38,11 +38,11 @@ use crate::cluster::replication::durability::Durability;
 use crate::cluster::replication::memory_log::MemoryLog;
 use crate::cluster::replication::read_index::Reads;
 use crate::cluster::replication::repair::Repair;
-use crate::cluster::role::{RoleState, Seeking};
+use crate::cluster::role::{Leaderless, RoleState};
 use crate::config::Config;
 use crate::rng::Rng;
 use crate::types::{
-    Blob, Boot, ClusterId, DirectoryId, GroupId, Level, LogIndex, Now, RingPosition, ServerId, Span, Term, Tick,
+    Blob, Boot, ClusterId, DirectoryId, GroupId, LogIndex, LogLevel, Now, RingPosition, ServerId, Span, Term, Tick,
 };
 
 /// The role of a replica, as shown in status output.
@@ -97,7 +97,7 @@ pub enum ClusterOutput {
     /// [`Cluster::leader`] or its term has changed.
     LeaderChanged,
     /// Write a log message.
-    Event { level: Level, text: String },
+    Event { level: LogLevel, text: String },
     /// The membership in the log does not match the configuration. Exit with this message.
     Misconfigured(String),
     /// Read a checkpoint chunk and pass it to [`Cluster::checkpoint_read`]. At most one read per follower is
@@ -126,7 +126,7 @@ pub struct Cluster {
     now: Now,
     /// After this process was paused, no peer is suspected before this time, because its messages may still be queued
     /// in our sockets.
-    guard_until: Tick,
+    pause_grace_until: Tick,
     outputs: VecDeque<ClusterOutput>,
     /// The digest of the configured servers. It matches the membership, or this server would not have started.
     members_digest: u64,
@@ -136,9 +136,9 @@ pub struct Cluster {
     /// Whether this data directory replaces one that was lost or quarantined.
     replaced: bool,
     /// Whether [`ClusterOutput::Renounce`] was emitted. If so, this replica no longer votes or acknowledges entries.
-    renounced: bool,
+    is_quarantining: bool,
     /// The last written term, vote and commit index, which may not be durable yet.
-    hard: HardState,
+    hard_state: HardState,
     log: MemoryLog,
     durability: Durability,
     commit: LogIndex,
@@ -148,23 +148,23 @@ pub struct Cluster {
     /// When the checkpoint chunk write that is in progress started.
     storing_since: Option<Tick>,
     /// The data directory of the learner for whose admission this leader sought re-election.
-    stood_again: Option<DirectoryId>,
+    reelected_for: Option<DirectoryId>,
     /// The candidate to send our vote to once the vote is durable.
-    owed_vote: Option<ServerId>,
+    pending_vote: Option<ServerId>,
     reads: Reads,
     /// Whether the state machine keeps up well enough for this server to lead.
     fit: bool,
     /// Whether the disk has enough free space for a leader.
-    room: bool,
+    has_disk_space: bool,
     stopping: Option<Tick>,
     /// Until this time we do not campaign against the target of a leadership transfer.
-    yields_until: Tick,
+    defer_campaign_until: Tick,
     /// When an operator last transferred leadership to this server.
-    chosen_at: Option<Tick>,
+    manual_transfer_at: Option<Tick>,
     /// When the next heartbeat is due.
-    beat_at: Tick,
+    next_heartbeat_at: Tick,
     /// Whether to send a heartbeat at the end of this iteration.
-    beat_due: bool,
+    heartbeat_due: bool,
     /// Our state digests by log index, oldest first.
     digests: VecDeque<(LogIndex, u64)>,
     formation_report_at: Tick,
@@ -210,31 +210,31 @@ impl Cluster {
             ring,
             rng,
             now,
-            guard_until: now.tick,
+            pause_grace_until: now.tick,
             outputs: VecDeque::new(),
             members_digest: members::configured_digest(&config),
             peers,
             roster: Roster::default(),
             replaced,
-            renounced: false,
-            hard: recovered.state,
+            is_quarantining: false,
+            hard_state: recovered.state,
             log: MemoryLog::new(&recovered),
             durability: Durability::new(recovered.last.max(recovered.base).index, recovered.state),
             commit: recovered.base.index,
             applied: recovered.base.index,
             repair: Repair::default(),
             storing_since: None,
-            stood_again: None,
-            role: RoleState::Seeking(Seeking::at_start(now.tick, jitter)),
-            owed_vote: None,
+            reelected_for: None,
+            role: RoleState::Leaderless(Leaderless::at_start(now.tick, jitter)),
+            pending_vote: None,
             reads: Reads::default(),
             fit: true,
-            room: true,
+            has_disk_space: true,
             stopping: None,
-            yields_until: now.tick,
-            chosen_at: None,
-            beat_at: now.tick,
-            beat_due: true,
+            defer_campaign_until: now.tick,
+            manual_transfer_at: None,
+            next_heartbeat_at: now.tick,
+            heartbeat_due: true,
             digests: VecDeque::new(),
             formation_report_at: now.tick.after(Span(config.timing.failure_timeout.0)),
             announced: None,
@@ -242,27 +242,27 @@ impl Cluster {
         };
         cluster.recover_members(&recovered.members)?;
         cluster.commit = cluster.commit.max(recovered.state.commit.min(recovered.last.index));
-        cluster.hard.commit = cluster.commit;
+        cluster.hard_state.commit = cluster.commit;
         cluster.commit_members();
-        cluster.first_entry_durable();
-        cluster.report_filling();
+        cluster.commit_first_entry();
+        cluster.report_catching_up();
         cluster.report_holes();
-        cluster.form();
-        cluster.consider();
+        cluster.try_bootstrap();
+        cluster.maybe_campaign();
         Ok(cluster)
     }
 
     /// Handles a message received over the link to `from`.
     pub fn message(&mut self, now: Now, from: ServerId, message: ClusterMessage) {
-        self.wake(now);
+        self.advance_clock(now);
         let Some(link) = self.peer(from).and_then(|peer| peer.link.as_ref()) else {
             return; // Sent before the link was lost.
         };
         let directory = link.directory;
-        self.link_spoke(from);
+        self.record_link_activity(from);
         self.report_peer(from, "");
         if self.member_count() > 0 && !self.is_known(from, directory) {
-            self.report_stranger(from, directory);
+            self.report_unknown_directory(from, directory);
         }
         if group_of(&message).is_some_and(|group| group != GroupId::ROOT) {
             return;
@@ -270,27 +270,29 @@ impl Cluster {
         match message {
             ClusterMessage::Ping => {}
             ClusterMessage::PreVote { term, last, .. } => self.on_pre_vote(from, term, last),
-            ClusterMessage::PreVoteAnswer { term, granted, refusal, .. } => {
-                self.on_pre_vote_answer(from, term, granted, refusal);
+            ClusterMessage::PreVoteAnswer { term, granted, refusal: rejection, .. } => {
+                self.on_pre_vote_response(from, term, granted, rejection);
             }
             ClusterMessage::Vote { term, last, transfer, .. } => self.on_vote(from, term, last, transfer),
-            ClusterMessage::VoteAnswer { term, granted, .. } => self.on_vote_answer(from, term, granted),
+            ClusterMessage::VoteAnswer { term, granted, .. } => self.on_vote_response(from, term, granted),
             ClusterMessage::Append { term, prev, prev_chain, commit, round, entries, .. } => {
                 self.on_append(from, term, (prev, prev_chain), commit, round, entries);
             }
             ClusterMessage::AppendAnswer { term, round, result, .. } => {
-                self.on_append_answer(from, term, round, result)
+                self.on_append_response(from, term, round, result)
             }
             ClusterMessage::TransferNow { term, .. } => self.on_transfer(from, term, false),
             ClusterMessage::TransferChosen { term, .. } => self.on_transfer(from, term, true),
             ClusterMessage::ReadIndex { id, .. } => self.on_read_index(from, id),
-            ClusterMessage::ReadIndexAnswer { id, index, .. } => self.on_read_index_answer(id, index),
+            ClusterMessage::ReadIndexAnswer { id, index, .. } => self.on_read_index_response(id, index),
             ClusterMessage::Fetch { from: first, to, .. } => self.on_fetch(from, first, to),
             ClusterMessage::Fetched { from: first, entries, .. } => self.on_fetched(from, first, entries),
             ClusterMessage::Checkpoint { term, id, offset, bytes, .. } => {
                 self.on_checkpoint(from, term, id, offset, bytes)
             }
-            ClusterMessage::CheckpointAnswer { term, id, next, .. } => self.on_checkpoint_answer(from, term, id, next),
+            ClusterMessage::CheckpointAnswer { term, id, next, .. } => {
+                self.on_checkpoint_response(from, term, id, next)
+            }
             ClusterMessage::Committed { at, .. } => self.on_committed(from, at),
             ClusterMessage::LogLost { term, acknowledged, .. } => self.on_log_lost(from, term, acknowledged),
             ClusterMessage::Form { members } => self.on_form(from, members),
@@ -301,21 +303,21 @@ impl Cluster {
     /// Runs all timers that are due. Deliver all queued frames first, because they may show that a silent server is
     /// alive.
     pub fn timer(&mut self, now: Now) {
-        self.wake(now);
+        self.advance_clock(now);
         self.check_silence();
         self.check_leader();
         self.check_candidacy();
-        self.check_office();
-        self.check_turn();
+        self.check_leadership();
+        self.check_campaign_deadline();
         self.check_transfer();
         self.check_reads();
         self.check_repair();
         self.check_admission();
         self.report_formation();
-        self.form();
-        if self.now.tick >= self.beat_at {
-            self.beat_at = self.now.tick.after(self.config.timing.heartbeat_interval);
-            self.pulse();
+        self.try_bootstrap();
+        if self.now.tick >= self.next_heartbeat_at {
+            self.next_heartbeat_at = self.now.tick.after(self.config.timing.heartbeat_interval);
+            self.on_heartbeat_tick();
             self.resend_token();
         }
     }
@@ -324,19 +326,27 @@ impl Cluster {
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         let by_role = match &self.role {
-            RoleState::Seeking(seeking) if self.may_stand() => Some(self.turn(seeking).max(self.guard_until)),
+            RoleState::Leaderless(leaderless) if self.may_campaign() => {
+                Some(self.campaign_deadline(leaderless).max(self.pause_grace_until))
+            }
             RoleState::Following(following) => {
-                let heard = following.append_at.max(following.beat_at);
-                let silent = heard.after(self.config.timing.failure_timeout).after(Span(1));
-                Some(silent.max(self.guard_until))
+                let last_contact = following.append_at.max(following.heartbeat_at);
+                let silent = last_contact.after(self.config.timing.failure_timeout).after(Span(1));
+                Some(silent.max(self.pause_grace_until))
             }
             RoleState::Candidate(candidate) => Some(candidate.until),
-            RoleState::Leader(leader) => leader.tell_at(),
-            RoleState::Seeking(_) => None,
+            RoleState::Leader(leader) => leader.commit_notice_at(),
+            RoleState::Leaderless(_) => None,
         };
         let report = (!self.formed()).then_some(self.formation_report_at);
-        let due =
-            [Some(self.beat_at), by_role, report, self.silence_at(), self.reads.deadline(), self.repair.deadline()];
+        let due = [
+            Some(self.next_heartbeat_at),
+            by_role,
+            report,
+            self.silence_deadline(),
+            self.reads.deadline(),
+            self.repair.deadline(),
+        ];
         due.into_iter().flatten().min()
     }
 
@@ -354,28 +364,28 @@ impl Cluster {
         self.flush_transfer();
         self.flush_appends();
         self.flush_repair();
-        self.flush_questions();
-        self.flush_answer();
-        let announced = self.leader().map(|leader| (leader, self.hard.term));
+        self.flush_read_requests();
+        self.flush_response();
+        let announced = self.leader().map(|leader| (leader, self.hard_state.term));
         if announced != self.announced {
             self.announced = announced;
-            self.beat_due = true;
+            self.heartbeat_due = true;
             self.outputs.push_back(ClusterOutput::LeaderChanged);
         }
-        if std::mem::take(&mut self.beat_due) {
+        if std::mem::take(&mut self.heartbeat_due) {
             let heartbeat = self.heartbeat();
             self.outputs.push_back(ClusterOutput::Datagram(Datagram::Heartbeat(heartbeat)));
         }
     }
 
     /// Advances the clock and detects whether this process was paused. Called at the start of every event.
-    fn wake(&mut self, now: Now) {
+    fn advance_clock(&mut self, now: Now) {
         let timing = &self.config.timing;
         // The threshold must exceed the heartbeat interval. Otherwise an idle server would mistake every wait for a
         // pause and never suspect a peer.
         let pause = Span(timing.failure_timeout.0 / 2).max(Span(timing.heartbeat_interval.0 / 2 * 3));
         if now.tick.since(self.now.tick) > pause {
-            self.guard_until = now.tick.after(timing.heartbeat_interval.times(2));
+            self.pause_grace_until = now.tick.after(timing.heartbeat_interval.times(2));
         }
         if now.tick > self.now.tick {
             self.now = now;
@@ -389,7 +399,7 @@ impl Cluster {
         }
     }
 
-    fn event(&mut self, level: Level, text: String) {
+    fn log_event(&mut self, level: LogLevel, text: String) {
         self.outputs.push_back(ClusterOutput::Event { level, text });
     }
 
@@ -403,7 +413,7 @@ impl Cluster {
 
     #[must_use]
     pub fn term(&self) -> Term {
-        self.hard.term
+        self.hard_state.term
     }
 
     /// Returns the highest index that this server knows to be committed.
@@ -427,7 +437,7 @@ impl Cluster {
     /// Returns this server's identity for datagrams and handshakes.
     #[must_use]
     pub fn sender(&self) -> SenderIdentity {
-        let formed = self.roster.in_force().filter(|_| self.formed());
+        let formed = self.roster.active().filter(|_| self.formed());
         SenderIdentity {
             cluster: formed.map_or(ClusterId(0), |formed| formed.cluster),
             members: self.members_digest,
@@ -441,22 +451,22 @@ impl Cluster {
     /// because it may be the only one with some of the entries. It transfers leadership as soon as another server has
     /// them.
     pub fn set_fit(&mut self, now: Now, fit: bool) {
-        self.wake(now);
+        self.advance_clock(now);
         if self.fit != fit {
             self.fit = fit;
-            self.beat_due = true;
-            self.consider();
+            self.heartbeat_due = true;
+            self.maybe_campaign();
         }
     }
 
     /// Sets whether the disk has enough free space. A leader that is low on space transfers leadership to a server that
     /// is not, and remains leader if there is none.
-    pub fn set_room(&mut self, now: Now, room: bool) {
-        self.wake(now);
-        if self.room != room {
-            self.room = room;
-            self.beat_due = true;
-            self.consider();
+    pub fn set_has_disk_space(&mut self, now: Now, has_disk_space: bool) {
+        self.advance_clock(now);
+        if self.has_disk_space != has_disk_space {
+            self.has_disk_space = has_disk_space;
+            self.heartbeat_due = true;
+            self.maybe_campaign();
         }
     }
 
@@ -466,8 +476,8 @@ impl Cluster {
     }
 
     /// Returns the status of each peer as seen by this server.
-    pub fn sights(&self) -> impl Iterator<Item = Sight> + '_ {
-        self.peers.iter().map(|(&server, peer)| peer.sight(server))
+    pub fn peer_statuses(&self) -> impl Iterator<Item = PeerStatus> + '_ {
+        self.peers.iter().map(|(&server, peer)| peer.status(server))
     }
 
     fn is_linked(&self, server: ServerId) -> bool {
@@ -480,7 +490,7 @@ impl Cluster {
 
     /// Returns the members whose link has been active within the failure timeout.
     fn working_members(&self) -> Vec<ServerId> {
-        let works = |server: &ServerId| self.peer(*server).is_some_and(PeerState::works);
+        let works = |server: &ServerId| self.peer(*server).is_some_and(PeerState::has_working_link);
         self.linked_members().into_iter().filter(works).collect()
     }
 }

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use super::{Config, HttpConfig};
-use crate::talk::Auth;
+use crate::talk::AuthMode;
 
 /// Which HTTP peers are trusted as proxies or as local users.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -29,7 +29,7 @@ impl Default for HttpTrust {
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct WrittenHttp {
+pub(super) struct RawHttp {
     #[serde(default)]
     names: Vec<Spanned<String>>,
     pub token_file: Option<PathBuf>,
@@ -42,8 +42,8 @@ pub(super) struct WrittenHttp {
 /// A byte range in the file and an error message.
 type Invalid = (Range<usize>, String);
 
-impl WrittenHttp {
-    pub fn check(&self) -> Result<HttpConfig, Invalid> {
+impl RawHttp {
+    pub fn validate(&self) -> Result<HttpConfig, Invalid> {
         let proxies = self.trusted_proxies.as_ref().map(|all| all.iter().map(proxy_range).collect()).transpose()?;
         Ok(HttpConfig {
             names: self.names.iter().map(host_name).collect::<Result<_, _>>()?,
@@ -54,29 +54,29 @@ impl WrittenHttp {
     }
 }
 
-fn host_name(written: &Spanned<String>) -> Result<String, Invalid> {
-    let name = written.get_ref();
+fn host_name(raw: &Spanned<String>) -> Result<String, Invalid> {
+    let name = raw.get_ref();
     if name.is_empty() || name.contains(['/', ':', ' ', '*']) {
         let text = format!("names: {name:?} is not a host name such as \"chat.example.org\" (no http://, port or `*`)");
-        return Err((written.span(), text));
+        return Err((raw.span(), text));
     }
     Ok(name.to_lowercase())
 }
 
-fn proxy_range(written: &Spanned<String>) -> Result<IpNet, Invalid> {
-    let text = written.get_ref();
+fn proxy_range(raw: &Spanned<String>) -> Result<IpNet, Invalid> {
+    let text = raw.get_ref();
     let range = text.parse().or_else(|_| text.parse().map(|address: IpAddr| IpNet::from(address.to_canonical())));
     let problem = match range {
         Ok(range) if range.prefix_len() > 0 => return Ok(range),
         Ok(_) => "would let every client spoof its address; list only the proxies",
         Err(_) => "is not an address or range such as \"10.0.0.5\" or \"10.0.0.0/24\"",
     };
-    Err((written.span(), format!("trusted_proxies: {text:?} {problem}")))
+    Err((raw.span(), format!("trusted_proxies: {text:?} {problem}")))
 }
 
 /// Warns if the operator key is public although the configuration restricts access or expects remote clients.
 pub(super) fn missing_secret_warning(config: &Config) -> Option<String> {
-    let is_local_and_open = config.chat.auth == Auth::Open && config.http == HttpConfig::default();
+    let is_local_and_open = config.chat.auth == AuthMode::Open && config.http == HttpConfig::default();
     (config.secrets.is_empty() && !is_local_and_open).then(|| {
         "the cluster has no secret, so any local user can administer it, and so can the clients of a tunnel or of a \
          proxy that does not set X-Forwarded-For: set secret_file in [cluster]"

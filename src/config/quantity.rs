@@ -25,12 +25,12 @@ const SIZE_UNITS: [(&str, u64); 8] = [
     ("MB", 1_000_000),
     ("GB", 1_000_000_000),
 ];
-const DURATION_FORM: &str = "a quoted duration with a unit, such as \"100ms\", \"3s\", \"10m\", \"24h\" or \"90d\"";
-const SIZE_FORM: &str = "a quoted size with a unit, such as \"64KiB\", \"16MiB\" or \"20GiB\"";
+const DURATION_FORMAT: &str = "a quoted duration with a unit, such as \"100ms\", \"3s\", \"10m\", \"24h\" or \"90d\"";
+const SIZE_FORMAT: &str = "a quoted size with a unit, such as \"64KiB\", \"16MiB\" or \"20GiB\"";
 
 /// Parses a duration.
 pub fn duration(text: &str) -> Result<Span, String> {
-    let ms = quantity(text, &DURATION_UNITS).ok_or_else(|| format!("{text:?} is not {DURATION_FORM}"))?;
+    let ms = quantity(text, &DURATION_UNITS).ok_or_else(|| format!("{text:?} is not {DURATION_FORMAT}"))?;
     // A `Span` counts microseconds.
     match ms.checked_mul(1000) {
         Some(us) => Ok(Span(us)),
@@ -40,11 +40,11 @@ pub fn duration(text: &str) -> Result<Span, String> {
 
 /// Parses a size.
 pub fn size(text: &str) -> Result<u64, String> {
-    quantity(text, &SIZE_UNITS).ok_or_else(|| format!("{text:?} is not {SIZE_FORM}"))
+    quantity(text, &SIZE_UNITS).ok_or_else(|| format!("{text:?} is not {SIZE_FORMAT}"))
 }
 
 /// Formats a duration in the largest unit that divides it. The inverse of [`duration`].
-pub fn show_duration(span: Span) -> String {
+pub fn format_duration(span: Span) -> String {
     let ms = span.as_ms();
     let (unit, factor) = DURATION_UNITS
         .into_iter()
@@ -56,7 +56,7 @@ pub fn show_duration(span: Span) -> String {
 }
 
 /// Formats a size in the largest binary unit that divides it. The inverse of [`size`].
-pub fn show_size(bytes: u64) -> String {
+pub fn format_size(bytes: u64) -> String {
     let (unit, factor) = SIZE_UNITS
         .into_iter()
         .take(5)
@@ -75,7 +75,7 @@ fn quantity(text: &str, units: &[(&str, u64)]) -> Option<u64> {
 }
 
 struct QuantityVisitor<T> {
-    form: &'static str,
+    expected: &'static str,
     read: fn(&str) -> Result<T, String>,
 }
 
@@ -83,7 +83,7 @@ impl<T> Visitor<'_> for QuantityVisitor<T> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.form)
+        f.write_str(self.expected)
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<T, E> {
@@ -93,13 +93,14 @@ impl<T> Visitor<'_> for QuantityVisitor<T> {
 
 impl<'de> Deserialize<'de> for Duration {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
-        deserializer.deserialize_str(QuantityVisitor { form: DURATION_FORM, read: |text| duration(text).map(Duration) })
+        deserializer
+            .deserialize_str(QuantityVisitor { expected: DURATION_FORMAT, read: |text| duration(text).map(Duration) })
     }
 }
 
 impl<'de> Deserialize<'de> for Size {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Size, D::Error> {
-        deserializer.deserialize_str(QuantityVisitor { form: SIZE_FORM, read: |text| size(text).map(Size) })
+        deserializer.deserialize_str(QuantityVisitor { expected: SIZE_FORMAT, read: |text| size(text).map(Size) })
     }
 }
 
@@ -126,10 +127,10 @@ mod tests {
     #[test]
     fn formatted_values_round_trip() {
         for text in ["100ms", "3s", "10m", "24h", "90d", "1500ms", "0ms"] {
-            assert_eq!(duration(&show_duration(duration(text).unwrap())), duration(text), "{text}");
+            assert_eq!(duration(&format_duration(duration(text).unwrap())), duration(text), "{text}");
         }
-        assert_eq!(show_duration(Span::from_ms(1500)), "1500ms");
-        assert_eq!(show_size(16 << 20), "16MiB");
-        assert_eq!(show_size(1025), "1025B");
+        assert_eq!(format_duration(Span::from_ms(1500)), "1500ms");
+        assert_eq!(format_size(16 << 20), "16MiB");
+        assert_eq!(format_size(1025), "1025B");
     }
 }

@@ -9,28 +9,28 @@ use super::{ConfigError, Secret};
 use crate::limits;
 
 /// The hint appended to every error about a missing or unusable cluster secret.
-pub const HOW_TO_MAKE: &str =
+pub const SECRET_HINT: &str =
     "create one with: (umask 077; head -c 32 /dev/urandom | base64 > cluster.secret), and copy it to every server";
 
 /// The corresponding hint for the token file.
-pub const HOW_TO_MAKE_TOKENS: &str = "add one with: (umask 077; head -c 24 /dev/urandom | base64 >> http.tokens), \
+pub const TOKEN_HINT: &str = "add one with: (umask 077; head -c 24 /dev/urandom | base64 >> http.tokens), \
      and copy the file to every server";
 
-/// Reads and decodes a secret file. `how_to_make` is the hint shown if the file is missing or unusable.
-pub fn load<T>(path: &Path, how_to_make: &str, decode: impl Fn(&str) -> Result<T, String>) -> Result<T, ConfigError> {
-    let loaded = read(path, how_to_make).and_then(|text| decode(&text));
+/// Reads and decodes a secret file. `hint` is the hint shown if the file is missing or unusable.
+pub fn load<T>(path: &Path, hint: &str, decode: impl Fn(&str) -> Result<T, String>) -> Result<T, ConfigError> {
+    let loaded = read(path, hint).and_then(|text| decode(&text));
     loaded.map_err(|text| ConfigError { file: path.to_path_buf(), line: None, text })
 }
 
 /// Reads the file, provided that only its owner has access to it.
-fn read(path: &Path, how_to_make: &str) -> Result<String, String> {
+fn read(path: &Path, hint: &str) -> Result<String, String> {
     let mut file = File::open(path).map_err(|e| match e.kind() {
-        std::io::ErrorKind::NotFound => format!("the secret file does not exist; {how_to_make}"),
+        std::io::ErrorKind::NotFound => format!("the secret file does not exist; {hint}"),
         _ => format!("cannot read the secret file: {e}"),
     })?;
     let metadata = file.metadata().map_err(|e| format!("cannot read the secret file: {e}"))?;
     if !metadata.is_file() {
-        return Err(format!("the secret file is not a regular file; {how_to_make}"));
+        return Err(format!("the secret file is not a regular file; {hint}"));
     }
     if metadata.mode() & 0o077 != 0 {
         return Err(format!(
@@ -40,13 +40,13 @@ fn read(path: &Path, how_to_make: &str) -> Result<String, String> {
         ));
     }
     if metadata.len() > limits::SECRET_FILE_BYTES_MAX {
-        return Err(format!("the secret file is too large; {how_to_make}"));
+        return Err(format!("the secret file is too large; {hint}"));
     }
     let mut text = String::new();
     file.by_ref()
         .take(limits::SECRET_FILE_BYTES_MAX)
         .read_to_string(&mut text)
-        .map_err(|_| format!("the secret file is not valid text; {how_to_make}"))?;
+        .map_err(|_| format!("the secret file is not valid text; {hint}"))?;
     Ok(text)
 }
 
@@ -61,12 +61,14 @@ fn quoted(path: &Path) -> String {
 
 /// Precedes the second secret during rotation. A line break cannot be the separator, because `base64` wraps long
 /// secrets. No secret contains a colon.
-const NEXT: &str = "next:";
+const NEXT_MARKER: &str = "next:";
 
 /// Parses the cluster secret and, during rotation, the next one.
 pub fn secrets(text: &str) -> Result<Vec<Secret>, String> {
-    let parts = text.splitn(limits::SECRETS_MAX, NEXT).enumerate();
-    parts.map(|(n, part)| decode(part).map_err(|error| if n > 0 { format!("{NEXT} {error}") } else { error })).collect()
+    let parts = text.splitn(limits::SECRETS_MAX, NEXT_MARKER).enumerate();
+    parts
+        .map(|(n, part)| decode(part).map_err(|error| if n > 0 { format!("{NEXT_MARKER} {error}") } else { error }))
+        .collect()
 }
 
 /// Decodes hex or base64. Ambiguous input is treated as hex.
@@ -77,10 +79,10 @@ fn decode(text: &str) -> Result<Secret, String> {
     let bytes = hex::decode(&digits)
         .ok()
         .or_else(|| base64(&digits))
-        .ok_or_else(|| format!("the secret is neither hex nor base64; {HOW_TO_MAKE}"))?;
+        .ok_or_else(|| format!("the secret is neither hex nor base64; {SECRET_HINT}"))?;
     if bytes.len() < limits::SECRET_BYTES_MIN {
         return Err(format!(
-            "the secret has {} bytes but needs at least {}; {HOW_TO_MAKE}",
+            "the secret has {} bytes but needs at least {}; {SECRET_HINT}",
             bytes.len(),
             limits::SECRET_BYTES_MIN
         ));
@@ -91,18 +93,18 @@ fn decode(text: &str) -> Result<Secret, String> {
 /// Parses one token per line, skipping blank lines and lines that start with `#`. A file without tokens is valid, so
 /// that the last token can be revoked.
 pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
-    let least = limits::TOKEN_BYTES_MIN;
+    let min = limits::TOKEN_BYTES_MIN;
     let mut tokens = Vec::new();
     for (n, line) in text.strip_prefix('\u{FEFF}').unwrap_or(text).lines().enumerate() {
         let token = line.trim();
         if token.is_empty() || token.starts_with('#') {
             continue;
         }
-        if token.len() < least || !token.bytes().all(|b| b.is_ascii_graphic()) {
+        if token.len() < min || !token.bytes().all(|b| b.is_ascii_graphic()) {
             let (line, bytes) = (n + 1, token.len());
             return Err(format!(
-                "the token on line {line} has {bytes} bytes; it needs at least {least} printable ASCII \
-                     characters without spaces; {HOW_TO_MAKE_TOKENS}"
+                "the token on line {line} has {bytes} bytes; it needs at least {min} printable ASCII \
+                     characters without spaces; {TOKEN_HINT}"
             ));
         }
         tokens.push(Secret(token.into()));
@@ -115,7 +117,7 @@ fn base64(digits: &[u8]) -> Option<Vec<u8>> {
     let unpadded = digits.strip_suffix(b"==").or_else(|| digits.strip_suffix(b"=")).unwrap_or(digits);
     let mut bytes = Vec::new();
     let mut bits = 0_u32;
-    let mut held = 0;
+    let mut bit_count = 0;
     for digit in unpadded {
         let value = match digit {
             b'A'..=b'Z' => digit - b'A',
@@ -126,10 +128,10 @@ fn base64(digits: &[u8]) -> Option<Vec<u8>> {
             _ => return None,
         };
         bits = (bits << 6 | u32::from(value)) & 0xFFFF;
-        held += 6;
-        if held >= 8 {
-            held -= 8;
-            bytes.push((bits >> held) as u8);
+        bit_count += 6;
+        if bit_count >= 8 {
+            bit_count -= 8;
+            bytes.push((bits >> bit_count) as u8);
         }
     }
     (unpadded.len() % 4 != 1).then_some(bytes)
@@ -195,7 +197,7 @@ mod tests {
     fn rejects_a_secret_file_that_others_can_access() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("cluster.secret");
-        let read = |path: &Path| load(path, HOW_TO_MAKE, |text| Ok(text.to_string())).map_err(|error| error.text);
+        let read = |path: &Path| load(path, SECRET_HINT, |text| Ok(text.to_string())).map_err(|error| error.text);
         assert!(read(&path).unwrap_err().contains("/dev/urandom"));
         std::fs::write(&path, "00").unwrap();
         for (mode, good) in [(0o600, true), (0o400, true), (0o640, false), (0o604, false), (0o601, false)] {

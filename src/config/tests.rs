@@ -5,14 +5,14 @@ use crate::limits;
 
 const SHIPPED: &str = include_str!("../../conf/cluster.toml");
 
-fn checked(text: &str) -> Result<Config, String> {
+fn validate(text: &str) -> Result<Config, String> {
     parse(text, Path::new("conf/cluster.toml")).map(|parsed| parsed.config).map_err(|e| e.to_string())
 }
 
 /// Returns the error for the shipped configuration with `old` replaced by `new`.
-fn refused(old: &str, new: &str) -> String {
+fn rejected(old: &str, new: &str) -> String {
     assert!(SHIPPED.contains(old), "{old}");
-    match checked(&SHIPPED.replacen(old, new, 1)) {
+    match validate(&SHIPPED.replacen(old, new, 1)) {
         Ok(_) => panic!("{new} was accepted"),
         Err(error) => error,
     }
@@ -20,14 +20,14 @@ fn refused(old: &str, new: &str) -> String {
 
 fn accepted(old: &str, new: &str) -> Config {
     assert!(SHIPPED.contains(old), "{old}");
-    checked(&SHIPPED.replacen(old, new, 1)).unwrap_or_else(|e| panic!("{new} was rejected: {e}"))
+    validate(&SHIPPED.replacen(old, new, 1)).unwrap_or_else(|e| panic!("{new} was rejected: {e}"))
 }
 
 #[test]
 fn shipped_file_matches_the_defaults() {
-    let mut least = "[cluster]\nname = 'syncnet'\n[heartbeat]\nmulticast = '239.255.83.78:8020'\n".to_string();
+    let mut minimal = "[cluster]\nname = 'syncnet'\n[heartbeat]\nmulticast = '239.255.83.78:8020'\n".to_string();
     for n in 0..3 {
-        least += &format!(
+        minimal += &format!(
             "[[server]]\nid = 'server{}'\nring_position = {n}\nhost = '127.0.0.1'\nclient_port = {}\nhttp_port = {}\n\
              heartbeat_port = {}\npeer_port = {}\n",
             n + 1,
@@ -37,8 +37,8 @@ fn shipped_file_matches_the_defaults() {
             8030 + n
         );
     }
-    assert_eq!(checked(SHIPPED), checked(&least));
-    let config = checked(SHIPPED).unwrap();
+    assert_eq!(validate(SHIPPED), validate(&minimal));
+    let config = validate(SHIPPED).unwrap();
     assert_eq!(config.timing.heartbeat_interval, Span::from_ms(100));
     assert_eq!(config.timing.election_timeout, Span::from_ms(500));
     assert_eq!(config.chat.message_size_max, limits::MESSAGE_BYTES_DEFAULT);
@@ -49,28 +49,28 @@ fn shipped_file_matches_the_defaults() {
 
 #[test]
 fn misspelled_key_is_reported_with_its_line_and_a_suggestion() {
-    let error = refused("heartbeat_interval", "hartbeat_intervall");
+    let error = rejected("heartbeat_interval", "hartbeat_intervall");
     let line = SHIPPED.lines().position(|l| l.starts_with("heartbeat_interval")).unwrap() + 1;
     assert!(error.starts_with(&format!("conf/cluster.toml:{line}: ")), "{error}");
     assert!(error.contains("`hartbeat_intervall`"), "{error}");
     assert!(error.ends_with("did you mean `heartbeat_interval`?"), "{error}");
-    assert!(refused("[timing]", "[timings]").contains("did you mean `timing`?"));
-    assert!(refused("\"highest\"", "\"higest\"").contains("did you mean `highest`?"));
-    assert!(!refused("name = ", "xyzzy = 1\nname = ").contains("did you mean"));
+    assert!(rejected("[timing]", "[timings]").contains("did you mean `timing`?"));
+    assert!(rejected("\"highest\"", "\"higest\"").contains("did you mean `highest`?"));
+    assert!(!rejected("name = ", "xyzzy = 1\nname = ").contains("did you mean"));
 }
 
 #[test]
 fn timeouts_below_two_heartbeats_are_rejected_with_the_reason() {
     for name in ["failure_timeout", "election_timeout"] {
-        let error = refused(&format!("{name} = \"500ms\""), &format!("{name} = \"199ms\""));
+        let error = rejected(&format!("{name} = \"500ms\""), &format!("{name} = \"199ms\""));
         assert!(error.contains(name) && error.contains("two heartbeats") && error.contains("\"200ms\""), "{error}");
         accepted(&format!("{name} = \"500ms\""), &format!("{name} = \"200ms\""));
     }
-    let error = refused("heartbeat_interval = \"100ms\"", "heartbeat_interval = \"2s\"");
+    let error = rejected("heartbeat_interval = \"100ms\"", "heartbeat_interval = \"2s\"");
     assert!(error.contains("\"4s\""), "{error}");
-    refused("heartbeat_interval = \"100ms\"", "heartbeat_interval = \"9ms\"");
-    refused("connect_timeout = \"3s\"", "connect_timeout = \"0s\"");
-    refused("connect_timeout = \"3s\"", "connect_timeout = \"61m\"");
+    rejected("heartbeat_interval = \"100ms\"", "heartbeat_interval = \"9ms\"");
+    rejected("connect_timeout = \"3s\"", "connect_timeout = \"0s\"");
+    rejected("connect_timeout = \"3s\"", "connect_timeout = \"61m\"");
 }
 
 #[test]
@@ -91,45 +91,45 @@ fn slow_timing_is_accepted() {
         .replace("heartbeat_interval = \"100ms\"", "heartbeat_interval = \"2s\"")
         .replace("failure_timeout = \"500ms\"", "failure_timeout = \"10s\"")
         .replace("election_timeout = \"500ms\"", "election_timeout = \"6s\"");
-    assert_eq!(checked(&slow).unwrap().timing.failure_timeout, Span::from_ms(10_000));
+    assert_eq!(validate(&slow).unwrap().timing.failure_timeout, Span::from_ms(10_000));
 }
 
 #[test]
 fn quantities_without_units_are_rejected_with_an_example() {
-    assert!(refused("\"100ms\"", "100").contains("\"100ms\""));
-    assert!(refused("\"64KiB\"", "65536").contains("\"64KiB\""));
-    assert!(refused("\"24h\"", "\"soon\"").contains("\"24h\""));
+    assert!(rejected("\"100ms\"", "100").contains("\"100ms\""));
+    assert!(rejected("\"64KiB\"", "65536").contains("\"64KiB\""));
+    assert!(rejected("\"24h\"", "\"soon\"").contains("\"24h\""));
 }
 
 #[test]
 fn bounds_are_exact() {
     accepted("\"16MiB\"", "\"1MiB\"");
     accepted("\"16MiB\"", "\"1GiB\"");
-    refused("\"16MiB\"", "\"1048575B\"");
-    refused("\"16MiB\"", "\"1025MiB\"");
+    rejected("\"16MiB\"", "\"1048575B\"");
+    rejected("\"16MiB\"", "\"1025MiB\"");
     accepted("\"64KiB\"", "\"256KiB\"");
     accepted("\"64KiB\"", "\"1B\"");
-    refused("\"64KiB\"", "\"257KiB\"");
-    refused("\"64KiB\"", "\"0B\"");
-    refused("\"24h\"", "\"59s\"");
-    refused("100000", "0");
+    rejected("\"64KiB\"", "\"257KiB\"");
+    rejected("\"64KiB\"", "\"0B\"");
+    rejected("\"24h\"", "\"59s\"");
+    rejected("100000", "0");
     assert_eq!(accepted("\"forever\"", "\"90d\"").log.retention, Retention::Age(Span::from_ms(90 * 86_400_000)));
     assert_eq!(accepted("\"forever\"", "\"20GiB\"").log.retention, Retention::Size(20 << 30));
     assert_eq!(accepted("\"forever\"", "\"64MiB\"").log.retention, Retention::Size(64 << 20));
     assert_eq!(accepted("\"forever\"", "\"1m\"").log.retention, Retention::Age(Span::from_ms(60_000)));
-    assert!(refused("\"forever\"", "\"63MiB\"").contains("at least 4 segments: 64MiB or more"));
-    assert!(refused("\"forever\"", "\"59s\"").contains("must be 1m or more"));
-    assert!(refused("\"forever\"", "\"90\"").contains("\"90d\""));
-    refused("\"forever\"", "\"always\"");
+    assert!(rejected("\"forever\"", "\"63MiB\"").contains("at least 4 segments: 64MiB or more"));
+    assert!(rejected("\"forever\"", "\"59s\"").contains("must be 1m or more"));
+    assert!(rejected("\"forever\"", "\"90\"").contains("\"90d\""));
+    rejected("\"forever\"", "\"always\"");
 }
 
 #[test]
 fn multicast_group_must_be_a_multicast_address() {
     assert_eq!(accepted("multicast = \"239.255.83.78:8020\"", "").multicast, None);
     for bad in ["127.0.0.1:8020", "239.255.83.78", "239.255.83.78:0", "[ff02::1]:8020", "x"] {
-        assert!(refused("239.255.83.78:8020", bad).contains("239.255.83.78:8020"));
+        assert!(rejected("239.255.83.78:8020", bad).contains("239.255.83.78:8020"));
     }
-    refused("# interface = \"10.0.0.5\"", "interface = \"eth0\"");
+    rejected("# interface = \"10.0.0.5\"", "interface = \"eth0\"");
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn rejects_duplicate_and_invalid_server_settings() {
         ("peer_port = 8031", "peer_port = 8011", "peer_port"),
         ("heartbeat_port = 8021", "heartbeat_port = 8020", "heartbeat_port"),
     ] {
-        let error = refused(old, new);
+        let error = rejected(old, new);
         assert!(error.contains(what) && error.contains("they must differ"), "{error}");
         assert!(error.starts_with("conf/cluster.toml:"), "{error}");
     }
@@ -155,7 +155,7 @@ fn rejects_duplicate_and_invalid_server_settings() {
         ("host = \"127.0.0.1\"", "host = \"a b\""),
         ("# listen = \"0.0.0.0\"", "listen = \"here\""),
     ] {
-        refused(old, new);
+        rejected(old, new);
     }
     // UDP and TCP ports do not conflict.
     accepted("heartbeat_port = 8021", "heartbeat_port = 8001");
@@ -164,9 +164,9 @@ fn rejects_duplicate_and_invalid_server_settings() {
 #[test]
 fn the_number_of_servers_is_bounded() {
     let (head, server) = SHIPPED.split_once("[[server]]").unwrap();
-    assert!(checked(head).unwrap_err().contains("no [[server]]"));
+    assert!(validate(head).unwrap_err().contains("no [[server]]"));
     assert_eq!(
-        checked(&format!("{head}[[server]]{}", server.split("[[server]]").next().unwrap())).unwrap().servers.len(),
+        validate(&format!("{head}[[server]]{}", server.split("[[server]]").next().unwrap())).unwrap().servers.len(),
         1
     );
     let mut many = head.to_string();
@@ -176,7 +176,7 @@ fn the_number_of_servers_is_bounded() {
              heartbeat_port = 3\npeer_port = 4\n"
         );
     }
-    assert!(checked(&many).unwrap_err().contains("10 servers"));
+    assert!(validate(&many).unwrap_err().contains("10 servers"));
 }
 
 #[test]
@@ -186,7 +186,7 @@ fn non_loopback_addresses_require_a_secret() {
         ("host = \"127.0.0.1\"", "host = \"chat.example\""),
         ("# listen = \"0.0.0.0\"", "listen = \"0.0.0.0\""),
     ] {
-        let error = refused(old, new);
+        let error = rejected(old, new);
         assert!(error.contains("secret_file") && error.contains("/dev/urandom"), "{error}");
         let text = SHIPPED.replacen(old, new, 1).replace("# secret_file", "secret_file");
         let parsed = parse(&text, Path::new("conf/cluster.toml")).unwrap();
@@ -215,24 +215,24 @@ fn secret_path_is_relative_to_the_configuration() {
 
 #[test]
 fn invalid_toml_is_reported_with_its_line() {
-    let error = checked("[cluster]\nname = \n").unwrap_err();
+    let error = validate("[cluster]\nname = \n").unwrap_err();
     assert!(error.starts_with("conf/cluster.toml:2: "), "{error}");
-    assert!(checked("").unwrap_err().contains("`cluster`"));
-    assert!(checked("\u{feff}\0").is_err());
+    assert!(validate("").unwrap_err().contains("`cluster`"));
+    assert!(validate("\u{feff}\0").is_err());
 }
 
 #[test]
 fn encoding_and_type_errors_name_the_expected_format() {
     let file = Path::new("cluster.toml");
-    let latin = text_of(b"# one\n# gr\xfc\xdfe\n".to_vec(), file).unwrap_err().to_string();
+    let latin = decode_utf8(b"# one\n# gr\xfc\xdfe\n".to_vec(), file).unwrap_err().to_string();
     assert!(latin.starts_with("cluster.toml:2: ") && latin.contains("save the file as UTF-8"), "{latin}");
-    assert!(text_of(b"\xff\xfe[\0".to_vec(), file).unwrap_err().to_string().contains("UTF-16"));
-    assert!(refused("client_port = 8000", "client_port = \"8000\"").contains("without quotes"));
+    assert!(decode_utf8(b"\xff\xfe[\0".to_vec(), file).unwrap_err().to_string().contains("UTF-16"));
+    assert!(rejected("client_port = 8000", "client_port = \"8000\"").contains("without quotes"));
 }
 
 #[test]
 fn determines_the_own_server_id_and_data_directory() {
-    let config = checked(SHIPPED).unwrap();
+    let config = validate(SHIPPED).unwrap();
     let id = ServerId::new("server2").unwrap();
     assert_eq!(own_server(&config, Some("server2"), "elsewhere"), Ok(id));
     assert_eq!(own_server(&config, None, "SERVER2.example.org"), Ok(id));

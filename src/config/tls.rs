@@ -8,7 +8,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use super::{ServerConfig, is_loopback};
-use crate::talk::Auth;
+use crate::talk::AuthMode;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TlsConfig {
@@ -42,39 +42,40 @@ impl PlainFrom {
 
 /// Returns the default for `plain`. Open clusters accept plaintext from anywhere, as they did before TLS support.
 /// Clusters that use credentials accept it only from loopback.
-fn plain_by_default(auth: Auth) -> PlainFrom {
-    if auth == Auth::Open { PlainFrom::Anywhere } else { PlainFrom::Loopback }
+fn plain_by_default(auth: AuthMode) -> PlainFrom {
+    if auth == AuthMode::Open { PlainFrom::Anywhere } else { PlainFrom::Loopback }
 }
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct WrittenTls {
+pub(super) struct RawTls {
     certificate_file: Option<Spanned<PathBuf>>,
     key_file: Option<Spanned<PathBuf>>,
     plain: Option<PlainFrom>,
 }
 
-impl WrittenTls {
-    /// Validates the section. `beside` resolves relative paths. An error includes its byte range in the file.
-    pub(super) fn check(
+impl RawTls {
+    /// Validates the section. `resolve_path` resolves relative paths. An error includes its byte range in the file.
+    pub(super) fn validate(
         self,
-        auth: Auth,
-        beside: impl Fn(PathBuf) -> PathBuf,
+        auth: AuthMode,
+        resolve_path: impl Fn(PathBuf) -> PathBuf,
     ) -> Result<TlsConfig, (Range<usize>, String)> {
-        let alone = |is: &str, file: &Spanned<PathBuf>, missing: &str| {
+        let incomplete = |present: &str, file: &Spanned<PathBuf>, missing: &str| {
             let text = format!(
-                "{is} requires {missing}: the certificate and its private key must be set together; create \
+                "{present} requires {missing}: the certificate and its private key must be set together; create \
                      both with `syncnetctl cert`"
             );
             Err((file.span(), text))
         };
         let files = match (self.certificate_file, self.key_file) {
-            (Some(certificate), Some(key)) => {
-                Some(TlsFiles { certificate: beside(certificate.into_inner()), key: beside(key.into_inner()) })
-            }
+            (Some(certificate), Some(key)) => Some(TlsFiles {
+                certificate: resolve_path(certificate.into_inner()),
+                key: resolve_path(key.into_inner()),
+            }),
             (None, None) => None,
-            (Some(certificate), None) => return alone("certificate_file", &certificate, "key_file"),
-            (None, Some(key)) => return alone("key_file", &key, "certificate_file"),
+            (Some(certificate), None) => return incomplete("certificate_file", &certificate, "key_file"),
+            (None, Some(key)) => return incomplete("key_file", &key, "certificate_file"),
         };
         Ok(TlsConfig { files, plain: self.plain.unwrap_or_else(|| plain_by_default(auth)) })
     }
@@ -92,7 +93,7 @@ impl TlsConfig {
     #[must_use]
     pub fn warning(&self, servers: &[ServerConfig]) -> Option<String> {
         let address = |server: &ServerConfig| server.listen.clone().unwrap_or_else(|| server.host.clone());
-        let open = servers.iter().find(|server| !is_loopback(&address(server)))?;
+        let exposed = servers.iter().find(|server| !is_loopback(&address(server)))?;
         if self.files.is_some() {
             return None;
         }
@@ -103,8 +104,8 @@ impl TlsConfig {
         Some(format!(
             "{} is reachable from other machines at {} without TLS: {text}; create a certificate with \
                  `syncnetctl cert` and configure it in [tls]",
-            open.id,
-            address(open)
+            exposed.id,
+            address(exposed)
         ))
     }
 }

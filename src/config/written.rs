@@ -6,16 +6,16 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use toml::Spanned;
 
-use super::http::WrittenHttp;
-use super::quantity::{self, Duration, Size, show_duration, show_size};
-use super::secret::HOW_TO_MAKE;
-use super::tls::WrittenTls;
+use super::http::RawHttp;
+use super::quantity::{self, Duration, Size, format_duration, format_size};
+use super::secret::SECRET_HINT;
+use super::tls::RawTls;
 use super::{
     ChatConfig, Config, ConfigError, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing,
     is_loopback,
 };
 use crate::limits;
-use crate::talk::Auth;
+use crate::talk::AuthMode;
 use crate::types::{RingPosition, ServerId, Span};
 
 /// A validated configuration whose secrets have not been loaded yet.
@@ -31,65 +31,65 @@ pub struct ParsedConfig {
 /// # Errors
 /// Fails if the configuration is invalid.
 pub fn parse(text: &str, file: &Path) -> Result<ParsedConfig, ConfigError> {
-    let checker = Checker { text, file };
-    let written: WrittenConfig = toml::from_str(text).map_err(|e| unreadable(text, file, &e))?;
-    checker.check(written)
+    let validator = Validator { text, file };
+    let raw: RawConfig = toml::from_str(text).map_err(|e| toml_error(text, file, &e))?;
+    validator.validate(raw)
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenConfig {
-    cluster: WrittenCluster,
+struct RawConfig {
+    cluster: RawCluster,
     #[serde(default)]
-    timing: WrittenTiming,
+    timing: RawTiming,
     #[serde(default)]
-    heartbeat: WrittenHeartbeat,
+    heartbeat: RawHeartbeat,
     #[serde(default)]
-    log: WrittenLog,
+    log: RawLog,
     #[serde(default)]
-    chat: WrittenChat,
+    chat: RawChat,
     #[serde(default)]
-    http: WrittenHttp,
+    http: RawHttp,
     #[serde(default)]
-    tls: WrittenTls,
+    tls: RawTls,
     #[serde(default)]
-    server: Vec<Spanned<WrittenServer>>,
+    server: Vec<Spanned<RawServer>>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenCluster {
+struct RawCluster {
     name: Spanned<String>,
     secret_file: Option<PathBuf>,
-    election: Option<WrittenElection>,
-    leader: Option<WrittenLeader>,
-    routing: Option<WrittenRouting>,
+    election: Option<RawElection>,
+    leader: Option<RawLeader>,
+    routing: Option<RawRouting>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum WrittenElection {
+enum RawElection {
     Highest,
     Lcr,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum WrittenLeader {
+enum RawLeader {
     Preferred,
     Sticky,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum WrittenRouting {
+enum RawRouting {
     Forward,
     Redirect,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenTiming {
+struct RawTiming {
     heartbeat_interval: Option<Spanned<Duration>>,
     failure_timeout: Option<Spanned<Duration>>,
     election_timeout: Option<Spanned<Duration>>,
@@ -98,14 +98,14 @@ struct WrittenTiming {
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenHeartbeat {
+struct RawHeartbeat {
     multicast: Option<Spanned<String>>,
     interface: Option<Spanned<String>>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenLog {
+struct RawLog {
     segment_size: Option<Spanned<Size>>,
     checkpoint_every: Option<Spanned<u64>>,
     retention: Option<Spanned<String>>,
@@ -113,18 +113,18 @@ struct WrittenLog {
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenChat {
+struct RawChat {
     message_size_max: Option<Spanned<Size>>,
     session_expiry: Option<Spanned<Duration>>,
     messages_per_second: Option<u32>,
     read_without_quorum: Option<Spanned<String>>,
     #[serde(default)]
-    auth: Auth,
+    auth: AuthMode,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenServer {
+struct RawServer {
     id: Spanned<String>,
     ring_position: u16,
     host: Spanned<String>,
@@ -138,119 +138,116 @@ struct WrittenServer {
 /// A value and its byte range in the file. The range is `None` for a default value.
 type Located<T> = (T, Option<Range<usize>>);
 
-struct Checker<'a> {
+struct Validator<'a> {
     text: &'a str,
     file: &'a Path,
 }
 
-impl Checker<'_> {
+impl Validator<'_> {
     fn error<T>(&self, span: Option<Range<usize>>, text: String) -> Result<T, ConfigError> {
         Err(ConfigError { file: self.file.to_path_buf(), line: line(self.text, span), text })
     }
 
-    fn check(&self, written: WrittenConfig) -> Result<ParsedConfig, ConfigError> {
-        let WrittenCluster { name, secret_file, election, leader, routing } = written.cluster;
-        let clean = !name.get_ref().trim().is_empty() && !name.get_ref().chars().any(char::is_control);
-        if !clean || name.get_ref().len() > limits::CLUSTER_NAME_BYTES_MAX {
+    fn validate(&self, raw: RawConfig) -> Result<ParsedConfig, ConfigError> {
+        let RawCluster { name, secret_file, election, leader, routing } = raw.cluster;
+        let is_valid = !name.get_ref().trim().is_empty() && !name.get_ref().chars().any(char::is_control);
+        if !is_valid || name.get_ref().len() > limits::CLUSTER_NAME_BYTES_MAX {
             let max = limits::CLUSTER_NAME_BYTES_MAX;
             let text = format!("[cluster] name must be 1 to {max} bytes long and contain no control characters");
             return self.error(Some(name.span()), text);
         }
-        let servers = self.servers(written.server)?;
+        let servers = self.servers(raw.server)?;
         if secret_file.is_none() {
-            self.all_loopback(&servers)?;
+            self.require_loopback(&servers)?;
         }
-        let log = self.log(&written.log)?;
-        let beside = |file| self.file.parent().unwrap_or(Path::new("")).join(file);
-        let tls = written.tls.check(written.chat.auth, beside).or_else(|(at, text)| self.error(Some(at), text))?;
+        let log = self.log(&raw.log)?;
+        let resolve_path = |file| self.file.parent().unwrap_or(Path::new("")).join(file);
+        let tls = raw.tls.validate(raw.chat.auth, resolve_path).or_else(|(at, text)| self.error(Some(at), text))?;
         let config = Config {
             name: name.into_inner(),
             secrets: Vec::new(),
             election: match election {
-                None | Some(WrittenElection::Highest) => Election::Highest,
-                Some(WrittenElection::Lcr) => Election::Lcr,
+                None | Some(RawElection::Highest) => Election::Highest,
+                Some(RawElection::Lcr) => Election::Lcr,
             },
             leader: match leader {
-                None | Some(WrittenLeader::Preferred) => LeaderMode::Preferred,
-                Some(WrittenLeader::Sticky) => LeaderMode::Sticky,
+                None | Some(RawLeader::Preferred) => LeaderMode::Preferred,
+                Some(RawLeader::Sticky) => LeaderMode::Sticky,
             },
             routing: match routing {
-                None | Some(WrittenRouting::Forward) => Routing::Forward,
-                Some(WrittenRouting::Redirect) => Routing::Redirect,
+                None | Some(RawRouting::Forward) => Routing::Forward,
+                Some(RawRouting::Redirect) => Routing::Redirect,
             },
-            timing: self.timing(&written.timing)?,
-            multicast: self.multicast(written.heartbeat.multicast.as_ref())?,
-            interface: self.interface(written.heartbeat.interface.as_ref())?,
+            timing: self.timing(&raw.timing)?,
+            multicast: self.multicast(raw.heartbeat.multicast.as_ref())?,
+            interface: self.interface(raw.heartbeat.interface.as_ref())?,
             log,
-            chat: self.chat(&written.chat)?,
-            http: written.http.check().or_else(|(at, text)| self.error(Some(at), text))?,
+            chat: self.chat(&raw.chat)?,
+            http: raw.http.validate().or_else(|(at, text)| self.error(Some(at), text))?,
             tls,
             servers: servers.into_iter().map(|(server, _)| server).collect(),
         };
-        let token_file = written.http.token_file.map(beside);
-        Ok(ParsedConfig { config, secret_file: secret_file.map(beside), token_file })
+        let token_file = raw.http.token_file.map(resolve_path);
+        Ok(ParsedConfig { config, secret_file: secret_file.map(resolve_path), token_file })
     }
 
-    fn timing(&self, written: &WrittenTiming) -> Result<Timing, ConfigError> {
-        let get = |name: &str, written: &Option<Spanned<Duration>>, default_ms: u64| {
-            let (span, at) = or_default(written.as_ref(), |d: &Duration| d.0, Span::from_ms(default_ms));
+    fn timing(&self, raw: &RawTiming) -> Result<Timing, ConfigError> {
+        let get = |name: &str, raw: &Option<Spanned<Duration>>, default_ms: u64| {
+            let (span, at) = or_default(raw.as_ref(), |d: &Duration| d.0, Span::from_ms(default_ms));
             if span.as_ms() == 0 || span > limits::TIMING_MAX {
-                let max = show_duration(limits::TIMING_MAX);
-                let shown = show_duration(span);
-                return self.error(at, format!("{name} = \"{shown}\" must be between 1ms and {max}"));
+                let max = format_duration(limits::TIMING_MAX);
+                let formatted = format_duration(span);
+                return self.error(at, format!("{name} = \"{formatted}\" must be between 1ms and {max}"));
             }
             Ok((span, at))
         };
-        let (heartbeat_interval, at) = get("heartbeat_interval", &written.heartbeat_interval, 100)?;
+        let (heartbeat_interval, at) = get("heartbeat_interval", &raw.heartbeat_interval, 100)?;
         if heartbeat_interval < limits::HEARTBEAT_INTERVAL_MIN {
-            let min = show_duration(limits::HEARTBEAT_INTERVAL_MIN);
+            let min = format_duration(limits::HEARTBEAT_INTERVAL_MIN);
             return self.error(
                 at,
                 format!(
                     "heartbeat_interval = \"{}\" must be at least {min}: shorter intervals add load without \
                          useful gains in failure detection",
-                    show_duration(heartbeat_interval)
+                    format_duration(heartbeat_interval)
                 ),
             );
         }
-        let least = heartbeat_interval.times(limits::TIMEOUT_HEARTBEATS_MIN);
+        let minimum = heartbeat_interval.times(limits::TIMEOUT_HEARTBEATS_MIN);
         let long_enough = |name: &str, (span, at): Located<Span>| {
-            if span >= least {
+            if span >= minimum {
                 return Ok(span);
             }
-            let (shown, heartbeat, least) =
-                (show_duration(span), show_duration(heartbeat_interval), show_duration(least));
+            let (formatted, heartbeat, minimum) =
+                (format_duration(span), format_duration(heartbeat_interval), format_duration(minimum));
             // If only the heartbeat interval was set, report that line.
-            let at = at.or_else(|| written.heartbeat_interval.as_ref().map(Spanned::span));
+            let at = at.or_else(|| raw.heartbeat_interval.as_ref().map(Spanned::span));
             self.error(
                 at,
                 format!(
-                    "{name} = \"{shown}\" is less than two heartbeats (heartbeat_interval = \
+                    "{name} = \"{formatted}\" is less than two heartbeats (heartbeat_interval = \
                          \"{heartbeat}\"), so one late heartbeat would look like a server failure; set it to \
-                         \"{least}\" or more"
+                         \"{minimum}\" or more"
                 ),
             )
         };
         Ok(Timing {
             heartbeat_interval,
-            failure_timeout: long_enough("failure_timeout", get("failure_timeout", &written.failure_timeout, 500)?)?,
-            election_timeout: long_enough(
-                "election_timeout",
-                get("election_timeout", &written.election_timeout, 500)?,
-            )?,
-            connect_timeout: get("connect_timeout", &written.connect_timeout, 3_000)?.0,
+            failure_timeout: long_enough("failure_timeout", get("failure_timeout", &raw.failure_timeout, 500)?)?,
+            election_timeout: long_enough("election_timeout", get("election_timeout", &raw.election_timeout, 500)?)?,
+            connect_timeout: get("connect_timeout", &raw.connect_timeout, 3_000)?.0,
         })
     }
 
-    fn multicast(&self, written: Option<&Spanned<String>>) -> Result<Option<SocketAddrV4>, ConfigError> {
-        let Some(written) = written else {
+    fn multicast(&self, raw: Option<&Spanned<String>>) -> Result<Option<SocketAddrV4>, ConfigError> {
+        let Some(raw) = raw else {
             return Ok(None);
         };
-        let text = written.get_ref();
+        let text = raw.get_ref();
         match text.parse::<SocketAddrV4>() {
             Ok(group) if group.ip().is_multicast() && group.port() != 0 => Ok(Some(group)),
             _ => self.error(
-                Some(written.span()),
+                Some(raw.span()),
                 format!(
                     "multicast = {text:?} is not an IPv4 multicast address and port such as \
                          \"239.255.83.78:8020\"; remove the setting to use unicast heartbeats"
@@ -259,72 +256,73 @@ impl Checker<'_> {
         }
     }
 
-    fn interface(&self, written: Option<&Spanned<String>>) -> Result<Option<Ipv4Addr>, ConfigError> {
-        let Some(written) = written else {
+    fn interface(&self, raw: Option<&Spanned<String>>) -> Result<Option<Ipv4Addr>, ConfigError> {
+        let Some(raw) = raw else {
             return Ok(None);
         };
-        let text = written.get_ref();
+        let text = raw.get_ref();
         match text.parse() {
             Ok(address) => Ok(Some(address)),
             Err(_) => self.error(
-                Some(written.span()),
+                Some(raw.span()),
                 format!("interface = {text:?} must be an IPv4 address of this machine, such as \"10.0.0.5\""),
             ),
         }
     }
 
-    fn read_without_quorum(&self, written: Option<&Spanned<String>>) -> Result<Option<Span>, ConfigError> {
-        let Some(written) = written else { return Ok(Some(limits::READ_WITHOUT_QUORUM_DEFAULT)) };
-        match written.get_ref().as_str() {
+    fn read_without_quorum(&self, raw: Option<&Spanned<String>>) -> Result<Option<Span>, ConfigError> {
+        let Some(raw) = raw else { return Ok(Some(limits::READ_WITHOUT_QUORUM_DEFAULT)) };
+        match raw.get_ref().as_str() {
             "forever" => Ok(None),
             text => quantity::duration(text).map(Some).or_else(|_| {
                 let text = format!("read_without_quorum = {text:?} must be \"forever\" or a duration such as \"24h\"");
-                self.error(Some(written.span()), text)
+                self.error(Some(raw.span()), text)
             }),
         }
     }
 
-    fn log(&self, written: &WrittenLog) -> Result<LogConfig, ConfigError> {
-        let (segment_size, at) =
-            or_default(written.segment_size.as_ref(), |s: &Size| s.0, limits::SEGMENT_BYTES_DEFAULT);
+    fn log(&self, raw: &RawLog) -> Result<LogConfig, ConfigError> {
+        let (segment_size, at) = or_default(raw.segment_size.as_ref(), |s: &Size| s.0, limits::SEGMENT_BYTES_DEFAULT);
         if !(limits::SEGMENT_BYTES_MIN..=limits::SEGMENT_BYTES_MAX).contains(&segment_size) {
-            let (min, max) = (show_size(limits::SEGMENT_BYTES_MIN), show_size(limits::SEGMENT_BYTES_MAX));
-            let shown = show_size(segment_size);
-            return self.error(at, format!("segment_size = \"{shown}\" must be between {min} and {max}"));
+            let (min, max) = (format_size(limits::SEGMENT_BYTES_MIN), format_size(limits::SEGMENT_BYTES_MAX));
+            let formatted = format_size(segment_size);
+            return self.error(at, format!("segment_size = \"{formatted}\" must be between {min} and {max}"));
         }
-        let (checkpoint_every, at) = or_default(written.checkpoint_every.as_ref(), |n: &u64| *n, 100_000);
+        let (checkpoint_every, at) = or_default(raw.checkpoint_every.as_ref(), |n: &u64| *n, 100_000);
         if checkpoint_every == 0 {
             return self.error(at, "checkpoint_every = 0 must be at least 1, for example 100000".to_string());
         }
-        let retention = match &written.retention {
+        let retention = match &raw.retention {
             None => Retention::Forever,
-            Some(written) => self.retention(written, segment_size)?,
+            Some(raw) => self.retention(raw, segment_size)?,
         };
-        Ok(LogConfig { segment_size, checkpoint_every, digest_every: limits::DIGEST_EVERY, retention })
+        Ok(LogConfig { segment_size, checkpoint_every, digest_every: limits::DIGEST_INTERVAL, retention })
     }
 
-    fn retention(&self, written: &Spanned<String>, segment_size: u64) -> Result<Retention, ConfigError> {
-        let text = written.get_ref();
-        let at = Some(written.span());
+    fn retention(&self, raw: &Spanned<String>, segment_size: u64) -> Result<Retention, ConfigError> {
+        let text = raw.get_ref();
+        let at = Some(raw.span());
         if text == "forever" {
             return Ok(Retention::Forever);
         }
         if let Ok(size) = quantity::size(text) {
             // Retention removes whole segments and never the newest, so a smaller limit would retain almost nothing.
-            let least = segment_size.saturating_mul(limits::RETENTION_SEGMENTS_MIN);
-            if size < least {
-                let least = show_size(least);
+            let minimum = segment_size.saturating_mul(limits::RETENTION_SEGMENTS_MIN);
+            if size < minimum {
+                let minimum = format_size(minimum);
                 let segments = limits::RETENTION_SEGMENTS_MIN;
-                return self
-                    .error(at, format!("retention = {text:?} must be at least {segments} segments: {least} or more"));
+                return self.error(
+                    at,
+                    format!("retention = {text:?} must be at least {segments} segments: {minimum} or more"),
+                );
             }
             return Ok(Retention::Size(size));
         }
         match quantity::duration(text) {
             Ok(age) if age >= limits::RETENTION_AGE_MIN => Ok(Retention::Age(age)),
             Ok(_) => {
-                let least = show_duration(limits::RETENTION_AGE_MIN);
-                self.error(at, format!("retention = {text:?} must be {least} or more"))
+                let minimum = format_duration(limits::RETENTION_AGE_MIN);
+                self.error(at, format!("retention = {text:?} must be {minimum} or more"))
             }
             _ => self.error(
                 at,
@@ -335,35 +333,35 @@ impl Checker<'_> {
         }
     }
 
-    fn chat(&self, written: &WrittenChat) -> Result<ChatConfig, ConfigError> {
+    fn chat(&self, raw: &RawChat) -> Result<ChatConfig, ConfigError> {
         let default = limits::MESSAGE_BYTES_DEFAULT as u64;
-        let (bytes, at) = or_default(written.message_size_max.as_ref(), |s: &Size| s.0, default);
+        let (bytes, at) = or_default(raw.message_size_max.as_ref(), |s: &Size| s.0, default);
         let message_size_max = match usize::try_from(bytes) {
             Ok(bytes) if (1..=limits::MESSAGE_BYTES_CEILING).contains(&bytes) => bytes,
             _ => {
-                let max = show_size(limits::MESSAGE_BYTES_CEILING as u64);
-                let shown = show_size(bytes);
-                return self.error(at, format!("message_size_max = \"{shown}\" must be between 1B and {max}"));
+                let max = format_size(limits::MESSAGE_BYTES_CEILING as u64);
+                let formatted = format_size(bytes);
+                return self.error(at, format!("message_size_max = \"{formatted}\" must be between 1B and {max}"));
             }
         };
         let default = limits::SESSION_EXPIRY_DEFAULT;
-        let (session_expiry, at) = or_default(written.session_expiry.as_ref(), |d: &Duration| d.0, default);
+        let (session_expiry, at) = or_default(raw.session_expiry.as_ref(), |d: &Duration| d.0, default);
         if session_expiry < limits::NAME_RELEASE {
-            let min = show_duration(limits::NAME_RELEASE);
-            let shown = show_duration(session_expiry);
+            let min = format_duration(limits::NAME_RELEASE);
+            let formatted = format_duration(session_expiry);
             return self.error(
                 at,
                 format!(
-                    "session_expiry = \"{shown}\" must be at least {min}, the time after which an inactive \
+                    "session_expiry = \"{formatted}\" must be at least {min}, the time after which an inactive \
                          client's name is released"
                 ),
             );
         }
         Ok(ChatConfig {
-            auth: written.auth,
-            read_without_quorum: self.read_without_quorum(written.read_without_quorum.as_ref())?,
+            auth: raw.auth,
+            read_without_quorum: self.read_without_quorum(raw.read_without_quorum.as_ref())?,
             message_size_max,
-            messages_per_second: written.messages_per_second.unwrap_or(limits::MESSAGES_PER_SECOND_DEFAULT),
+            messages_per_second: raw.messages_per_second.unwrap_or(limits::MESSAGES_PER_SECOND_DEFAULT),
             session_expiry,
             name_release: limits::NAME_RELEASE,
             touch_interval: limits::TOUCH_INTERVAL,
@@ -371,18 +369,18 @@ impl Checker<'_> {
     }
 
     /// Validates the servers and returns them sorted by id.
-    fn servers(&self, written: Vec<Spanned<WrittenServer>>) -> Result<Vec<Located<ServerConfig>>, ConfigError> {
+    fn servers(&self, raw: Vec<Spanned<RawServer>>) -> Result<Vec<Located<ServerConfig>>, ConfigError> {
         let max = limits::SERVERS_MAX;
-        if written.is_empty() {
+        if raw.is_empty() {
             return self.error(
                 None,
                 "no [[server]] is configured; a cluster needs at least 1, and 3 or 5 are recommended".to_string(),
             );
         }
-        if written.len() > max {
-            let n = written.len();
+        if raw.len() > max {
+            let n = raw.len();
             return self.error(
-                written.last().map(Spanned::span),
+                raw.last().map(Spanned::span),
                 format!(
                     "{n} servers are configured, but the maximum is {max}: more servers make every message wait \
                      for more disks"
@@ -390,7 +388,7 @@ impl Checker<'_> {
             );
         }
         let mut servers: Vec<Located<ServerConfig>> = Vec::new();
-        for server in written {
+        for server in raw {
             let at = server.span();
             let server = self.server(server.into_inner(), &at)?;
             if let Some(text) = servers.iter().find_map(|(other, _)| collision(other, &server)) {
@@ -402,29 +400,29 @@ impl Checker<'_> {
         Ok(servers)
     }
 
-    fn server(&self, written: WrittenServer, at: &Range<usize>) -> Result<ServerConfig, ConfigError> {
-        let Some(id) = ServerId::new(written.id.get_ref()) else {
+    fn server(&self, raw: RawServer, at: &Range<usize>) -> Result<ServerConfig, ConfigError> {
+        let Some(id) = ServerId::new(raw.id.get_ref()) else {
             return self.error(
-                Some(written.id.span()),
+                Some(raw.id.span()),
                 format!(
                     "id = {:?} must be 1 to {} ASCII letters, digits, '-', '_' or '.', such as \"server1\"",
-                    written.id.get_ref(),
+                    raw.id.get_ref(),
                     limits::SERVER_ID_BYTES_MAX
                 ),
             );
         };
-        let host = written.host.get_ref();
+        let host = raw.host.get_ref();
         let wildcard = host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified() || ip.is_multicast());
         if wildcard || !is_host(host) {
             return self.error(
-                Some(written.host.span()),
+                Some(raw.host.span()),
                 format!(
                     "host = {host:?} must be the address or name that others connect to, such as \
                          \"10.0.0.5\"; use listen to bind a different address"
                 ),
             );
         }
-        if let Some(listen) = &written.listen
+        if let Some(listen) = &raw.listen
             && listen.get_ref().parse::<IpAddr>().is_err()
         {
             return self.error(
@@ -438,13 +436,13 @@ impl Checker<'_> {
         }
         let server = ServerConfig {
             id,
-            ring: RingPosition(written.ring_position),
-            host: written.host.into_inner(),
-            listen: written.listen.map(Spanned::into_inner),
-            client_port: written.client_port,
-            http_port: written.http_port,
-            heartbeat_port: written.heartbeat_port,
-            peer_port: written.peer_port,
+            ring: RingPosition(raw.ring_position),
+            host: raw.host.into_inner(),
+            listen: raw.listen.map(Spanned::into_inner),
+            client_port: raw.client_port,
+            http_port: raw.http_port,
+            heartbeat_port: raw.heartbeat_port,
+            peer_port: raw.peer_port,
         };
         let mut tcp = server.tcp_ports();
         let all = tcp.clone().chain([("heartbeat_port", server.heartbeat_port)]);
@@ -462,7 +460,7 @@ impl Checker<'_> {
         Ok(server)
     }
 
-    fn all_loopback(&self, servers: &[Located<ServerConfig>]) -> Result<(), ConfigError> {
+    fn require_loopback(&self, servers: &[Located<ServerConfig>]) -> Result<(), ConfigError> {
         for (server, at) in servers {
             let addresses = [("host", Some(&server.host)), ("listen", server.listen.as_ref())];
             for (name, address) in addresses {
@@ -472,7 +470,7 @@ impl Checker<'_> {
                         format!(
                             "{name} = {address:?} of {} is reachable from other machines, but the cluster \
                                  has no secret, so anyone could join it. Set secret_file = \"cluster.secret\" \
-                                 in [cluster]; {HOW_TO_MAKE}",
+                                 in [cluster]; {SECRET_HINT}",
                             server.id
                         ),
                     );
@@ -489,22 +487,22 @@ fn line(text: &str, span: Option<Range<usize>>) -> Option<usize> {
 }
 
 /// Decodes a configuration file as UTF-8, with a helpful error if it was saved in another encoding.
-pub(crate) fn text_of(bytes: Vec<u8>, file: &Path) -> Result<String, ConfigError> {
+pub(crate) fn decode_utf8(bytes: Vec<u8>, file: &Path) -> Result<String, ConfigError> {
     let error = |line, text: &str| ConfigError { file: file.to_path_buf(), line, text: text.to_string() };
     if bytes.contains(&0) {
         return Err(error(None, "the file contains NUL bytes and may be UTF-16; save it as UTF-8"));
     }
     String::from_utf8(bytes).map_err(|e| {
-        let good = e.as_bytes().iter().take(e.utf8_error().valid_up_to());
-        let line = good.filter(|byte| **byte == b'\n').count() + 1;
+        let valid = e.as_bytes().iter().take(e.utf8_error().valid_up_to());
+        let line = valid.filter(|byte| **byte == b'\n').count() + 1;
         error(Some(line), "invalid UTF-8 on this line; save the file as UTF-8")
     })
 }
 
 /// Converts a `toml` error, replacing Rust type names and suggesting the closest match for a misspelled word.
-pub(crate) fn unreadable(text: &str, file: &Path, error: &toml::de::Error) -> ConfigError {
+pub(crate) fn toml_error(text: &str, file: &Path, error: &toml::de::Error) -> ConfigError {
     let mut message = error.message().trim().replace('\n', " ");
-    for (type_name, form) in [
+    for (type_name, description) in [
         ("u16", "an integer up to 65535, without quotes"),
         ("u32", "an integer, without quotes"),
         ("a sequence", "a list such as [\"one\", \"two\"]"),
@@ -512,18 +510,18 @@ pub(crate) fn unreadable(text: &str, file: &Path, error: &toml::de::Error) -> Co
         ("path string", "a quoted path"),
     ] {
         if let Some(found) = message.strip_suffix(&format!(", expected {type_name}")) {
-            message = format!("{found}, expected {form}");
+            message = format!("{found}, expected {description}");
             break;
         }
     }
-    let hint = nearest(&message).map(|word| format!("; did you mean `{word}`?"));
+    let hint = closest_match(&message).map(|word| format!("; did you mean `{word}`?"));
     ConfigError { file: file.to_path_buf(), line: line(text, error.span()), text: message + &hint.unwrap_or_default() }
 }
 
 /// Returns the value of an optional key, or its default.
-fn or_default<W, T>(written: Option<&Spanned<W>>, value: impl Fn(&W) -> T, default: T) -> Located<T> {
-    match written {
-        Some(written) => (value(written.get_ref()), Some(written.span())),
+fn or_default<W, T>(raw: Option<&Spanned<W>>, value: impl Fn(&W) -> T, default: T) -> Located<T> {
+    match raw {
+        Some(raw) => (value(raw.get_ref()), Some(raw.span())),
         None => (default, None),
     }
 }
@@ -563,18 +561,18 @@ fn is_host(text: &str) -> bool {
 
 /// Returns the expected word closest to the unknown one in a message such as "unknown field `a`, expected one of `b`,
 /// `c`", if any is close enough.
-fn nearest(message: &str) -> Option<&str> {
+fn closest_match(message: &str) -> Option<&str> {
     if !message.starts_with("unknown ") {
         return None;
     }
     let mut words = message.split('`').skip(1).step_by(2);
     let unknown = words.next()?;
-    let (distance, word) = words.map(|word| (distance(unknown, word), word)).min()?;
+    let (distance, word) = words.map(|word| (edit_distance(unknown, word), word)).min()?;
     (distance <= word.len() / 3 + 1).then_some(word)
 }
 
 /// Returns the Levenshtein distance between two strings.
-pub(crate) fn distance(one: &str, two: &str) -> usize {
+pub(crate) fn edit_distance(one: &str, two: &str) -> usize {
     let two: Vec<char> = two.chars().take(100).collect();
     let mut row: Vec<usize> = (0..=two.len()).collect();
     for (i, a) in one.chars().take(100).enumerate() {

@@ -5,11 +5,11 @@
 
 use std::io;
 
-use super::Kept;
-use super::keeper::Keeper;
+use super::MaintenanceReport;
+use super::keeper::MaintenanceWorker;
 use super::progress::{Build, BuildGoal};
 use super::replay::{Replay, load};
-use super::segment_rescan::places;
+use super::segment_rescan::entry_positions;
 use crate::cluster::message::Entry;
 use crate::limits;
 use crate::log::checkpoint::{CheckpointInfo, CheckpointSummary};
@@ -17,9 +17,9 @@ use crate::log::disk::{Disk, is_full};
 use crate::log::index::entries::Lookup;
 use crate::log::index::file::IndexFileWriter;
 use crate::log::segment::Segment;
-use crate::log::{ReadAnswer, ReadRequest};
-use crate::types::{GroupId, Level, LogIndex, Lsn, Span};
-use crate::wire::checkpoint::{self, Head};
+use crate::log::{ReadRequest, ReadResponse};
+use crate::types::{GroupId, LogIndex, LogLevel, Lsn, Span};
+use crate::wire::checkpoint::{self, TransferHeader};
 
 impl Build {
     /// Runs one step: loads a checkpoint, replays some entries, or writes the result. Returns whether the build has
@@ -27,50 +27,50 @@ impl Build {
     ///
     /// # Errors
     /// Returns any disk error.
-    pub fn step<D: Disk>(&mut self, keeper: &mut Keeper<D>) -> io::Result<bool> {
-        let advanced = match self.advance(keeper) {
+    pub fn step<D: Disk>(&mut self, worker: &mut MaintenanceWorker<D>) -> io::Result<bool> {
+        let advanced = match self.advance(worker) {
             // Abandon the build and its file.
             Err(error) if is_full(&error) => Err(error.to_string()),
             other => other?,
         };
         match advanced {
-            Ok(over) => Ok(over),
-            Err(why) => {
-                let said = match self.goal {
-                    BuildGoal::Checkpoint(index, _) => Kept::Unmade { index, why },
-                    BuildGoal::Index(target) => Kept::Said {
-                        level: Level::Warn,
-                        text: format!("{}: cannot rebuild the index file: {why}", target.segment.file()),
+            Ok(finished) => Ok(finished),
+            Err(reason) => {
+                let report = match self.goal {
+                    BuildGoal::Checkpoint(index, _) => MaintenanceReport::Unmade { index, why: reason },
+                    BuildGoal::Index(target) => MaintenanceReport::Said {
+                        level: LogLevel::Warn,
+                        text: format!("{}: cannot rebuild the index file: {reason}", target.segment.file()),
                     },
                 };
                 if let BuildGoal::Index(target) = self.goal {
-                    let changes = keeper.shared.read().changes();
-                    keeper.passed.retain(|&(segment, _)| segment != target.segment);
-                    keeper.passed.push((target.segment, changes));
-                    keeper.rested = Span(0);
+                    let changes = worker.shared.read().changes();
+                    worker.failed_rebuilds.retain(|&(segment, _)| segment != target.segment);
+                    worker.failed_rebuilds.push((target.segment, changes));
+                    worker.slept = Span(0);
                 }
-                keeper.say(said);
+                worker.report(report);
                 Ok(true)
             }
         }
     }
 
-    fn advance<D: Disk>(&mut self, keeper: &mut Keeper<D>) -> io::Result<Result<bool, String>> {
+    fn advance<D: Disk>(&mut self, worker: &mut MaintenanceWorker<D>) -> io::Result<Result<bool, String>> {
         let end = self.end();
         let Some(replay) = &mut self.replay else {
             let begin = match self.goal {
-                BuildGoal::Checkpoint(index, _) => keeper.replay_before(index.previous(), None)?,
-                BuildGoal::Index(target) => keeper.replay_before(target.last, Some(target.first.previous()))?,
+                BuildGoal::Checkpoint(index, _) => worker.replay_before(index.previous(), None)?,
+                BuildGoal::Index(target) => worker.replay_before(target.last, Some(target.first.previous()))?,
             };
             let replay = match begin {
                 Ok(replay) => replay,
-                Err(why) => return Ok(Err(why)),
+                Err(reason) => return Ok(Err(reason)),
             };
             if let BuildGoal::Index(target) = self.goal {
-                self.as_of = keeper.shared.read().changes();
-                match keeper.rescan(target, keeper.unneeded())? {
-                    Ok(standing) => self.standing = standing,
-                    Err(why) => return Ok(Err(why)),
+                self.as_of = worker.shared.read().changes();
+                match worker.rescan(target, worker.unneeded())? {
+                    Ok(live_entries) => self.live_entries = live_entries,
+                    Err(reason) => return Ok(Err(reason)),
                 }
             }
             self.replay = Some(replay);
@@ -83,20 +83,20 @@ impl Build {
                 _ => end,
             };
             let next = replay.at.index.next();
-            let standing = self.standing.range(next..=stop.max(next)).take(limits::READ_ENTRIES_MAX);
-            let standing: Vec<Entry> = standing.map(|(_, (_, entry))| entry.clone()).collect();
-            let entries = if standing.first().is_some_and(|entry| entry.index == next) {
-                Ok(standing)
+            let live_entries = self.live_entries.range(next..=stop.max(next)).take(limits::READ_ENTRIES_MAX);
+            let live_entries: Vec<Entry> = live_entries.map(|(_, (_, entry))| entry.clone()).collect();
+            let entries = if live_entries.first().is_some_and(|entry| entry.index == next) {
+                Ok(live_entries)
             } else {
-                keeper.entries(next, stop)?
+                worker.entries(next, stop)?
             };
             match entries {
                 Ok(entries) => {
-                    if let Some(why) = entries.iter().find_map(|entry| replay.apply(entry).err()) {
-                        return Ok(Err(why));
+                    if let Some(reason) = entries.iter().find_map(|entry| replay.apply(entry).err()) {
+                        return Ok(Err(reason));
                     }
                 }
-                Err(why) => return Ok(Err(why)),
+                Err(reason) => return Ok(Err(reason)),
             }
         }
         match self.goal {
@@ -107,37 +107,37 @@ impl Build {
                 if replay.at.index < end {
                     return Ok(Ok(false));
                 }
-                let places = places(&self.standing, target);
+                let positions = entry_positions(&self.live_entries, target);
                 let range = (target.first, target.last);
-                keeper.write_index(replay, target.segment, range, (places, self.as_of))
+                worker.write_index(replay, target.segment, range, (positions, self.as_of))
             }
             BuildGoal::Checkpoint(index, live) => {
                 // Index after every step, so that `pending` holds less than one segment's events.
-                if keeper.index_segment(replay)? || replay.at.index < end {
+                if worker.index_segment(replay)? || replay.at.index < end {
                     return Ok(Ok(false));
                 }
-                let made = replay.state.digest();
-                if live != made {
-                    keeper.say(Kept::Differs { index, live, made });
+                let replayed = replay.state.digest();
+                if live != replayed {
+                    worker.report(MaintenanceReport::Differs { index, live, made: replayed });
                     return Ok(Ok(true));
                 }
-                keeper.write_checkpoint(replay)
+                worker.write_checkpoint(replay)
             }
         }
     }
 }
 
-impl<D: Disk> Keeper<D> {
+impl<D: Disk> MaintenanceWorker<D> {
     /// Reads a batch of the entries `from..=to` from disk. The inner error says why they are unavailable.
     fn entries(&mut self, from: LogIndex, to: LogIndex) -> io::Result<Result<Vec<Entry>, String>> {
         let request =
             ReadRequest::Entries { token: 0, group: GroupId::ROOT, from, to, bytes_max: limits::READ_BYTES_MAX };
         Ok(match self.reader.read(&request)? {
-            ReadAnswer::Entries { entries, .. } if !entries.is_empty() => Ok(entries),
-            ReadAnswer::Damaged { group, holes, what, .. } => {
-                let why = what.clone();
-                self.say(Kept::Damaged { group, holes, what });
-                Err(why)
+            ReadResponse::Entries { entries, .. } if !entries.is_empty() => Ok(entries),
+            ReadResponse::Damaged { group, holes, what, .. } => {
+                let reason = what.clone();
+                self.report(MaintenanceReport::Damaged { group, holes, what });
+                Err(reason)
             }
             _ => Err(format!("entry {from} is not in the log")),
         })
@@ -163,7 +163,7 @@ impl<D: Disk> Keeper<D> {
         while let Some(info) = self.checkpoints.list().iter().rev().find(fits).copied() {
             match load(&self.checkpoints, &info) {
                 Ok(replay) => return Ok(Ok(replay)),
-                Err(error) => self.unreadable(&info, error)?,
+                Err(error) => self.quarantine_checkpoint(&info, error)?,
             }
         }
         if first > LogIndex(1) {
@@ -192,23 +192,23 @@ impl<D: Disk> Keeper<D> {
         // Read the change counter first, so that concurrent fills mark the file as stale. Look up in small batches,
         // because the lock blocks the writer.
         let (as_of, unneeded) = (self.shared.read().changes(), self.unneeded());
-        let mut places = Vec::new();
+        let mut positions = Vec::new();
         loop {
-            let from = LogIndex(first.0 + places.len() as u64);
-            let looked = self.shared.read().look(GroupId::ROOT, from, last, limits::READ_ENTRIES_MAX);
-            match looked {
-                Lookup::Places(piece) if !piece.is_empty() => places.extend(piece),
+            let from = LogIndex(first.0 + positions.len() as u64);
+            let lookup = self.shared.read().lookup(GroupId::ROOT, from, last, limits::READ_ENTRIES_MAX);
+            match lookup {
+                Lookup::Places(batch) if !batch.is_empty() => positions.extend(batch),
                 // These holes are no longer needed, so give them a placeholder position.
                 Lookup::Holes(holes, near) if from <= unneeded => {
-                    places.extend(holes.iter().filter(|&&hole| hole <= unneeded).map(|_| near));
+                    positions.extend(holes.iter().filter(|&&hole| hole <= unneeded).map(|_| near));
                 }
                 _ => break,
             }
         }
-        if first.0 + places.len() as u64 != last.0 + 1 {
+        if first.0 + positions.len() as u64 != last.0 + 1 {
             return Ok(false); // some entries are unreadable
         }
-        Ok(self.write_index(replay, segment, (first, last), (places, as_of))?.is_ok())
+        Ok(self.write_index(replay, segment, (first, last), (positions, as_of))?.is_ok())
     }
 
     /// Writes the index file for the entries `first..=last` and their pending events.
@@ -217,22 +217,22 @@ impl<D: Disk> Keeper<D> {
         replay: &mut Replay,
         segment: Segment,
         (first, last): (LogIndex, LogIndex),
-        (places, as_of): (Vec<Lsn>, u64),
+        (positions, as_of): (Vec<Lsn>, u64),
     ) -> io::Result<Result<bool, String>> {
         let ends = replay.ends.iter().map(|(&room, &(position, seq))| (room, position, seq));
         let mut writer = IndexFileWriter::new(segment, GroupId::ROOT, first, ends);
-        for (index, lsn) in (first.0..).map(LogIndex).zip(places) {
+        for (index, lsn) in (first.0..).map(LogIndex).zip(positions) {
             writer.entry(index, lsn);
         }
-        let items = replay.pending.iter().take_while(|item| item.index <= last);
-        items.for_each(|item| writer.item(item));
-        let here = replay.at.index == last;
-        let (digest, age) = if here { (replay.state.digest(), replay.state.clock().age_ms) } else { (0, 0) };
+        let events = replay.pending.iter().take_while(|event| event.index <= last);
+        events.for_each(|event| writer.event(event));
+        let is_at_last = replay.at.index == last;
+        let (digest, age) = if is_at_last { (replay.state.digest(), replay.state.clock().age_ms) } else { (0, 0) };
         let ends = writer.ends();
         let target = writer.finish(&self.disk, self.directory, digest, age)?;
         self.shared.write().put_indexed(target, as_of);
-        let kept = replay.pending.partition_point(|item| item.index <= last);
-        replay.pending.drain(..kept);
+        let covered = replay.pending.partition_point(|event| event.index <= last);
+        replay.pending.drain(..covered);
         (replay.ends, replay.indexed) = (ends, replay.indexed.max(last));
         Ok(Ok(true))
     }
@@ -241,11 +241,16 @@ impl<D: Disk> Keeper<D> {
         let Some(members) = replay.members.clone() else {
             return Ok(Err("no membership entry found".to_owned()));
         };
-        let head =
-            Head { group: GroupId::ROOT, at: replay.at, chain: replay.chain, digest: replay.state.digest(), members };
+        let head = TransferHeader {
+            group: GroupId::ROOT,
+            at: replay.at,
+            chain: replay.chain,
+            digest: replay.state.digest(),
+            members,
+        };
         let mut writer = self.checkpoints.create(replay.at.index)?;
         checkpoint::write(&head, &replay.state, |bytes| writer.write(bytes))?;
-        let ending = CheckpointSummary {
+        let summary = CheckpointSummary {
             at: head.at,
             chain: head.chain,
             digest: head.digest,
@@ -253,9 +258,9 @@ impl<D: Disk> Keeper<D> {
             indexed: replay.indexed,
             begins: false,
         };
-        let id = self.checkpoints.finish(writer, &ending, &replay.pending)?;
-        self.thin()?;
-        self.say(Kept::Made { id });
+        let id = self.checkpoints.finish(writer, &summary, &replay.pending)?;
+        self.thin_checkpoints()?;
+        self.report(MaintenanceReport::Made { id });
         Ok(Ok(true))
     }
 }

@@ -4,21 +4,21 @@
 use std::collections::VecDeque;
 use std::io;
 
-use super::progress::{Build, ScrubProgress, Wording};
-use super::{Holdings, KeepJob, Kept};
+use super::progress::{Build, ScrubProgress, SearchIndexProgress};
+use super::{MaintenanceJob, MaintenanceReport, RetentionStatus};
 use crate::limits;
 use crate::log::CORRUPTION_PREFIX;
 use crate::log::checked_file::FileError;
 use crate::log::checkpoint::{CheckpointInfo, Checkpoints, file_name};
 use crate::log::disk::{Disk, Space, is_full};
 use crate::log::index::entries::{IndexedSegment, SharedIndex};
-use crate::log::index::file::renew;
+use crate::log::index::file::rewrite_index_file;
 use crate::log::reader::LogReader;
 use crate::log::segment::Segment;
-use crate::types::{DirectoryId, Level, LogIndex, Span};
+use crate::types::{DirectoryId, LogIndex, LogLevel, Span};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum KeeperStep {
+pub enum MaintenanceStep {
     /// There is more work to do.
     More,
     /// Sleep for this long, or until a job arrives.
@@ -27,82 +27,82 @@ pub enum KeeperStep {
 
 /// The maintenance worker for one log.
 #[derive(Debug)]
-pub struct Keeper<D: Disk> {
+pub struct MaintenanceWorker<D: Disk> {
     pub(super) disk: D,
     pub(super) directory: DirectoryId,
     pub(super) shared: SharedIndex,
     pub(super) reader: LogReader<D>,
     pub(super) checkpoints: Checkpoints<D>,
-    jobs: VecDeque<KeepJob>,
-    pub(super) making: Option<Build>,
-    pub(super) scrubbing: ScrubProgress<D>,
-    pub(super) wording: Wording,
+    jobs: VecDeque<MaintenanceJob>,
+    pub(super) build: Option<Build>,
+    pub(super) scrub_progress: ScrubProgress<D>,
+    pub(super) search_indexing: SearchIndexProgress,
     /// Whether rewriting an index file hit a full disk, so the worker should sleep before retrying.
     is_full: bool,
     /// Whether the current sleep is such a backoff.
-    gave_up: bool,
+    backing_off: bool,
     /// Entries up to this one may be removed.
     pub(super) trimmed: LogIndex,
     /// Segments whose index file could not be rebuilt, with the index change counter at that time. They are retried
     /// after a fill or a delay.
-    pub(super) passed: Vec<(Segment, u64)>,
+    pub(super) failed_rebuilds: Vec<(Segment, u64)>,
     /// The time slept since the last such failure.
-    pub(super) rested: Span,
-    answers: VecDeque<Kept>,
+    pub(super) slept: Span,
+    reports: VecDeque<MaintenanceReport>,
     /// The last reported retention status.
-    told: Option<Holdings>,
+    reported_status: Option<RetentionStatus>,
     /// The last reported disk space.
     space: Option<Space>,
 }
 
-impl<D: Disk> Keeper<D> {
-    /// Creates a worker. `reader` must be a dedicated reader from [`LogReader::another`].
+impl<D: Disk> MaintenanceWorker<D> {
+    /// Creates a worker. `reader` must be a dedicated reader from [`LogReader::fork`].
     pub fn new(
         disk: D,
         directory: DirectoryId,
         shared: SharedIndex,
         reader: LogReader<D>,
         checkpoints: Checkpoints<D>,
-    ) -> Keeper<D> {
-        Keeper {
-            scrubbing: ScrubProgress::new(),
+    ) -> MaintenanceWorker<D> {
+        MaintenanceWorker {
+            scrub_progress: ScrubProgress::new(),
             disk,
             directory,
             shared,
             reader,
             checkpoints,
             jobs: VecDeque::new(),
-            making: None,
-            wording: Wording::default(),
+            build: None,
+            search_indexing: SearchIndexProgress::default(),
             is_full: false,
-            gave_up: false,
+            backing_off: false,
             trimmed: LogIndex(0),
-            passed: Vec::new(),
-            rested: Span(0),
-            answers: VecDeque::new(),
-            told: None,
+            failed_rebuilds: Vec::new(),
+            slept: Span(0),
+            reports: VecDeque::new(),
+            reported_status: None,
             space: None,
         }
     }
 
-    pub fn take(&mut self, job: KeepJob) {
+    pub fn submit(&mut self, job: MaintenanceJob) {
         self.jobs.push_back(job);
     }
 
     /// Returns the next pending report.
-    pub fn answer(&mut self) -> Option<Kept> {
-        self.answers.pop_front()
+    pub fn next_report(&mut self) -> Option<MaintenanceReport> {
+        self.reports.pop_front()
     }
 
     /// Reports the free space if it has changed.
     ///
     /// # Errors
     /// Returns any disk error.
-    pub fn look_at_space(&mut self) -> io::Result<()> {
+    pub fn check_space(&mut self) -> io::Result<()> {
         let space = self.disk.space()?;
         if self.space != Some(space) {
             self.space = Some(space);
-            self.say(Kept::Space(space));
+            self.report(MaintenanceReport::Space(space));
         }
         Ok(())
     }
@@ -112,85 +112,85 @@ impl<D: Disk> Keeper<D> {
     ///
     /// # Errors
     /// Returns any disk error, after which the worker must not be stepped again.
-    pub fn step(&mut self) -> io::Result<KeeperStep> {
-        self.gave_up = false;
-        if self.told.is_none() {
-            self.tell_holdings();
+    pub fn step(&mut self) -> io::Result<MaintenanceStep> {
+        self.backing_off = false;
+        if self.reported_status.is_none() {
+            self.report_retention_status();
         }
         if let Some(job) = self.jobs.pop_front() {
-            match self.job(job) {
+            match self.run_job(job) {
                 // Drop the job. The node retries if it gets no response.
-                Err(error) if is_full(&error) => self.say_full(&error),
+                Err(error) if is_full(&error) => self.report_disk_full(&error),
                 other => other?,
             }
-            return Ok(KeeperStep::More);
+            return Ok(MaintenanceStep::More);
         }
-        if self.remove_void()? {
-            return Ok(KeeperStep::More);
+        if self.remove_obsolete()? {
+            return Ok(MaintenanceStep::More);
         }
-        if let Some(mut making) = self.making.take() {
-            if making.step(self)? {
-                self.tell_holdings();
+        if let Some(mut build) = self.build.take() {
+            if build.step(self)? {
+                self.report_retention_status();
             } else {
-                self.making = Some(making);
+                self.build = Some(build);
             }
-            return Ok(KeeperStep::More);
+            return Ok(MaintenanceStep::More);
         }
         if std::mem::take(&mut self.is_full) {
-            self.gave_up = true;
-            return Ok(KeeperStep::Rest(limits::SCRUB_REST_MAX));
+            self.backing_off = true;
+            return Ok(MaintenanceStep::Rest(limits::SCRUB_DELAY_MAX));
         }
-        if self.renew_index()? {
-            return Ok(KeeperStep::More);
+        if self.rewrite_stale_index()? {
+            return Ok(MaintenanceStep::More);
         }
-        if self.rested >= limits::SCRUB_REST_MAX {
-            self.passed.clear();
+        if self.slept >= limits::SCRUB_DELAY_MAX {
+            self.failed_rebuilds.clear();
         }
-        if let Some(indexed) = self.wrong_index() {
-            self.making = Some(Build::index(indexed));
-            return Ok(KeeperStep::More);
+        if let Some(indexed) = self.next_lost_index() {
+            self.build = Some(Build::index(indexed));
+            return Ok(MaintenanceStep::More);
         }
-        let is_listing = self.list_words()?;
-        let rest = match self.scrub() {
+        let is_indexing = self.build_search_index()?;
+        let pause = match self.scrub() {
             // The next scrub will find the same problem again.
             Err(error) if is_full(&error) => {
-                self.say_full(&error);
-                limits::SCRUB_REST_MAX
+                self.report_disk_full(&error);
+                limits::SCRUB_DELAY_MAX
             }
             other => other?,
         };
-        let rest = if is_listing { rest.min(limits::WORDS_REST) } else { rest };
-        self.rested = Span(self.rested.0.saturating_add(rest.0));
-        Ok(KeeperStep::Rest(rest))
+        let pause = if is_indexing { pause.min(limits::SEARCH_INDEX_STEP_DELAY) } else { pause };
+        self.slept = Span(self.slept.0.saturating_add(pause.0));
+        Ok(MaintenanceStep::Rest(pause))
     }
 
     /// Returns whether a sleep should end early, because a reader is waiting for a corrupt index file to be rebuilt or
     /// old segments became obsolete.
     #[must_use]
-    pub fn is_wanted(&self) -> bool {
-        !self.gave_up && (self.shared.read().void_before().is_some() || self.wrong_index().is_some())
+    pub fn has_urgent_work(&self) -> bool {
+        !self.backing_off && (self.shared.read().obsolete_before().is_some() || self.next_lost_index().is_some())
     }
 
-    fn job(&mut self, job: KeepJob) -> io::Result<()> {
+    fn run_job(&mut self, job: MaintenanceJob) -> io::Result<()> {
         match job {
-            KeepJob::Make { index, digest } => self.making = Some(Build::checkpoint(index, digest)),
-            KeepJob::Trim { index } => {
+            MaintenanceJob::Make { index, digest } => self.build = Some(Build::checkpoint(index, digest)),
+            MaintenanceJob::Trim { index } => {
                 self.trimmed = self.trimmed.max(index);
                 self.trim(index)?;
             }
-            KeepJob::Store { id, offset, bytes } => self.store(id, offset, &bytes)?,
-            KeepJob::Begun { index, taken } => self.begun(index, taken)?,
-            KeepJob::Read { token, id, offset } => self.hand_out(token, id, offset)?,
+            MaintenanceJob::Store { id, offset, bytes } => self.store(id, offset, &bytes)?,
+            MaintenanceJob::Begun { index, taken } => self.finish_install(index, taken)?,
+            MaintenanceJob::Read { token, id, offset } => self.read_chunk(token, id, offset)?,
         }
         Ok(())
     }
 
     /// Rewrites one index file that lacks fills. Returns whether there was one.
-    fn renew_index(&mut self) -> io::Result<bool> {
+    fn rewrite_stale_index(&mut self) -> io::Result<bool> {
         let Some(indexed) = self.shared.read().stale().first().copied() else {
             return Ok(false);
         };
-        match renew(&self.disk, self.directory, &self.shared, indexed) {
+        match rewrite_index_file(&self.disk, self.directory, &self.shared, indexed) {
             Ok(()) => Ok(true),
             // The old file is unchanged. Retry after sleeping.
             Err(FileError::Io { error, .. }) if is_full(&error) => {
@@ -202,50 +202,50 @@ impl<D: Disk> Keeper<D> {
             }
             // The old file is corrupt, so rebuild it from the log.
             Err(_) => {
-                self.shared.lost_index(indexed.segment);
+                self.shared.mark_index_lost(indexed.segment);
                 Ok(false)
             }
         }
     }
 
     /// Returns a segment whose index file must be rebuilt, skipping failed ones that have not changed since.
-    fn wrong_index(&self) -> Option<IndexedSegment> {
-        let (lost, changes) = (self.shared.indexes_lost(), self.shared.read().changes());
+    fn next_lost_index(&self) -> Option<IndexedSegment> {
+        let (lost, changes) = (self.shared.lost_indexes(), self.shared.read().changes());
         let mut known = lost
             .into_iter()
-            .filter(|&segment| !self.passed.contains(&(segment, changes)))
+            .filter(|&segment| !self.failed_rebuilds.contains(&(segment, changes)))
             .filter_map(|segment| self.shared.read().indexed_segment(segment));
         known.find(IndexedSegment::has_entries)
     }
 
     /// Quarantines an unreadable checkpoint and reports it.
-    pub(super) fn unreadable(&mut self, info: &CheckpointInfo, error: FileError) -> io::Result<()> {
+    pub(super) fn quarantine_checkpoint(&mut self, info: &CheckpointInfo, error: FileError) -> io::Result<()> {
         if let FileError::Io { file, error } = error {
             return Err(io::Error::new(error.kind(), format!("{file}: {error}")));
         }
-        let place = self.checkpoints.set_aside(&file_name(info.id.at.index))?;
-        self.say(Kept::Said {
-            level: Level::Error,
-            text: format!("{CORRUPTION_PREFIX} {error}; moved the file to {place}"),
+        let path = self.checkpoints.quarantine(&file_name(info.id.at.index))?;
+        self.report(MaintenanceReport::Said {
+            level: LogLevel::Error,
+            text: format!("{CORRUPTION_PREFIX} {error}; moved the file to {path}"),
         });
-        self.tell_holdings();
+        self.report_retention_status();
         Ok(())
     }
 
-    fn say_full(&mut self, error: &io::Error) {
-        self.say(Kept::Said { level: Level::Warn, text: error.to_string() });
+    fn report_disk_full(&mut self, error: &io::Error) {
+        self.report(MaintenanceReport::Said { level: LogLevel::Warn, text: error.to_string() });
     }
 
-    pub(super) fn say(&mut self, kept: Kept) {
-        self.answers.push_back(kept);
+    pub(super) fn report(&mut self, report: MaintenanceReport) {
+        self.reports.push_back(report);
     }
 
     /// Reports the retention status if it has changed.
-    pub(super) fn tell_holdings(&mut self) {
-        let holdings = self.holdings();
-        if self.told.as_ref() != Some(&holdings) {
-            self.say(Kept::Holdings(holdings.clone()));
-            self.told = Some(holdings);
+    pub(super) fn report_retention_status(&mut self) {
+        let status = self.retention_status();
+        if self.reported_status.as_ref() != Some(&status) {
+            self.report(MaintenanceReport::Holdings(status.clone()));
+            self.reported_status = Some(status);
         }
     }
 }

@@ -35,7 +35,7 @@ use crate::types::{Blob, GroupId, LogIndex};
 
 /// A job for the maintenance worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum KeepJob {
+pub enum MaintenanceJob {
     /// Creates a checkpoint at a durable, applied entry.
     Make {
         index: LogIndex,
@@ -63,7 +63,7 @@ pub enum KeepJob {
 
 /// A report from the maintenance worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Kept {
+pub enum MaintenanceReport {
     /// A checkpoint was created.
     Made { id: CheckpointId },
     /// A checkpoint could not be created, for the reason in `why`.
@@ -89,14 +89,14 @@ pub enum Kept {
         members: Entry,
         state: Box<State>,
     },
-    /// The response to [`KeepJob::Read`].
+    /// The response to [`MaintenanceJob::Read`].
     Piece {
         token: u64,
         /// Checkpoint, offset and bytes; `None` if there is no such checkpoint.
         piece: Option<(CheckpointId, u64, Blob)>,
     },
     /// The retained checkpoints and entries, reported at startup and on every change.
-    Holdings(Holdings),
+    Holdings(RetentionStatus),
     /// Unreadable entries were found.
     Damaged {
         group: GroupId,
@@ -107,20 +107,20 @@ pub enum Kept {
     /// The disk space, reported at startup and on every change.
     Space(Space),
     /// A log message for the operator.
-    Said { level: crate::types::Level, text: String },
+    Said { level: crate::types::LogLevel, text: String },
 }
 
 /// The retained checkpoints and entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Holdings {
+pub struct RetentionStatus {
     /// The first entry in the log.
     pub first: LogIndex,
     /// The checkpoints, in ascending order.
-    pub marks: Vec<Mark>,
+    pub marks: Vec<RetainedCheckpoint>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Mark {
+pub struct RetainedCheckpoint {
     pub index: LogIndex,
     /// The log age at the checkpoint's last entry, in milliseconds.
     pub age_ms: u64,

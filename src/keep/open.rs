@@ -3,13 +3,13 @@
 
 use std::io;
 
-use super::keeper::Keeper;
+use super::keeper::MaintenanceWorker;
 use super::replay::{Replay, load};
 use crate::chat::State;
 use crate::cluster::message::Recovered;
 use crate::log::CORRUPTION_PREFIX;
 use crate::log::checked_file::FileError;
-use crate::log::checkpoint::{CheckpointInfo, Checkpoints, FOLDER, file_name};
+use crate::log::checkpoint::{CheckpointInfo, Checkpoints, DIR_NAME, file_name};
 use crate::log::disk::Disk;
 use crate::log::index::entries::SharedIndex;
 use crate::log::reader::LogReader;
@@ -22,7 +22,7 @@ use crate::types::{DirectoryId, GroupId, LogIndex};
 pub struct OpenedData<D: Disk> {
     pub log: Log<D>,
     pub reader: LogReader<D>,
-    pub keeper: Keeper<D>,
+    pub keeper: MaintenanceWorker<D>,
     pub recovered: Recovered,
     /// The state from the checkpoint. The node applies the log from there.
     pub state: State,
@@ -38,15 +38,15 @@ impl<D: Disk> OpenedData<D> {
     /// [`OpenError`]. If it is `Untrusted` or `Newer`, the only possible change is that unreadable checkpoints were
     /// quarantined.
     pub fn open(disk: D, directory: DirectoryId, options: LogOptions) -> Result<OpenedData<D>, OpenError> {
-        let mut checkpoints = Checkpoints::open(disk.clone(), directory).map_err(failed)?;
+        let mut checkpoints = Checkpoints::open(disk.clone(), directory).map_err(io_error)?;
         if let Some(file) = checkpoints.newer() {
             let file = file.to_owned();
             return Err(OpenError::Newer { file, offset: 0 });
         }
         let mut notes = Vec::new();
         for (file, offset, text) in checkpoints.bad().to_vec() {
-            let place = checkpoints.set_aside(&file).map_err(failed)?;
-            notes.push(format!("{CORRUPTION_PREFIX} {file} at offset {offset}: {text}; moved the file to {place}"));
+            let path = checkpoints.quarantine(&file).map_err(io_error)?;
+            notes.push(format!("{CORRUPTION_PREFIX} {file} at offset {offset}: {text}; moved the file to {path}"));
         }
         // Find the newest fully readable checkpoint.
         let mut newest = None;
@@ -56,7 +56,7 @@ impl<D: Disk> OpenedData<D> {
                     newest = Some((info, replay));
                     break;
                 }
-                Err(error) => set_aside(&mut checkpoints, &info, error, &mut notes)?,
+                Err(error) => quarantine(&mut checkpoints, &info, error, &mut notes)?,
             }
         }
         let options = LogOptions { checkpoint: newest.as_ref().map(|(info, _)| info.id.at), ..options };
@@ -68,8 +68,10 @@ impl<D: Disk> OpenedData<D> {
             Some((info, replay)) if opened.behind && info.begins => {
                 let members =
                     replay.members.clone().ok_or_else(|| untrusted(&info, "the checkpoint has no membership"))?;
-                opened.begin_anew(GroupId::ROOT, info.id.at, info.id.chain, &members).map_err(failed)?;
-                remove_others(&mut checkpoints, info.id.at.index)?;
+                opened
+                    .restart_after_checkpoint(GroupId::ROOT, info.id.at, info.id.chain, &members)
+                    .map_err(io_error)?;
+                remove_older(&mut checkpoints, info.id.at.index)?;
                 Some(replay)
             }
             Some((info, _)) if opened.behind => {
@@ -78,9 +80,9 @@ impl<D: Disk> OpenedData<D> {
             Some((info, replay)) => {
                 let base = base_of(&opened.groups);
                 if info.begins && info.id.at.index == base {
-                    remove_others(&mut checkpoints, base)?;
+                    remove_older(&mut checkpoints, base)?;
                 }
-                Some(fitting(&mut checkpoints, (info, replay), &shared, base, &mut notes)?)
+                Some(select_checkpoint(&mut checkpoints, (info, replay), &shared, base, &mut notes)?)
             }
         };
         let base = base_of(&opened.groups);
@@ -89,7 +91,7 @@ impl<D: Disk> OpenedData<D> {
             None if base == LogIndex(0) => Replay::new(),
             None => {
                 return Err(OpenError::Untrusted {
-                    file: FOLDER.to_owned(),
+                    file: DIR_NAME.to_owned(),
                     offset: 0,
                     text: format!("the log starts after entry {base}, and no checkpoint is readable"),
                 });
@@ -101,9 +103,9 @@ impl<D: Disk> OpenedData<D> {
         let ends = replay.ends.iter().map(|(&room, &(position, seq))| (room, position, seq));
         opened.reader.seed(ends, &replay.pending);
         opened.reader.trim(replay.state.trimmed());
-        let for_keeper = opened.reader.another();
+        let worker_reader = opened.reader.fork();
         Ok(OpenedData {
-            keeper: Keeper::new(disk, directory, shared.clone(), for_keeper, checkpoints),
+            keeper: MaintenanceWorker::new(disk, directory, shared.clone(), worker_reader, checkpoints),
             log: opened.log,
             reader: opened.reader,
             recovered,
@@ -116,7 +118,7 @@ impl<D: Disk> OpenedData<D> {
 
 /// Returns the newest checkpoint from which all room events after `base` can be found, meaning that its pending events
 /// start at or before the end of the index files. If an index file is lost, this may be an older checkpoint.
-fn fitting<D: Disk>(
+fn select_checkpoint<D: Disk>(
     checkpoints: &mut Checkpoints<D>,
     newest: (CheckpointInfo, Replay),
     shared: &SharedIndex,
@@ -137,7 +139,7 @@ fn fitting<D: Disk>(
         match load(checkpoints, &info) {
             Ok(replay) if fits(&info) => return Ok(replay),
             Ok(replay) => oldest = (info, replay),
-            Err(error) => set_aside(checkpoints, &info, error, notes)?,
+            Err(error) => quarantine(checkpoints, &info, error, notes)?,
         }
     }
     if base == LogIndex(0) {
@@ -147,16 +149,16 @@ fn fitting<D: Disk>(
     Ok(oldest.1)
 }
 
-fn remove_others<D: Disk>(checkpoints: &mut Checkpoints<D>, keep: LogIndex) -> Result<(), OpenError> {
+fn remove_older<D: Disk>(checkpoints: &mut Checkpoints<D>, keep: LogIndex) -> Result<(), OpenError> {
     for info in checkpoints.list().to_vec() {
         if info.id.at.index < keep {
-            checkpoints.remove(info.id.at.index).map_err(failed)?;
+            checkpoints.remove(info.id.at.index).map_err(io_error)?;
         }
     }
     Ok(())
 }
 
-fn set_aside<D: Disk>(
+fn quarantine<D: Disk>(
     checkpoints: &mut Checkpoints<D>,
     info: &CheckpointInfo,
     error: FileError,
@@ -165,8 +167,8 @@ fn set_aside<D: Disk>(
     if let FileError::Io { .. } | FileError::Newer { .. } = error {
         return Err(error.into());
     }
-    let place = checkpoints.set_aside(&file_name(info.id.at.index)).map_err(failed)?;
-    notes.push(format!("{CORRUPTION_PREFIX} {error}; moved the file to {place}"));
+    let path = checkpoints.quarantine(&file_name(info.id.at.index)).map_err(io_error)?;
+    notes.push(format!("{CORRUPTION_PREFIX} {error}; moved the file to {path}"));
     Ok(())
 }
 
@@ -184,6 +186,6 @@ fn untrusted(info: &CheckpointInfo, text: &str) -> OpenError {
     OpenError::Untrusted { file: file_name(info.id.at.index), offset: 0, text: text.to_owned() }
 }
 
-fn failed(error: io::Error) -> OpenError {
-    OpenError::Io { file: FOLDER.to_owned(), error }
+fn io_error(error: io::Error) -> OpenError {
+    OpenError::Io { file: DIR_NAME.to_owned(), error }
 }

@@ -8,7 +8,7 @@ use crate::limits;
 use crate::log::checkpoint::CheckpointInfo;
 use crate::log::disk::Disk;
 use crate::log::index::entries::IndexedSegment;
-use crate::log::index::words::WordFileWriter;
+use crate::log::index::words::SearchIndexWriter;
 use crate::log::scrubber::Scrubber;
 use crate::log::segment::Segment;
 use crate::types::{LogIndex, Lsn, RoomId, Span};
@@ -32,18 +32,23 @@ pub(super) struct Build {
     /// The replay so far, or `None` until an older checkpoint is loaded.
     pub replay: Option<Replay>,
     /// For an index file: the entries of its segment.
-    pub standing: SegmentEntries,
-    /// For an index file: the index change counter when `standing` was read.
+    pub live_entries: SegmentEntries,
+    /// For an index file: the index change counter when `live_entries` was read.
     pub as_of: u64,
 }
 
 impl Build {
     pub fn checkpoint(index: LogIndex, digest: u64) -> Build {
-        Build { goal: BuildGoal::Checkpoint(index, digest), replay: None, standing: SegmentEntries::new(), as_of: 0 }
+        Build {
+            goal: BuildGoal::Checkpoint(index, digest),
+            replay: None,
+            live_entries: SegmentEntries::new(),
+            as_of: 0,
+        }
     }
 
     pub fn index(target: IndexedSegment) -> Build {
-        Build { goal: BuildGoal::Index(target), replay: None, standing: SegmentEntries::new(), as_of: 0 }
+        Build { goal: BuildGoal::Index(target), replay: None, live_entries: SegmentEntries::new(), as_of: 0 }
     }
 
     /// Returns the checkpoint's index, if this builds a checkpoint.
@@ -69,13 +74,13 @@ pub(super) struct ScrubProgress<D: Disk> {
     /// The target duration of a full scrub.
     pub period: Span,
     /// The files left in this scrub, or `None` between scrubs.
-    pub left: Option<ScrubRest<D>>,
+    pub remaining: Option<ScrubQueue<D>>,
     /// The pause between steps.
-    pub rest: Span,
+    pub pause: Span,
 }
 
 #[derive(Debug)]
-pub(super) struct ScrubRest<D: Disk> {
+pub(super) struct ScrubQueue<D: Disk> {
     pub scrubber: Scrubber<D>,
     pub indexes: VecDeque<Segment>,
     pub checkpoints: VecDeque<CheckpointInfo>,
@@ -83,19 +88,19 @@ pub(super) struct ScrubRest<D: Disk> {
 
 impl<D: Disk> ScrubProgress<D> {
     pub fn new() -> ScrubProgress<D> {
-        ScrubProgress { period: limits::SCRUB_PERIOD, left: None, rest: limits::SCRUB_REST_MAX }
+        ScrubProgress { period: limits::SCRUB_PERIOD, remaining: None, pause: limits::SCRUB_DELAY_MAX }
     }
 }
 
 /// The progress of search indexing.
 #[derive(Debug, Default)]
-pub(super) struct Wording {
-    /// The index [generation](crate::log::index::entries::EntryIndex::shape) at which `left` was computed.
-    pub shape: Option<u64>,
+pub(super) struct SearchIndexProgress {
+    /// The index [generation](crate::log::index::entries::EntryIndex::generation) at which `remaining` was computed.
+    pub generation: Option<u64>,
     /// Segments without a search index, in ascending order.
-    pub left: Vec<IndexedSegment>,
+    pub remaining: Vec<IndexedSegment>,
     /// Rooms known to be public, in ascending order. A room's privacy never changes.
     pub public: Vec<RoomId>,
     /// The segment being indexed, its next entry, and the writer.
-    pub making: Option<(IndexedSegment, LogIndex, WordFileWriter)>,
+    pub current: Option<(IndexedSegment, LogIndex, SearchIndexWriter)>,
 }

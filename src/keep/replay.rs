@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use crate::chat::State;
 use crate::cluster::chain::chain;
 use crate::cluster::message::{Entry, EntryKind, LogPosition};
-use crate::log::ItemRef;
+use crate::log::EventRef;
 use crate::log::checked_file::FileError;
 use crate::log::checkpoint::{CheckpointInfo, CheckpointStream, Checkpoints, file_name};
 use crate::log::disk::{Disk, DiskFile};
 use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
-use crate::wire::checkpoint::{Assembly, Head};
+use crate::wire::checkpoint::{CheckpointAssembler, TransferHeader};
 use crate::wire::{Error, entry};
 
 /// A state being advanced from one checkpoint to the next.
@@ -25,7 +25,7 @@ pub(super) struct Replay {
     /// The last entry covered by an index file.
     pub indexed: LogIndex,
     /// The events of later entries, in order.
-    pub pending: Vec<ItemRef>,
+    pub pending: Vec<EventRef>,
     /// Each room's last position and message number at `indexed`.
     pub ends: BTreeMap<RoomId, (Position, Seq)>,
 }
@@ -45,16 +45,16 @@ impl Replay {
     }
 
     /// Starts at a loaded checkpoint. `pending` holds the events of entries after `indexed`.
-    pub fn at(head: &Head, state: State, indexed: LogIndex, pending: Vec<ItemRef>) -> Replay {
+    pub fn at(head: &TransferHeader, state: State, indexed: LogIndex, pending: Vec<EventRef>) -> Replay {
         let mut ends: BTreeMap<RoomId, (Position, Seq)> = BTreeMap::new();
         for (room, position, seq) in state.room_ends() {
             ends.insert(room, (position, seq));
         }
         // The state's rooms end after the pending events, so rewind over those.
-        for item in pending.iter().rev() {
-            let before = ends.entry(item.room).or_default();
-            let number = if item.seq == Seq(0) { before.1 } else { item.seq.previous() };
-            *before = (item.position.previous(), number);
+        for event in pending.iter().rev() {
+            let before = ends.entry(event.room).or_default();
+            let number = if event.seq == Seq(0) { before.1 } else { event.seq.previous() };
+            *before = (event.position.previous(), number);
         }
         Replay { state, at: head.at, chain: head.chain, members: Some(head.members.clone()), indexed, pending, ends }
     }
@@ -74,10 +74,10 @@ impl Replay {
             EntryKind::Command => {
                 let unreadable = |error: Error| format!("cannot decode entry {index}: {error}");
                 self.state.begin(index);
-                for (part, opened) in (0..).zip(entry::open(&entry.payload).map_err(unreadable)?) {
+                for (part, opened) in (0..).zip(entry::parse_commands(&entry.payload).map_err(unreadable)?) {
                     let (stamp, command) = opened.map_err(unreadable)?;
                     for &(room, position, seq) in self.state.command(&stamp, &command).items.iter() {
-                        self.pending.push(ItemRef {
+                        self.pending.push(EventRef {
                             room,
                             position,
                             seq,
@@ -96,12 +96,12 @@ impl Replay {
 
     /// Drops the pending events of entries up to `last`, which an index file now covers.
     pub fn indexed_to(&mut self, last: LogIndex) {
-        let kept = self.pending.partition_point(|item| item.index <= last);
-        for item in self.pending.drain(..kept) {
-            let end = self.ends.entry(item.room).or_default();
-            end.0 = item.position;
-            if item.seq != Seq(0) {
-                end.1 = item.seq;
+        let covered = self.pending.partition_point(|event| event.index <= last);
+        for event in self.pending.drain(..covered) {
+            let end = self.ends.entry(event.room).or_default();
+            end.0 = event.position;
+            if event.seq != Seq(0) {
+                end.1 = event.seq;
             }
         }
         self.indexed = self.indexed.max(last);
@@ -110,24 +110,27 @@ impl Replay {
 
 /// Loads a checkpoint.
 pub(super) fn load<D: Disk>(checkpoints: &Checkpoints<D>, info: &CheckpointInfo) -> Result<Replay, FileError> {
-    let (head, state) = assemble(checkpoints.open_stream(&info.id)?, info.id.at.index)?;
+    let (head, state) = decode_snapshot(checkpoints.open_stream(&info.id)?, info.id.at.index)?;
     let pending = checkpoints.pending(&info.id)?;
     Ok(Replay::at(&head, state, info.indexed, pending))
 }
 
 /// Decodes a checkpoint's snapshot.
-pub(super) fn assemble<F: DiskFile>(stream: CheckpointStream<F>, index: LogIndex) -> Result<(Head, State), FileError> {
+pub(super) fn decode_snapshot<F: DiskFile>(
+    stream: CheckpointStream<F>,
+    index: LogIndex,
+) -> Result<(TransferHeader, State), FileError> {
     let damaged = |error: &dyn std::fmt::Display| FileError::Damaged {
         file: file_name(index),
         offset: 0,
         text: error.to_string(),
     };
-    let mut assembly = Assembly::new();
+    let mut assembly = CheckpointAssembler::new();
     let mut bytes = Vec::new();
     for block in stream {
         bytes.extend_from_slice(&block?);
-        let taken = assembly.take(&bytes).map_err(|error| damaged(&error))?;
-        bytes.drain(..taken);
+        let consumed = assembly.take(&bytes).map_err(|error| damaged(&error))?;
+        bytes.drain(..consumed);
     }
     let (head, state) = assembly.finish().map_err(|error| damaged(&error))?;
     if head.at.index != index || state.applied() != index || state.digest() != head.digest {

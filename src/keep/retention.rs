@@ -4,8 +4,8 @@
 
 use std::io;
 
-use super::keeper::Keeper;
-use super::{Holdings, Mark};
+use super::keeper::MaintenanceWorker;
+use super::{RetainedCheckpoint, RetentionStatus};
 use crate::limits;
 use crate::log::disk::Disk;
 use crate::log::index::entries::EntryIndex;
@@ -15,8 +15,8 @@ use crate::log::segment::Segment;
 use crate::log::segment_removal::remove_segments;
 use crate::types::{GroupId, LogIndex, Lsn};
 
-impl<D: Disk> Keeper<D> {
-    pub(super) fn holdings(&self) -> Holdings {
+impl<D: Disk> MaintenanceWorker<D> {
+    pub(super) fn retention_status(&self) -> RetentionStatus {
         // Copy what is needed and release the lock, which blocks the writer.
         let (segments, indexed, open, first) = {
             let index = self.shared.read();
@@ -33,13 +33,13 @@ impl<D: Disk> Keeper<D> {
             let from = indexed.get(next).map(|indexed| indexed.segment.base).or(open);
             end.0 - from.unwrap_or(end).0
         };
-        let marks = self.checkpoints.list().iter().map(|info| Mark {
+        let checkpoints = self.checkpoints.list().iter().map(|info| RetainedCheckpoint {
             index: info.id.at.index,
             age_ms: info.age_ms,
             bytes_after: bytes_after(info.id.at.index),
         });
-        let marks = marks.collect();
-        Holdings { marks, first }
+        let checkpoints = checkpoints.collect();
+        RetentionStatus { marks: checkpoints, first }
     }
 
     /// Keeps the last two checkpoints at or before `index` and removes everything older. Two are kept because one may
@@ -56,25 +56,25 @@ impl<D: Disk> Keeper<D> {
         for older in at.into_iter().filter(|&at| at < base) {
             self.checkpoints.remove(older)?;
         }
-        let before = self.beginning(base)?;
+        let before = self.log_start(base)?;
         remove_segments(&self.disk, &self.shared, before)?;
-        self.tell_holdings();
+        self.report_retention_status();
         Ok(())
     }
 
     /// Returns where the log can start if entries up to `base` are not needed: the last eligible segment whose head
     /// record correctly names the entry before it. After a leader change, a head record may name an entry that was
     /// later overwritten.
-    fn beginning(&self, base: LogIndex) -> io::Result<Lsn> {
+    fn log_start(&self, base: LogIndex) -> io::Result<Lsn> {
         let index = self.shared.read();
-        let (held, segments) = (held_from(&index, base), index.segments());
+        let (held, segments) = (first_needed_segment(&index, base), index.segments());
         let pairs = segments.windows(2).filter(|pair| pair[1].base <= held);
         let last = |segment| index.last_in(GroupId::ROOT, segment);
         let pairs: Vec<_> = pairs.map(|pair| (last(pair[0]), pair[1])).collect();
         drop(index);
         for (last, segment) in pairs.into_iter().rev() {
             match last_before(&self.disk, self.directory, segment) {
-                Ok(told) if told == Some(last) => return Ok(segment.base),
+                Ok(named) if named == Some(last) => return Ok(segment.base),
                 Err(OpenError::Io { error, .. }) => return Err(error),
                 // The log cannot start here unless the head record is readable and correct.
                 _ => {}
@@ -88,13 +88,13 @@ impl<D: Disk> Keeper<D> {
     ///
     /// # Errors
     /// Returns any disk error.
-    pub(super) fn remove_void(&mut self) -> io::Result<bool> {
-        let before = self.shared.read().void_before();
+    pub(super) fn remove_obsolete(&mut self) -> io::Result<bool> {
+        let before = self.shared.read().obsolete_before();
         let Some(before) = before else {
             return Ok(false);
         };
         let removed = remove_segments(&self.disk, &self.shared, before)?;
-        self.tell_holdings();
+        self.report_retention_status();
         Ok(removed > 0)
     }
 
@@ -103,7 +103,7 @@ impl<D: Disk> Keeper<D> {
     ///
     /// # Errors
     /// Returns any disk error.
-    pub(super) fn thin(&mut self) -> io::Result<()> {
+    pub(super) fn thin_checkpoints(&mut self) -> io::Result<()> {
         let log_bytes = self.shared.read().segments().iter().map(|segment| segment.size).sum();
         loop {
             let list = self.checkpoints.list().iter();
@@ -120,16 +120,16 @@ impl<D: Disk> Keeper<D> {
 /// oldest or the newest.
 fn surplus(checkpoints: &[(LogIndex, u64)], log_bytes: u64) -> Option<LogIndex> {
     let bytes: u64 = checkpoints.iter().map(|(_, bytes)| bytes).sum();
-    let are_small = bytes <= log_bytes / limits::CHECKPOINTS_PART;
-    let most = if are_small { limits::CHECKPOINTS_MANY } else { limits::CHECKPOINTS_FEW };
+    let are_small = bytes <= log_bytes / limits::CHECKPOINTS_LOG_DIVISOR;
+    let limit = if are_small { limits::CHECKPOINTS_RETAINED_MAX } else { limits::CHECKPOINTS_RETAINED_MIN };
     let gap = |three: &&[(LogIndex, u64)]| three[2].0.0 - three[0].0.0;
     let three = checkpoints.windows(3).min_by_key(gap)?;
-    (checkpoints.len() > most).then_some(three[1].0)
+    (checkpoints.len() > limit).then_some(three[1].0)
 }
 
 /// Returns the base of the first segment with an entry after `base`, or else of the last segment. Segments without
 /// index files can be removed too, since a lost index file cannot be rebuilt without a checkpoint that old.
-fn held_from(index: &EntryIndex, base: LogIndex) -> Lsn {
+fn first_needed_segment(index: &EntryIndex, base: LogIndex) -> Lsn {
     let segments = index.segments();
     let holds = |segment: &&Segment| index.last_in(GroupId::ROOT, **segment) > base;
     let Some((last, full)) = segments.split_last() else {

@@ -4,9 +4,9 @@
 use std::collections::VecDeque;
 use std::io;
 
-use super::Kept;
-use super::keeper::Keeper;
-use super::progress::ScrubRest;
+use super::MaintenanceReport;
+use super::keeper::MaintenanceWorker;
+use super::progress::ScrubQueue;
 use crate::cluster::message::Hole;
 use crate::limits;
 use crate::log::CORRUPTION_PREFIX;
@@ -16,13 +16,13 @@ use crate::log::index::entries::Lookup;
 use crate::log::index::file::IndexFile;
 use crate::log::scrubber::{ScrubStep, Scrubber};
 use crate::log::segment::Segment;
-use crate::types::{GroupId, Level, LogIndex, Lsn, Span};
+use crate::types::{GroupId, LogIndex, LogLevel, Lsn, Span};
 
-impl<D: Disk> Keeper<D> {
+impl<D: Disk> MaintenanceWorker<D> {
     /// Sets the target duration of a full scrub.
-    pub fn scrub_within(&mut self, period: Span) {
-        self.scrubbing.period = period;
-        self.scrubbing.left = None;
+    pub fn set_scrub_period(&mut self, period: Span) {
+        self.scrub_progress.period = period;
+        self.scrub_progress.remaining = None;
     }
 
     /// Runs one scrub step and returns how long to pause.
@@ -30,34 +30,36 @@ impl<D: Disk> Keeper<D> {
     /// # Errors
     /// Returns any disk error.
     pub(super) fn scrub(&mut self) -> io::Result<Span> {
-        let Some(left) = &mut self.scrubbing.left else {
-            self.begin_look();
-            return Ok(self.scrubbing.rest);
+        let Some(queue) = &mut self.scrub_progress.remaining else {
+            self.begin_scrub();
+            return Ok(self.scrub_progress.pause);
         };
-        if let Some(info) = left.checkpoints.pop_front() {
+        if let Some(info) = queue.checkpoints.pop_front() {
             if self.checkpoints.list().contains(&info)
                 && let Err(error) = self.checkpoints.verify(&info.id)
             {
-                self.unreadable(&info, error)?;
+                self.quarantine_checkpoint(&info, error)?;
             }
-            return Ok(self.scrubbing.rest);
+            return Ok(self.scrub_progress.pause);
         }
-        if let Some(segment) = left.indexes.pop_front() {
-            self.look_at_index(segment);
-            return Ok(self.scrubbing.rest);
+        if let Some(segment) = queue.indexes.pop_front() {
+            self.verify_index(segment);
+            return Ok(self.scrub_progress.pause);
         }
-        match left.scrubber.step(limits::SCRUB_STEP_BYTES) {
+        match queue.scrubber.step(limits::SCRUB_STEP_BYTES) {
             Ok(ScrubStep::More) => {}
-            Ok(ScrubStep::Nothing) => self.scrubbing.left = None,
-            Ok(ScrubStep::Damage { segment, offset, length, what }) => self.found(segment, offset, length, &what),
+            Ok(ScrubStep::Nothing) => self.scrub_progress.remaining = None,
+            Ok(ScrubStep::Damage { segment, offset, length, what: description }) => {
+                self.handle_corruption(segment, offset, length, &description)
+            }
             // The segment was removed concurrently.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
         }
-        Ok(self.scrubbing.rest)
+        Ok(self.scrub_progress.pause)
     }
 
-    fn begin_look(&mut self) {
+    fn begin_scrub(&mut self) {
         let (full, indexes) = {
             let index = self.shared.read();
             let mut full = index.segments();
@@ -72,19 +74,19 @@ impl<D: Disk> Keeper<D> {
         let checkpoints: VecDeque<CheckpointInfo> = self.checkpoints.list().iter().copied().collect();
         // Add this step and the final one, which finds nothing left.
         let steps = reads + (indexes.len() + checkpoints.len()) as u64 + 2;
-        self.scrubbing.rest = Span((self.scrubbing.period.0 / steps).min(limits::SCRUB_REST_MAX.0));
-        self.scrubbing.left =
-            Some(ScrubRest { scrubber: Scrubber::new(self.disk.clone(), self.directory, full), indexes, checkpoints });
+        self.scrub_progress.pause = Span((self.scrub_progress.period.0 / steps).min(limits::SCRUB_DELAY_MAX.0));
+        self.scrub_progress.remaining =
+            Some(ScrubQueue { scrubber: Scrubber::new(self.disk.clone(), self.directory, full), indexes, checkpoints });
     }
 
-    fn look_at_index(&mut self, segment: Segment) {
+    fn verify_index(&mut self, segment: Segment) {
         let verified = IndexFile::open(&self.disk, self.directory, segment).and_then(|mut file| file.verify());
         if let Err(error) = verified {
             let known = self.shared.read().has_segment(segment);
             if known {
-                self.shared.lost_index(segment);
-                self.say(Kept::Said {
-                    level: Level::Error,
+                self.shared.mark_index_lost(segment);
+                self.report(MaintenanceReport::Said {
+                    level: LogLevel::Error,
                     text: format!("{CORRUPTION_PREFIX} {error}; rebuilding the file"),
                 });
             }
@@ -92,10 +94,10 @@ impl<D: Disk> Keeper<D> {
     }
 
     /// Marks the live entries in a corrupt range as holes.
-    fn found(&mut self, segment: Segment, offset: u64, length: u64, what: &str) {
+    fn handle_corruption(&mut self, segment: Segment, offset: u64, length: u64, description: &str) {
         let (from, to) = (Lsn(segment.base.0 + offset), Lsn(segment.base.0 + offset + length));
         let bad: Vec<LogIndex> = self
-            .standing(segment)
+            .live_entries(segment)
             .into_iter()
             .filter(|&(_, lsn)| lsn >= from && lsn < to)
             .map(|(index, _)| index)
@@ -103,16 +105,16 @@ impl<D: Disk> Keeper<D> {
         if bad.is_empty() {
             return; // the range holds no live entries
         }
-        bad.iter().for_each(|&index| self.shared.write().lose(GroupId::ROOT, index));
-        self.say(Kept::Damaged {
+        bad.iter().for_each(|&index| self.shared.write().mark_lost(GroupId::ROOT, index));
+        self.report(MaintenanceReport::Damaged {
             group: GroupId::ROOT,
             holes: bad.into_iter().map(|index| Hole { index, term: None }).collect(),
-            what: format!("{CORRUPTION_PREFIX} {} at offset {offset}: {what}", segment.file()),
+            what: format!("{CORRUPTION_PREFIX} {} at offset {offset}: {description}", segment.file()),
         });
     }
 
     /// Returns the live entries of a segment with their positions.
-    fn standing(&self, segment: Segment) -> Vec<(LogIndex, Lsn)> {
+    fn live_entries(&self, segment: Segment) -> Vec<(LogIndex, Lsn)> {
         let indexed = self.shared.read().indexed_segment(segment);
         let (first, last) = match indexed {
             Some(indexed) => (indexed.first, indexed.last),
@@ -122,29 +124,29 @@ impl<D: Disk> Keeper<D> {
                 (first, LogIndex(u64::MAX - 1))
             }
         };
-        let mut standing = Vec::new();
+        let mut live_entries = Vec::new();
         let mut next = first;
         while next <= last {
-            let looked = self.shared.read().look(GroupId::ROOT, next, last, usize::MAX >> 1);
-            match looked {
-                Lookup::Places(places) => {
+            let lookup = self.shared.read().lookup(GroupId::ROOT, next, last, usize::MAX >> 1);
+            match lookup {
+                Lookup::Places(positions) => {
                     let indexes = (next.0..).map(LogIndex);
-                    next.0 += places.len() as u64;
-                    standing.extend(indexes.zip(places));
+                    next.0 += positions.len() as u64;
+                    live_entries.extend(indexes.zip(positions));
                 }
                 Lookup::Holes(holes, _) => next.0 += holes.len() as u64,
                 Lookup::InFile(indexed, changed) => {
                     let count = (indexed.last.0 + 1 - indexed.first.0) as usize;
-                    let places = IndexFile::open(&self.disk, self.directory, segment)
-                        .and_then(|mut file| file.places(indexed.first, count))
+                    let positions = IndexFile::open(&self.disk, self.directory, segment)
+                        .and_then(|mut file| file.positions(indexed.first, count))
                         .unwrap_or_default();
-                    let indexes = (indexed.first.0..).map(LogIndex).zip(places);
-                    standing.extend(indexes.filter(|(index, _)| !changed.contains_key(index)));
+                    let indexes = (indexed.first.0..).map(LogIndex).zip(positions);
+                    live_entries.extend(indexes.filter(|(index, _)| !changed.contains_key(index)));
                     break;
                 }
                 Lookup::Nothing => break,
             }
         }
-        standing
+        live_entries
     }
 }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use super::Kept;
-use super::keeper::Keeper;
+use super::MaintenanceReport;
+use super::keeper::MaintenanceWorker;
 use super::progress::SegmentEntries;
 use crate::cluster::chain::chain;
 use crate::cluster::message::{Entry, Hole};
@@ -20,7 +20,7 @@ use crate::types::{Blob, GroupId, LogIndex, Lsn};
 /// Entries changed since the segment was indexed: the new position if filled, or `None` if lost.
 type Changed = BTreeMap<LogIndex, Option<Lsn>>;
 
-impl<D: Disk> Keeper<D> {
+impl<D: Disk> MaintenanceWorker<D> {
     /// Returns all entries of a previously indexed segment, using at most about the segment's size in memory. Entries
     /// up to `unneeded` may be missing. The inner error says why any others are unavailable.
     ///
@@ -33,26 +33,26 @@ impl<D: Disk> Keeper<D> {
     ) -> io::Result<Result<SegmentEntries, String>> {
         let (first, last) = (indexed.first, indexed.last);
         let count = (last.0 + 1 - first.0) as usize;
-        let changed = match self.shared.read().look(GroupId::ROOT, first, last, count) {
+        let changed = match self.shared.read().lookup(GroupId::ROOT, first, last, count) {
             Lookup::InFile(known, changed) if known == indexed => changed,
             _ => return Ok(Err("the index file is no longer needed".to_owned())),
         };
-        let (mut standing, committed, (end, check)) = self.told(indexed, &changed)?;
+        let (mut live_entries, committed, (end, checksum)) = self.scan_entries(indexed, &changed)?;
         let after = end.next();
         let at = changed.get(&after).copied().flatten();
         let mut proved = match end {
             LogIndex(0) => Some(true),
-            _ => self.reader.follows(GroupId::ROOT, after, at, check)?,
+            _ => self.reader.follows(GroupId::ROOT, after, at, checksum)?,
         };
         if proved.is_none()
-            && let Some(place) = self.place(after)?
+            && let Some(position) = self.find_position(after)?
         {
-            proved = self.reader.follows(GroupId::ROOT, after, Some(place), check)?;
+            proved = self.reader.follows(GroupId::ROOT, after, Some(position), checksum)?;
         }
         // The record that overwrote the last entries may have been corrupt and restored by a fill that only the lost
         // index file knew about.
         if proved == Some(false) {
-            standing.split_off(&committed.next());
+            live_entries.split_off(&committed.next());
         }
         for (&index, &lsn) in &changed {
             let filled = match lsn {
@@ -60,70 +60,70 @@ impl<D: Disk> Keeper<D> {
                 None => None,
             };
             match filled {
-                Some(filled) => standing.insert(index, filled),
-                None => standing.remove(&index),
+                Some(filled) => live_entries.insert(index, filled),
+                None => live_entries.remove(&index),
             };
         }
         let missing =
-            (first.0..=last.0).map(LogIndex).filter(|index| *index > unneeded && !standing.contains_key(index));
+            (first.0..=last.0).map(LogIndex).filter(|index| *index > unneeded && !live_entries.contains_key(index));
         let missing: Vec<LogIndex> = missing.collect();
         if missing.is_empty() {
             let unknown =
                 format!("cannot read entry {after}, which is needed to tell whether earlier entries were overwritten");
-            return Ok(proved.map(|_| standing).ok_or(unknown));
+            return Ok(proved.map(|_| live_entries).ok_or(unknown));
         }
         let file = indexed.segment.file();
-        let what = format!("{CORRUPTION_PREFIX} {file}: {} entries are missing", missing.len());
+        let description = format!("{CORRUPTION_PREFIX} {file}: {} entries are missing", missing.len());
         let mut index = self.shared.write();
         // Some entries may have been filled since the lookup.
-        if let Lookup::InFile(_, now) = index.look(GroupId::ROOT, first, last, count) {
+        if let Lookup::InFile(_, now) = index.lookup(GroupId::ROOT, first, last, count) {
             let still = missing.iter().filter(|at| now.get(at) == changed.get(at));
-            still.for_each(|&at| index.lose(GroupId::ROOT, at));
+            still.for_each(|&at| index.mark_lost(GroupId::ROOT, at));
         }
         drop(index);
-        self.say(Kept::Damaged {
+        self.report(MaintenanceReport::Damaged {
             group: GroupId::ROOT,
             holes: missing.into_iter().map(|index| Hole { index, term: None }).collect(),
-            what: what.clone(),
+            what: description.clone(),
         });
-        Ok(Err(what))
+        Ok(Err(description))
     }
 
     /// Finds an entry's position by scanning another segment whose index file is also lost.
-    fn place(&self, index: LogIndex) -> io::Result<Option<Lsn>> {
-        let Lookup::InFile(indexed, changed) = self.shared.read().look(GroupId::ROOT, index, index, 1) else {
+    fn find_position(&self, index: LogIndex) -> io::Result<Option<Lsn>> {
+        let Lookup::InFile(indexed, changed) = self.shared.read().lookup(GroupId::ROOT, index, index, 1) else {
             return Ok(None);
         };
-        if let Some(&place) = changed.get(&index) {
-            return Ok(place);
+        if let Some(&position) = changed.get(&index) {
+            return Ok(position);
         }
-        let mut place = None;
-        visit_records(&self.disk, self.directory, indexed.segment, &mut |seen| {
-            if let Visited::Record(_, _, header, _) = seen
+        let mut position = None;
+        visit_records(&self.disk, self.directory, indexed.segment, &mut |visited| {
+            if let Visited::Record(_, _, header, _) = visited
                 && (header.kind, header.index) == (RecordKind::Entry, index)
             {
-                place = Some(header.lsn);
+                position = Some(header.lsn);
             }
             true
         })?;
-        Ok(place)
+        Ok(position)
     }
 
     /// Scans a segment. Returns its entries, the commit index according to the records before the first corruption, and
     /// the last entry that is not in `changed`, with its running checksum.
-    fn told(
+    fn scan_entries(
         &self,
         indexed: IndexedSegment,
         changed: &Changed,
     ) -> io::Result<(SegmentEntries, LogIndex, (LogIndex, u32))> {
-        let (mut standing, mut committed, mut end) = (SegmentEntries::new(), LogIndex(0), (LogIndex(0), 0));
-        let (mut checks, mut is_whole) = (BTreeMap::new(), true);
-        visit_records(&self.disk, self.directory, indexed.segment, &mut |seen| {
-            let Visited::Record(_, _, header, payload) = seen else {
-                is_whole &= !matches!(seen, Visited::Damaged(..));
+        let (mut live_entries, mut committed, mut end) = (SegmentEntries::new(), LogIndex(0), (LogIndex(0), 0));
+        let (mut checksums, mut is_intact) = (BTreeMap::new(), true);
+        visit_records(&self.disk, self.directory, indexed.segment, &mut |visited| {
+            let Visited::Record(_, _, header, payload) = visited else {
+                is_intact &= !matches!(visited, Visited::Damaged(..));
                 return true;
             };
-            if is_whole {
+            if is_intact {
                 committed = committed.max(committed_in(&header, payload));
             }
             if header.kind == RecordKind::Entry && indexed.first <= header.index && header.index <= indexed.last {
@@ -134,36 +134,36 @@ impl<D: Disk> Keeper<D> {
                     kind: header.entry_kind,
                     payload: Blob::new(payload),
                 };
-                standing.insert(header.index, (header.lsn, entry));
+                live_entries.insert(header.index, (header.lsn, entry));
                 if !changed.contains_key(&header.index) {
-                    checks.insert(header.index, header.chain);
+                    checksums.insert(header.index, header.chain);
                     end = (header.index, header.chain);
                 }
             }
             true
         })?;
         // If an entry does not chain from its predecessor, the record that overwrote the predecessor is corrupt.
-        let is_void = |(index, (_, entry)): &(&LogIndex, &(Lsn, Entry))| {
-            let checks = (checks.get(&index.previous()), checks.get(index));
-            matches!(checks, (Some(&before), Some(&check))
-                if before != 0 && check != 0 && check != chain(before, entry.term, **index, entry.kind, &entry.payload))
+        let breaks_chain = |(index, (_, entry)): &(&LogIndex, &(Lsn, Entry))| {
+            let checksums = (checksums.get(&index.previous()), checksums.get(index));
+            matches!(checksums, (Some(&before), Some(&checksum))
+                if before != 0 && checksum != 0 && checksum != chain(before, entry.term, **index, entry.kind, &entry.payload))
         };
-        if let Some((&next, _)) = standing.iter().rev().find(is_void) {
-            standing.retain(|index, _| *index <= committed || *index >= next);
+        if let Some((&next, _)) = live_entries.iter().rev().find(breaks_chain) {
+            live_entries.retain(|index, _| *index <= committed || *index >= next);
         }
-        Ok((standing, committed, end))
+        Ok((live_entries, committed, end))
     }
 }
 
 /// Returns the positions of a segment's entries. A missing entry gets a neighbor's position as a placeholder, where
 /// reading it will fail.
-pub(super) fn places(standing: &SegmentEntries, indexed: IndexedSegment) -> Vec<Lsn> {
+pub(super) fn entry_positions(live_entries: &SegmentEntries, indexed: IndexedSegment) -> Vec<Lsn> {
     let mut near = indexed.segment.base;
-    let place = |index| {
-        near = standing.get(&LogIndex(index)).map_or(near, |&(lsn, _)| lsn);
+    let position = |index| {
+        near = live_entries.get(&LogIndex(index)).map_or(near, |&(lsn, _)| lsn);
         near
     };
-    (indexed.first.0..=indexed.last.0).map(place).collect()
+    (indexed.first.0..=indexed.last.0).map(position).collect()
 }
 
 /// Returns the commit index stored in a record.

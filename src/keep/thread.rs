@@ -1,4 +1,4 @@
-//! The maintenance thread: a thin wrapper around [`Keeper`]. Jobs arrive on a bounded channel, and reports return on
+//! The maintenance thread: a thin wrapper around [`MaintenanceWorker`]. Jobs arrive on a bounded channel, and reports return on
 //! another and wake the poll loop. Dropping the sender stops the thread, and an unfinished job is repeated after the
 //! next startup.
 
@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel as channel;
 
-use super::keeper::{Keeper, KeeperStep};
-use super::{KeepJob, Kept};
-use crate::limits::{ANSWERS_MAX, DISK_LOOK, KEEP_JOBS_MAX, KEEP_LOOK};
+use super::keeper::{MaintenanceStep, MaintenanceWorker};
+use super::{MaintenanceJob, MaintenanceReport};
+use crate::limits::{DISK_CHECK_INTERVAL, LOG_RESPONSES_MAX, MAINTENANCE_JOBS_MAX, MAINTENANCE_POLL_INTERVAL};
 use crate::log::disk::Disk;
 use crate::log::threads::Notify;
 use crate::machine;
@@ -18,11 +18,11 @@ use crate::mailbox::{self, RecvTimeoutError, TryRecvError};
 
 /// The maintenance thread and its channels.
 #[derive(Debug)]
-pub struct KeepWorker {
-    /// To the thread. Holds [`KEEP_JOBS_MAX`] jobs. Never block on it.
-    pub jobs: mailbox::Sender<KeepJob>,
+pub struct MaintenanceHandle {
+    /// To the thread. Holds [`MAINTENANCE_JOBS_MAX`] jobs. Never block on it.
+    pub jobs: mailbox::Sender<MaintenanceJob>,
     /// From the thread. The thread blocks while it is full, so drain it every iteration.
-    pub answers: channel::Receiver<Result<Kept, String>>,
+    pub answers: channel::Receiver<Result<MaintenanceReport, String>>,
     /// The thread exits when the sender is dropped.
     pub thread: JoinHandle<()>,
 }
@@ -31,106 +31,111 @@ pub struct KeepWorker {
 ///
 /// # Errors
 /// Fails if the thread cannot be spawned.
-pub fn spawn<D: Disk>(keeper: Keeper<D>, notify: Notify) -> io::Result<KeepWorker> {
-    let (jobs, jobs_out) = mailbox::bounded(KEEP_JOBS_MAX);
-    let (answers_in, answers) = channel::bounded(ANSWERS_MAX);
-    let keeping = Builder::new().name("log-keep".to_owned());
-    let thread = keeping.spawn(move || {
-        machine::stand_back();
-        let worker = KeeperThread { keeper, answers: answers_in, notify, looked: None };
+pub fn spawn<D: Disk>(maintenance: MaintenanceWorker<D>, notify: Notify) -> io::Result<MaintenanceHandle> {
+    let (jobs, jobs_out) = mailbox::bounded(MAINTENANCE_JOBS_MAX);
+    let (responses_in, responses) = channel::bounded(LOG_RESPONSES_MAX);
+    let builder = Builder::new().name("log-keep".to_owned());
+    let thread = builder.spawn(move || {
+        machine::lower_thread_priority();
+        let worker = MaintenanceThread { maintenance, answers: responses_in, notify, space_checked_at: None };
         worker.run(&jobs_out);
     })?;
-    Ok(KeepWorker { jobs, answers, thread })
+    Ok(MaintenanceHandle { jobs, answers: responses, thread })
 }
 
-impl KeepWorker {
+impl MaintenanceHandle {
     /// Stops the thread after its current step.
     pub fn stop(self) {
-        let KeepWorker { jobs, answers, thread } = self;
-        drop((jobs, answers));
+        let MaintenanceHandle { jobs, answers: responses, thread } = self;
+        drop((jobs, responses));
         // A thread that panicked has already printed its message.
         let _ = thread.join();
     }
 }
 
 /// The state owned by the thread.
-struct KeeperThread<D: Disk> {
-    keeper: Keeper<D>,
-    answers: channel::Sender<Result<Kept, String>>,
+struct MaintenanceThread<D: Disk> {
+    maintenance: MaintenanceWorker<D>,
+    answers: channel::Sender<Result<MaintenanceReport, String>>,
     notify: Notify,
     /// When the free space was last checked.
-    looked: Option<Instant>,
+    space_checked_at: Option<Instant>,
 }
 
-impl<D: Disk> KeeperThread<D> {
-    fn run(mut self, jobs: &mailbox::Receiver<KeepJob>) {
-        let mut rest = Duration::ZERO;
+impl<D: Disk> MaintenanceThread<D> {
+    fn run(mut self, jobs: &mailbox::Receiver<MaintenanceJob>) {
+        let mut pause = Duration::ZERO;
         loop {
             // A new job interrupts the pause.
-            let next = if rest.is_zero() {
+            let next = if pause.is_zero() {
                 jobs.try_recv().map_err(|error| match error {
                     TryRecvError::Empty => RecvTimeoutError::Timeout,
                     TryRecvError::Disconnected => RecvTimeoutError::Disconnected,
                 })
             } else {
-                self.wait(jobs, rest)
+                self.wait(jobs, pause)
             };
             match next {
-                Ok(job) => self.keeper.take(job),
+                Ok(job) => self.maintenance.submit(job),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return,
             }
-            let step = self.keeper.step();
+            let step = self.maintenance.step();
             let failed = step.is_err();
-            rest = match &step {
-                Ok(KeeperStep::Rest(span)) => Duration::from_micros(span.0),
-                Ok(KeeperStep::More) | Err(_) => Duration::ZERO,
+            pause = match &step {
+                Ok(MaintenanceStep::Rest(span)) => Duration::from_micros(span.0),
+                Ok(MaintenanceStep::More) | Err(_) => Duration::ZERO,
             };
-            let told = self.tell() && step.map_or_else(|error| self.send(Err(error.to_string())), |_| true);
-            if failed || !told {
+            let forwarded =
+                self.forward_reports() && step.map_or_else(|error| self.send(Err(error.to_string())), |_| true);
+            if failed || !forwarded {
                 return;
             }
-            self.look_at_space();
+            self.check_space();
         }
     }
 
     /// Waits for a job or the end of the pause. Also polls for work found by the reader or writer, which do not use the
     /// channel.
-    fn wait(&mut self, jobs: &mailbox::Receiver<KeepJob>, rest: Duration) -> Result<KeepJob, RecvTimeoutError> {
-        let mut left = rest;
+    fn wait(
+        &mut self,
+        jobs: &mailbox::Receiver<MaintenanceJob>,
+        pause: Duration,
+    ) -> Result<MaintenanceJob, RecvTimeoutError> {
+        let mut left = pause;
         loop {
-            let slice = left.min(Duration::from_micros(KEEP_LOOK.0));
+            let slice = left.min(Duration::from_micros(MAINTENANCE_POLL_INTERVAL.0));
             match jobs.recv_timeout(slice) {
-                Err(RecvTimeoutError::Timeout) if left > slice && !self.keeper.is_wanted() => left -= slice,
+                Err(RecvTimeoutError::Timeout) if left > slice && !self.maintenance.has_urgent_work() => left -= slice,
                 other => return other,
             }
-            self.look_at_space();
+            self.check_space();
         }
     }
 
     /// Checks the free space periodically. Errors are ignored, since writers will notice a failing disk.
-    fn look_at_space(&mut self) {
-        let due = |at: Instant| at.elapsed() >= Duration::from_micros(DISK_LOOK.0);
-        if self.looked.is_none_or(due) {
-            self.looked = Some(Instant::now());
-            if self.keeper.look_at_space().is_ok() {
-                self.tell();
+    fn check_space(&mut self) {
+        let due = |at: Instant| at.elapsed() >= Duration::from_micros(DISK_CHECK_INTERVAL.0);
+        if self.space_checked_at.is_none_or(due) {
+            self.space_checked_at = Some(Instant::now());
+            if self.maintenance.check_space().is_ok() {
+                self.forward_reports();
             }
         }
     }
 
     /// Forwards the worker's reports. Returns false if the receiver was dropped.
-    fn tell(&mut self) -> bool {
-        while let Some(kept) = self.keeper.answer() {
-            if !self.send(Ok(kept)) {
+    fn forward_reports(&mut self) -> bool {
+        while let Some(report) = self.maintenance.next_report() {
+            if !self.send(Ok(report)) {
                 return false;
             }
         }
         true
     }
 
-    fn send(&self, answer: Result<Kept, String>) -> bool {
-        let sent = self.answers.send(answer).is_ok();
+    fn send(&self, response: Result<MaintenanceReport, String>) -> bool {
+        let sent = self.answers.send(response).is_ok();
         (self.notify)();
         sent
     }

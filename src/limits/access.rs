@@ -1,6 +1,6 @@
 //! Limits for the access control that each server enforces locally.
 
-use super::{AGENTS_MAX, KEYS_PER_ACCOUNT_MAX, SESSION_RESULTS_MAX};
+use super::{KEYS_PER_ACCOUNT_MAX, PROXY_SESSIONS_MAX, SESSION_RESULTS_MAX};
 use crate::tick::Span;
 
 /// Default for `read_without_quorum`. Outlasts most outages, and bounds how long a revocation can go unnoticed.
@@ -16,7 +16,7 @@ pub(crate) const REJECTION_LOG_INTERVAL: Span = Span::from_ms(10_000);
 pub(crate) const REJECTION_LOG_LINES: u64 = 20;
 /// Maximum proxy sessions per account or cluster token on one server. Lets all keys of an account post at once.
 pub(crate) const PROXY_SESSIONS_PER_OWNER_MAX: usize = KEYS_PER_ACCOUNT_MAX;
-const _: () = assert!(4 * PROXY_SESSIONS_PER_OWNER_MAX <= AGENTS_MAX);
+const _: () = assert!(4 * PROXY_SESSIONS_PER_OWNER_MAX <= PROXY_SESSIONS_MAX);
 /// Maximum queued messages across all of an owner's proxy sessions, so that more keys do not yield a longer queue.
 pub(crate) const PROXY_QUEUE_PER_OWNER_MAX: usize = SESSION_RESULTS_MAX;
 /// Maximum bytes of those messages: a quarter of what a server accepts from all clients before it stops reading.

@@ -11,14 +11,14 @@ pub const CLIENT_WAITING_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Maximum unacknowledged bytes of text that a client has in flight. One command is always allowed.
 pub const CLIENT_INFLIGHT_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// Maximum outstanding queries per client. Further queries are rejected.
-pub const CLIENT_QUESTIONS_MAX: usize = 64;
+pub const CLIENT_QUERIES_MAX: usize = 64;
 /// Maximum events queued for the application. Beyond this, the client stops reading, and the server later resumes from
 /// its log.
 pub const CLIENT_EVENTS_MAX: usize = 4096;
 /// Maximum application calls queued for the client thread.
 pub const CLIENT_CALLS_MAX: usize = 64;
 /// Maximum bytes that a client reads from its connection per iteration.
-pub const CLIENT_READ_BYTES_PER_TURN: usize = 256 * 1024;
+pub const CLIENT_READ_BYTES_PER_ITERATION: usize = 256 * 1024;
 /// Connect timeout, after which the client tries the next server. Longer than any terrestrial round trip.
 pub const CLIENT_CONNECT_TIMEOUT: Span = Span::from_ms(1_000);
 /// Timeout for the response to the hello, after which the client tries the next server.
@@ -36,7 +36,7 @@ pub const CLIENT_SILENCE_LARGE: Span = Span::from_ms(1_500);
 pub const CLIENT_LARGE_BYTES: usize = 32 * 1024;
 /// Slowest supported link, in bytes per second. The server's silence only counts after the time that a message needs at
 /// this rate, so a client that has just sent a long message detects a hung server that much later.
-pub const CLIENT_LINE_BYTES_PER_S: u64 = 8 * 1024;
+pub const CLIENT_LINK_BYTES_PER_S: u64 = 8 * 1024;
 /// Idle time after which a connection that only has subscriptions is pinged.
 pub const CLIENT_IDLE_PING: Span = Span::from_ms(2_000);
 /// A server that does not respond to a ping within this time counts as hung, and the client tries the next one.
@@ -45,12 +45,12 @@ pub const CLIENT_PONG_TIMEOUT: Span = Span::from_ms(1_000);
 /// timeout, or the client would always leave before the response.
 pub const CLIENT_QUORUM_RETRY: Span = Span::from_ms(2_000);
 /// How long a client batches read markers before sending them.
-pub const CLIENT_SEEN_REST: Span = Span::from_ms(1_000);
+pub const CLIENT_READ_MARKER_DELAY: Span = Span::from_ms(1_000);
 /// Delay before retrying a query, subscription or session open that the server rejected as busy.
-pub const CLIENT_BUSY_REST: Span = Span::from_ms(200);
+pub const CLIENT_BUSY_RETRY_DELAY: Span = Span::from_ms(200);
 /// Minimum delay between server-requested resends with no acknowledgment in between. Doubles up to
 /// `CLIENT_BACKOFF_MAX`. The first resend is immediate.
-pub const CLIENT_RESEND_REST: Span = Span::from_ms(20);
+pub const CLIENT_RESEND_BACKOFF_MIN: Span = Span::from_ms(20);
 /// Commands unacknowledged for this long are resent on the same connection, because a forwarding server may have lost
 /// them with its own link. This is safe because duplicates are detected.
 pub const CLIENT_RESEND_AFTER: Span = Span::from_ms(2_500);

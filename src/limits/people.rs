@@ -1,6 +1,6 @@
 //! Limits for accounts, room membership and per-user state.
 
-use super::{AGENT_PATIENCE, NAME_BYTES_MAX, ROOMS_MAX, SESSIONS_MAX};
+use super::{NAME_BYTES_MAX, PROXY_TIMEOUT, ROOMS_MAX, SESSIONS_MAX};
 use crate::tick::Span;
 
 /// Maximum accounts per cluster, at about 300 bytes each.
@@ -19,13 +19,13 @@ pub const ROOMS_PER_ORIGIN_MAX: u32 = 4_096;
 const _: () =
     assert!(SESSIONS_PER_ORIGIN_MAX as usize * 10 < SESSIONS_MAX && ROOMS_PER_ORIGIN_MAX as usize * 10 < ROOMS_MAX);
 /// Maximum users with a role in one room, including banned users.
-pub const PEOPLE_PER_ROOM_MAX: usize = 4096;
+pub const MEMBERS_PER_ROOM_MAX: usize = 4096;
 /// Maximum participants in a direct message, including its creator. The room name lists them all.
-pub const DIRECT_PEOPLE_MAX: usize = 8;
+pub const DIRECT_PARTICIPANTS_MAX: usize = 8;
 /// Maximum length of a direct message's room name, in bytes.
-pub const DIRECT_NAME_BYTES_MAX: usize = DIRECT_PEOPLE_MAX * (NAME_BYTES_MAX + 3);
+pub const DIRECT_NAME_BYTES_MAX: usize = DIRECT_PARTICIPANTS_MAX * (NAME_BYTES_MAX + 3);
 /// How long the author of a message can edit or delete it.
-pub const AMEND_WITHIN: Span = Span::from_ms(3_600_000);
+pub const EDIT_WINDOW: Span = Span::from_ms(3_600_000);
 /// Number of an account's most recent messages that it can edit or delete. Below feature level 6, all accounts share
 /// this limit.
 pub const RECENT_MAX: usize = 16_384;
@@ -37,26 +37,26 @@ pub const EDITED_MAX: usize = 65_536;
 /// Maximum length of a reaction, in bytes. Fits the longest family emoji.
 pub const REACTION_BYTES_MAX: usize = 32;
 /// Maximum outcomes retained across all sessions, at 40 bytes each. Beyond this limit, a session with more than
-/// [`OUTCOMES_FEW`] must acknowledge some before it can continue.
+/// [`OUTCOMES_GUARANTEED`] must acknowledge some before it can continue.
 pub const OUTCOMES_MAX: usize = 524_288;
-pub const OUTCOMES_FEW: usize = 16;
+pub const OUTCOMES_GUARANTEED: usize = 16;
 /// Maximum read markers (one per user and room) across all users, at about 80 bytes each.
-pub const MARKS_MAX: usize = 262_144;
+pub const READ_MARKERS_MAX: usize = 262_144;
 /// Maximum mentions tracked for a user.
 pub const MENTIONS_MAX: usize = 64;
 /// Maximum read markers per command and per snapshot row.
-pub const MARKS_PER_COMMAND: usize = 1024;
+pub const READ_MARKERS_PER_COMMAND: usize = 1024;
 /// Interval at which a server batches its users' read markers into a command, so that a thousand readers of a message
 /// cost one command.
-pub const MARKS_INTERVAL: Span = Span::from_ms(2_000);
+pub const READ_MARKERS_INTERVAL: Span = Span::from_ms(2_000);
 /// Shorter batching delay that applies when a user disconnects.
-pub const MARKS_SOON: Span = Span::from_ms(50);
+pub const READ_MARKERS_DISCONNECT_DELAY: Span = Span::from_ms(50);
 /// Maximum messages with an active reminder.
 pub const REMINDERS_MAX: usize = 1024;
 /// Number of a reminder's most recent repetitions through which it can be taken, in addition to the original message.
 pub const REMINDER_REPEATS_MAX: usize = 64;
 /// Minimum and maximum reminder interval.
-pub const REMINDER_EVERY: (Span, Span) = (Span::from_ms(60_000), Span::from_ms(24 * 3_600_000));
+pub const REMINDER_INTERVAL_RANGE: (Span, Span) = (Span::from_ms(60_000), Span::from_ms(24 * 3_600_000));
 /// Maximum length of the text that a reminder repeats, in bytes.
 pub const REMINDER_BYTES_MAX: usize = 512;
 /// Maximum banned networks. Every connection is checked against each of them.
@@ -66,22 +66,22 @@ pub const ACCOUNTS_PER_PAGE: usize = 256;
 /// Rate limit for login attempts: the cost of one attempt, followed by the burst allowance. Per username and network,
 /// this allows ten attempts at once and then one every six seconds. Each server enforces its share, so trying several
 /// servers gains nothing.
-pub const LOGIN_TRY_TIME: Span = Span::from_ms(6_000);
-pub const LOGIN_TRIES_AHEAD: Span = Span::from_ms(54_000);
+pub const LOGIN_ATTEMPT_COST: Span = Span::from_ms(6_000);
+pub const LOGIN_ATTEMPT_BURST: Span = Span::from_ms(54_000);
 /// Multiplier for the login rate limits per username (across networks) and per network (across usernames). Large enough
 /// for an office, and for one client not to lock out the others.
-pub const LOGIN_TRIES_SHARED: u64 = 20;
+pub const LOGIN_SHARED_MULTIPLIER: u64 = 20;
 /// How long (in log age) the results of account changes are retained, followed by their maximum number. Exceeds the
 /// time for which clients and servers retry.
-pub const CHANGE_REMEMBERED: Span = Span::from_ms(120_000);
-pub const CHANGES_REMEMBERED_MAX: usize = 4096;
-const _: () = assert!(CHANGE_REMEMBERED.0 > 2 * AGENT_PATIENCE.0);
+pub const CHANGE_RESULT_TTL: Span = Span::from_ms(120_000);
+pub const CHANGE_RESULTS_MAX: usize = 4096;
+const _: () = assert!(CHANGE_RESULT_TTL.0 > 2 * PROXY_TIMEOUT.0);
 /// Rate limit for account changes per user: the cost of one change, followed by the burst allowance. Each change scans
 /// all sessions and connections.
-pub const ACCOUNT_CHANGE_TIME: Span = Span::from_ms(1_000);
-pub const ACCOUNT_CHANGES_AHEAD: Span = Span::from_ms(100_000);
+pub const ACCOUNT_CHANGE_COST: Span = Span::from_ms(1_000);
+pub const ACCOUNT_CHANGE_BURST: Span = Span::from_ms(100_000);
 /// Rate-limit cost of registering an account from a remote machine, so that one client cannot fill the account table.
-pub const REGISTER_TIME: Span = Span::from_ms(10_000);
+pub const REGISTER_COST: Span = Span::from_ms(10_000);
 /// Maximum passwords queued for hashing. They are hashed one at a time, at about 40 ms and 34 MiB each.
 pub const HASHES_MAX: usize = 64;
 /// Maximum account changes waiting to be applied, across all clients of a server.
@@ -124,7 +124,7 @@ pub(crate) const VERSIONS_PER_KEY: usize = 16;
 /// ID gets this long.
 pub(crate) const LINKED_VERSIONS_MAX: usize = 256;
 /// Maximum feature level 6 records per snapshot row. The largest record is a token with all its rooms.
-pub(crate) const IMAGE_RECORDS_MAX: usize = 48;
+pub(crate) const SNAPSHOT_RECORDS_MAX: usize = 48;
 const _: () = assert!(
-    IMAGE_RECORDS_MAX * (ROOMS_PER_KEY_MAX * (super::ROOM_NAME_BYTES_MAX + 2) + 64) < super::IMAGE_ROW_BYTES_MAX
+    SNAPSHOT_RECORDS_MAX * (ROOMS_PER_KEY_MAX * (super::ROOM_NAME_BYTES_MAX + 2) + 64) < super::SNAPSHOT_ROW_BYTES_MAX
 );

@@ -18,7 +18,7 @@ pub(crate) const WEBSOCKET_FRAGMENTS_MAX: usize = 4096;
 pub(crate) const BYTES_PER_QUERY: usize = 8 * 1024;
 /// A room listing counts as one extra query per this many rooms in the cluster, so an iteration scans a full table at
 /// most twice.
-pub(crate) const ROOMS_PER_QUERY: usize = 2 * super::ROOMS_MAX / super::CLIENT_QUESTIONS_PER_TURN;
+pub(crate) const ROOMS_PER_QUERY: usize = 2 * super::ROOMS_MAX / super::CLIENT_QUERIES_PER_ITERATION;
 /// Table entries whose scan costs about as much as applying one message.
 pub(crate) const SCANNED_PER_MESSAGE: usize = 16;
 /// Messages that cost about as much as updating the name index for one member of a renamed or deleted room.

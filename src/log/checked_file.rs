@@ -66,7 +66,7 @@ impl std::error::Error for FileError {}
 
 /// Computes a block's checksum from the directory id, the LSN or log index that the file is named after, the block
 /// number and the block's bytes.
-pub(super) fn check(directory: DirectoryId, of: u64, number: u64, bytes: &[u8]) -> u32 {
+pub(super) fn checksum(directory: DirectoryId, of: u64, number: u64, bytes: &[u8]) -> u32 {
     let seed = [directory.0, of, number];
     let seed = seed.iter().fold(0, |check, part| crc32c::crc32c_append(check, &part.to_le_bytes()));
     crc32c::crc32c_append(seed, bytes)
@@ -93,7 +93,7 @@ pub(super) fn put_u32(bytes: &mut [u8], at: usize, value: u32) {
 }
 
 /// Creates an empty file, replacing any leftover file of the same name.
-pub(super) fn create_anew<D: Disk>(disk: &D, name: &str) -> io::Result<D::File> {
+pub(super) fn create_or_replace<D: Disk>(disk: &D, name: &str) -> io::Result<D::File> {
     match disk.remove(name) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
@@ -102,7 +102,7 @@ pub(super) fn create_anew<D: Disk>(disk: &D, name: &str) -> io::Result<D::File> 
 }
 
 /// Syncs a file and durably renames it to its final name.
-pub(super) fn put_in_place<D: Disk>(disk: &D, file: &D::File, from: &str, to: &str) -> io::Result<()> {
+pub(super) fn commit_file<D: Disk>(disk: &D, file: &D::File, from: &str, to: &str) -> io::Result<()> {
     file.sync_data()?;
     disk.rename(from, to)?;
     disk.sync_dir(to.rsplit_once('/').map_or("", |(folder, _)| folder))
@@ -116,16 +116,16 @@ pub const QUARANTINE: &str = "quarantine";
 ///
 /// # Errors
 /// Returns any disk error.
-pub fn set_aside<D: Disk>(disk: &D, file: &str) -> io::Result<String> {
+pub fn quarantine_file<D: Disk>(disk: &D, file: &str) -> io::Result<String> {
     disk.create_folder(QUARANTINE)?;
-    let (folder, bare) = file.rsplit_once('/').unwrap_or(("", file));
-    let taken = disk.list(QUARANTINE)?;
-    let free = |name: &String| !taken.contains(name);
-    let mut names = std::iter::once(bare.to_owned()).chain((1u64..).map(|n| format!("{bare}.{n}")));
-    let name = names.find(free).unwrap_or_else(|| bare.to_owned());
-    let place = format!("{QUARANTINE}/{name}");
-    disk.rename(file, &place)?;
+    let (dir, base_name) = file.rsplit_once('/').unwrap_or(("", file));
+    let existing = disk.list(QUARANTINE)?;
+    let is_unused = |name: &String| !existing.contains(name);
+    let mut names = std::iter::once(base_name.to_owned()).chain((1u64..).map(|n| format!("{base_name}.{n}")));
+    let name = names.find(is_unused).unwrap_or_else(|| base_name.to_owned());
+    let path = format!("{QUARANTINE}/{name}");
+    disk.rename(file, &path)?;
     disk.sync_dir(QUARANTINE)?;
-    disk.sync_dir(folder)?;
-    Ok(place)
+    disk.sync_dir(dir)?;
+    Ok(path)
 }

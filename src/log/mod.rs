@@ -41,7 +41,7 @@ use std::sync::Arc;
 
 use crate::cluster::message::{Entry, Hole};
 use crate::types::{AppendId, GroupId, Lamport, LogIndex, Part, Position, RoomId, Seq};
-use crate::wire::search::Sought;
+use crate::wire::search::PreparedQuery;
 
 /// The code that starts every message about corrupt data on disk, followed by a space and the details.
 ///
@@ -99,14 +99,14 @@ pub enum ReadRequest {
     Search {
         /// Echoed in the response.
         token: u64,
-        sought: Arc<Sought>,
+        sought: Arc<PreparedQuery>,
         end: LogIndex,
     },
 }
 
 /// The log reader's response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum ReadAnswer {
+pub enum ReadResponse {
     /// Consecutive entries. Empty if the first is not in the log.
     Entries { token: u64, group: GroupId, from: LogIndex, entries: Vec<Entry> },
     /// Consecutive events of a room. Empty if the room has no event at that position yet.
@@ -118,10 +118,10 @@ pub enum ReadAnswer {
         start: Position,
         /// The number of messages in the room before `start`.
         before: Seq,
-        items: Vec<FoundItem>,
+        items: Vec<FoundEvent>,
     },
     /// A batch of search results with their rooms, newest first. There may be more before `next`.
-    Found { token: u64, found: Vec<(RoomId, FoundItem)>, next: Option<LogIndex> },
+    Found { token: u64, found: Vec<(RoomId, FoundEvent)>, next: Option<LogIndex> },
     /// The first entry or event is unreadable. Retry once the holes are filled.
     Damaged {
         token: u64,
@@ -132,21 +132,21 @@ pub enum ReadAnswer {
     },
 }
 
-impl ReadAnswer {
+impl ReadResponse {
     #[must_use]
     pub fn token(&self) -> u64 {
         match self {
-            ReadAnswer::Entries { token, .. }
-            | ReadAnswer::Items { token, .. }
-            | ReadAnswer::Found { token, .. }
-            | ReadAnswer::Damaged { token, .. } => *token,
+            ReadResponse::Entries { token, .. }
+            | ReadResponse::Items { token, .. }
+            | ReadResponse::Found { token, .. }
+            | ReadResponse::Damaged { token, .. } => *token,
         }
     }
 }
 
 /// A room event and the entry that produced it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct FoundItem {
+pub struct FoundEvent {
     pub position: Position,
     /// The message number, or 0 if the event is not a message.
     pub seq: Seq,
@@ -159,7 +159,7 @@ pub struct FoundItem {
 /// Identifies the command that produced a room event. Within a room, `index` never decreases and each command produces
 /// at most one event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct ItemRef {
+pub struct EventRef {
     pub room: RoomId,
     pub position: Position,
     /// The message number, or 0 if the event is not a message.

@@ -110,20 +110,20 @@ impl<F: DiskFile> ScrubbedSegment<F> {
             }
             match record::parse(&bytes[at..], lsn, directory) {
                 ParsedRecord::Record(header, payload, size) => {
-                    if let Some(what) = self.wrong(&header, payload) {
-                        return Ok(self.damage(size as u64, what));
+                    if let Some(description) = self.validate(&header, payload) {
+                        return Ok(self.corruption(size as u64, description));
                     }
                     (self.offset, at) = (self.offset + size as u64, at + size);
                 }
-                ParsedRecord::Short(whole) if self.offset + whole as u64 <= self.segment.size => {
+                ParsedRecord::Short(record_size) if self.offset + record_size as u64 <= self.segment.size => {
                     if at > 0 {
                         return Ok(ScrubStep::More);
                     }
-                    bytes = self.bytes(whole)?;
+                    bytes = self.bytes(record_size)?;
                 }
                 ParsedRecord::BadBody(header, size) => {
                     self.chains.remove(&header.group);
-                    return Ok(self.damage(size as u64, "record payload checksum mismatch"));
+                    return Ok(self.corruption(size as u64, "record payload checksum mismatch"));
                 }
                 // Too few bytes remain for a header. The next step reads the rest.
                 ParsedRecord::Nothing | ParsedRecord::BadHeader
@@ -141,7 +141,7 @@ impl<F: DiskFile> ScrubbedSegment<F> {
                         return Ok(ScrubStep::More);
                     }
                     let length = end.saturating_sub(self.offset).max(ALIGNMENT);
-                    return Ok(self.damage(length, "no valid record"));
+                    return Ok(self.corruption(length, "no valid record"));
                 }
             }
             if at >= bytes.len() {
@@ -157,14 +157,14 @@ impl<F: DiskFile> ScrubbedSegment<F> {
         Ok(bytes)
     }
 
-    fn damage(&mut self, length: u64, what: &str) -> ScrubStep {
+    fn corruption(&mut self, length: u64, description: &str) -> ScrubStep {
         let offset = self.offset;
         self.offset += length;
-        ScrubStep::Damage { segment: self.segment, offset, length, what: what.to_owned() }
+        ScrubStep::Damage { segment: self.segment, offset, length, what: description.to_owned() }
     }
 
     /// Checks that a valid record is correctly placed and, for an entry, that its running checksum matches.
-    fn wrong(&mut self, header: &Header, payload: &[u8]) -> Option<&'static str> {
+    fn validate(&mut self, header: &Header, payload: &[u8]) -> Option<&'static str> {
         if (self.offset == 0) != (header.kind == RecordKind::Head) {
             return Some("missing or misplaced segment head record");
         }
@@ -174,8 +174,8 @@ impl<F: DiskFile> ScrubbedSegment<F> {
         let before = self.chains.insert(header.group, (header.index, header.chain));
         let (index, before) = before?;
         let follows = index.next() == header.index && before != 0 && header.chain != 0;
-        let wrong = follows && chain(before, header.term, header.index, header.entry_kind, payload) != header.chain;
-        wrong.then_some("running checksum does not chain from the previous entry")
+        let mismatch = follows && chain(before, header.term, header.index, header.entry_kind, payload) != header.chain;
+        mismatch.then_some("running checksum does not chain from the previous entry")
     }
 }
 
@@ -187,15 +187,15 @@ mod tests {
     use crate::rng::Rng;
 
     fn full() -> (TestLog<SimDisk>, Vec<Segment>) {
-        let mut bench = TestLog::new();
-        let mut said = 0;
-        while bench.log.end().0 < 3 * SEGMENT + 100 {
-            said += 1;
-            bench.say(&[&"x".repeat(said * 7 % 900), "short"]);
+        let mut fixture = TestLog::new();
+        let mut count = 0;
+        while fixture.log.end().0 < 3 * SEGMENT + 100 {
+            count += 1;
+            fixture.post(&[&"x".repeat(count * 7 % 900), "short"]);
         }
-        let mut segments = bench.log.index().read().segments();
+        let mut segments = fixture.log.index().read().segments();
         segments.pop();
-        (bench, segments)
+        (fixture, segments)
     }
 
     fn scrub(disk: &SimDisk, segments: &[Segment], bytes_max: usize) -> Vec<(Segment, u64, u64)> {
@@ -213,21 +213,21 @@ mod tests {
 
     #[test]
     fn intact_segments_pass_at_any_step_size() {
-        let (bench, segments) = full();
+        let (fixture, segments) = full();
         assert_eq!(segments.len(), 3);
         for bytes_max in [1, 64, 100, 1000, 5000, 1 << 20] {
-            assert_eq!(scrub(&bench.disk, &segments, bytes_max), []);
+            assert_eq!(scrub(&fixture.disk, &segments, bytes_max), []);
         }
     }
 
     #[test]
     fn reports_a_range_covering_every_corrupt_entry() {
-        let (bench, segments) = full();
+        let (fixture, segments) = full();
         let mut rng = Rng::new(8);
         for round in 0..300 {
-            let disk = bench.disk.copy();
-            let index = LogIndex(rng.between(1, bench.model.last()));
-            let lsn = bench.log.index().read().find(crate::log::tests::ROOT, index).unwrap();
+            let disk = fixture.disk.copy();
+            let index = LogIndex(rng.between(1, fixture.model.last()));
+            let lsn = fixture.log.index().read().find(crate::log::tests::ROOT, index).unwrap();
             let Some(segment) = segments.iter().find(|segment| segment.base <= lsn && lsn < segment.end()) else {
                 continue;
             };

@@ -5,7 +5,7 @@ use std::io;
 use super::disk::{Disk, DiskFile};
 use super::index::entries::SharedIndex;
 use super::index::{file, words};
-use super::segment::{FOLDER, base_of, file_name};
+use super::segment::{DIR_NAME, base_of, file_name};
 use crate::types::Lsn;
 
 /// Removes the segments that end at or before `before`, with their index files, but never the active segment. Returns
@@ -20,13 +20,13 @@ use crate::types::Lsn;
 pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> io::Result<usize> {
     let current = index.read().segments().last().map_or(Lsn(0), |segment| segment.base);
     let mut removed = 0;
-    let names = disk.list(FOLDER)?;
+    let names = disk.list(DIR_NAME)?;
     let oldest = names.iter().find_map(|name| base_of(name));
-    let of_segments = names
+    let orphans = names
         .iter()
         .filter(|name| file::base_of(name).or(words::base_of(name)).is_some_and(|base| Some(base) < oldest));
-    for left in of_segments {
-        disk.remove(&format!("{FOLDER}/{left}"))?;
+    for orphan in orphans {
+        disk.remove(&format!("{DIR_NAME}/{orphan}"))?;
     }
     for base in names.iter().filter_map(|name| base_of(name)) {
         let name = file_name(base);
@@ -37,9 +37,9 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
         // Update the index first, so that no lookup leads to the segment.
         index.write().remove_before(end);
         disk.remove(&name)?;
-        disk.sync_dir(FOLDER)?;
-        for beside in [file::file_name(base), words::file_name(base)] {
-            match disk.remove(&beside) {
+        disk.sync_dir(DIR_NAME)?;
+        for index_name in [file::file_name(base), words::file_name(base)] {
+            match disk.remove(&index_name) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}
             }
@@ -72,36 +72,36 @@ mod tests {
 
     /// Returns a log with this many full segments and a partly filled one.
     fn full(segments: u64) -> TestLog<SimDisk> {
-        let mut bench = TestLog::new();
-        let members = bench.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members");
-        bench.append(vec![members], 0);
+        let mut fixture = TestLog::new();
+        let members = fixture.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members");
+        fixture.append(vec![members], 0);
         let long = "x".repeat(1000);
-        while bench.log.end().0 < segments * SEGMENT + 100 {
-            bench.say(&[&long]);
+        while fixture.log.end().0 < segments * SEGMENT + 100 {
+            fixture.post(&[&long]);
         }
-        bench
+        fixture
     }
 
     #[test]
     fn removes_whole_segments_and_log_starts_after_them() {
-        let mut bench = full(4);
-        let last = bench.model.last();
-        bench.append(Vec::new(), last);
-        bench.log.close().unwrap();
-        let index = bench.log.index();
-        bench.disk.create(&file::file_name(Lsn(0))).unwrap();
-        assert_eq!(remove_segments(&bench.disk, &index, Lsn(SEGMENT - 1)).unwrap(), 0);
-        assert_eq!(remove_segments(&bench.disk, &index, Lsn(2 * SEGMENT + 5)).unwrap(), 2);
-        assert!(bench.disk.open(&file::file_name(Lsn(0))).is_err());
-        let model = bench.model.clone();
+        let mut fixture = full(4);
+        let last = fixture.model.last();
+        fixture.append(Vec::new(), last);
+        fixture.log.close().unwrap();
+        let index = fixture.log.index();
+        fixture.disk.create(&file::file_name(Lsn(0))).unwrap();
+        assert_eq!(remove_segments(&fixture.disk, &index, Lsn(SEGMENT - 1)).unwrap(), 0);
+        assert_eq!(remove_segments(&fixture.disk, &index, Lsn(2 * SEGMENT + 5)).unwrap(), 2);
+        assert!(fixture.disk.open(&file::file_name(Lsn(0))).is_err());
+        let model = fixture.model.clone();
         assert_eq!(index.read().segments().len(), 3);
 
         // The log opens only with a checkpoint that covers the removed entries.
-        match Log::open(bench.disk.clone(), DIRECTORY, &options(0)) {
+        match Log::open(fixture.disk.clone(), DIRECTORY, &options(0)) {
             Err(OpenError::Untrusted { .. }) => {}
             other => panic!("{other:?}"),
         }
-        let mut opened = Log::open(bench.disk.clone(), DIRECTORY, &options(last)).unwrap();
+        let mut opened = Log::open(fixture.disk.clone(), DIRECTORY, &options(last)).unwrap();
         let found = opened.groups[0].1.clone();
         assert!(found.base.index > LogIndex(5) && found.base.index < LogIndex(last));
         assert_eq!(found.base_chain, model.chains[found.base.index.0 as usize - 1]);
@@ -111,57 +111,57 @@ mod tests {
         let rest = read_from(&mut opened.reader, found.base.index.next());
         assert_eq!(rest, model.entries[found.base.index.0 as usize..]);
         assert!(read_from(&mut opened.reader, found.base.index).is_empty());
-        assert!(Log::open(bench.disk.clone(), DIRECTORY, &options(found.base.index.0 - 1)).is_err());
+        assert!(Log::open(fixture.disk.clone(), DIRECTORY, &options(found.base.index.0 - 1)).is_err());
 
         // The active segment and the preallocated one after it are never removed.
         while opened.log.prewriter().step().unwrap() != crate::log::writer::prewriter::PrewriteStep::Idle {}
-        assert_eq!(remove_segments(&bench.disk, &opened.log.index(), Lsn(u64::MAX)).unwrap(), 2);
-        let opened = Log::open(bench.disk.clone(), DIRECTORY, &options(last)).unwrap();
+        assert_eq!(remove_segments(&fixture.disk, &opened.log.index(), Lsn(u64::MAX)).unwrap(), 2);
+        let opened = Log::open(fixture.disk.clone(), DIRECTORY, &options(last)).unwrap();
         assert_eq!(opened.groups[0].1.last, found.last);
         // With a checkpoint past its end, the log is reported as behind.
-        let opened = Log::open(bench.disk, DIRECTORY, &options(last + 1)).unwrap();
+        let opened = Log::open(fixture.disk, DIRECTORY, &options(last + 1)).unwrap();
         assert!(opened.behind);
     }
 
     #[test]
     fn segment_never_outlives_its_index_file_after_a_crash() {
-        let mut bench = full(4);
-        bench.log.close().unwrap();
+        let mut fixture = full(4);
+        fixture.log.close().unwrap();
         for base in 0..4 {
-            bench.disk.create(&file::file_name(Lsn(base * SEGMENT))).unwrap();
+            fixture.disk.create(&file::file_name(Lsn(base * SEGMENT))).unwrap();
         }
-        bench.disk.sync_dir(FOLDER).unwrap();
-        let index = bench.log.index();
-        let mut halves = 0;
+        fixture.disk.sync_dir(DIR_NAME).unwrap();
+        let index = fixture.log.index();
+        let mut interrupted = 0;
         for changes in 0..12 {
-            let disk = bench.disk.copy();
+            let disk = fixture.disk.copy();
             disk.stop_after(changes);
-            halves += usize::from(remove_segments(&disk, &index, Lsn(3 * SEGMENT)).is_err());
+            interrupted += usize::from(remove_segments(&disk, &index, Lsn(3 * SEGMENT)).is_err());
             disk.kill();
-            let names = disk.list(FOLDER).unwrap();
+            let names = disk.list(DIR_NAME).unwrap();
             for base in names.iter().filter_map(|name| base_of(name)).filter(|base| base.0 < 4 * SEGMENT) {
                 let file = format!("{:020}.idx", base.0);
                 assert!(names.contains(&file), "{file} was removed before its segment after {changes} changes");
             }
             remove_segments(&disk, &index, Lsn(3 * SEGMENT)).unwrap();
             remove_segments(&disk, &index, Lsn(3 * SEGMENT)).unwrap();
-            let names = disk.list(FOLDER).unwrap();
+            let names = disk.list(DIR_NAME).unwrap();
             let indexes: Vec<Lsn> = names.iter().filter_map(|name| file::base_of(name)).collect();
             assert_eq!(indexes, [Lsn(3 * SEGMENT)], "after {changes} changes");
         }
-        assert!(halves > 3, "{halves}");
+        assert!(interrupted > 3, "{interrupted}");
     }
 
     #[test]
     fn fill_may_outlive_the_entry_it_repaired() {
-        let mut bench = full(2);
-        let fill = bench.model.fill(LogIndex(3));
-        let last = bench.model.last();
-        bench.append(vec![fill], last);
-        bench.log.close().unwrap();
-        let index = bench.log.index();
-        assert_eq!(remove_segments(&bench.disk, &index, Lsn(SEGMENT)).unwrap(), 1);
-        let opened = Log::open(bench.disk.clone(), DIRECTORY, &options(last)).unwrap();
+        let mut fixture = full(2);
+        let fill = fixture.model.fill(LogIndex(3));
+        let last = fixture.model.last();
+        fixture.append(vec![fill], last);
+        fixture.log.close().unwrap();
+        let index = fixture.log.index();
+        assert_eq!(remove_segments(&fixture.disk, &index, Lsn(SEGMENT)).unwrap(), 1);
+        let opened = Log::open(fixture.disk.clone(), DIRECTORY, &options(last)).unwrap();
         let found = &opened.groups[0].1;
         assert!(found.base.index > LogIndex(3) && found.holes.is_empty());
         assert_eq!(found.last.index, LogIndex(last));
@@ -169,26 +169,26 @@ mod tests {
 
     #[test]
     fn log_behind_its_checkpoint_restarts_and_keeps_its_vote() {
-        let mut bench = TestLog::new();
-        let members = bench.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members");
+        let mut fixture = TestLog::new();
+        let members = fixture.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members");
         let Record::Entry { entry: members_entry, .. } = members.clone() else { panic!("expected an entry record") };
-        bench.append(vec![members], 0);
-        bench.say(&["one", "two"]);
+        fixture.append(vec![members], 0);
+        fixture.post(&["one", "two"]);
         let state = crate::log::HardState {
             term: Term(7),
             vote: crate::types::ServerId::new("server2").map(|server| (server, DIRECTORY)),
             commit: LogIndex(0),
         };
-        bench.append(vec![Record::State { group: ROOT, state }], 0);
-        bench.log.close().unwrap();
-        let mut opened = Log::open(bench.disk.clone(), DIRECTORY, &options(50)).unwrap();
+        fixture.append(vec![Record::State { group: ROOT, state }], 0);
+        fixture.log.close().unwrap();
+        let mut opened = Log::open(fixture.disk.clone(), DIRECTORY, &options(50)).unwrap();
         assert!(opened.behind);
         let at = options(50).checkpoint.unwrap();
-        opened.begin_anew(ROOT, at, 99, &members_entry).unwrap();
+        opened.restart_after_checkpoint(ROOT, at, 99, &members_entry).unwrap();
         let now = opened.groups[0].1.clone();
         drop(opened);
-        bench.disk.power_cut(&mut Rng::new(3));
-        let mut opened = Log::open(bench.disk.clone(), DIRECTORY, &options(50)).unwrap();
+        fixture.disk.power_cut(&mut Rng::new(3));
+        let mut opened = Log::open(fixture.disk.clone(), DIRECTORY, &options(50)).unwrap();
         let found = opened.groups[0].1.clone();
         assert_eq!(found, now);
         assert!(!opened.behind);
@@ -196,8 +196,8 @@ mod tests {
         assert_eq!((found.state.term, found.state.vote), (state.term, state.vote));
         assert_eq!(found.state.commit, at.index);
         assert!(read_from(&mut opened.reader, LogIndex(1)).is_empty());
-        assert_eq!(remove_segments(&bench.disk, &opened.log.index(), opened.log.segment().base).unwrap(), 1);
-        assert!(Log::open(bench.disk, DIRECTORY, &options(50)).is_ok());
+        assert_eq!(remove_segments(&fixture.disk, &opened.log.index(), opened.log.segment().base).unwrap(), 1);
+        assert!(Log::open(fixture.disk, DIRECTORY, &options(50)).is_ok());
     }
 
     use crate::log::Record;

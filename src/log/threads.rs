@@ -13,10 +13,10 @@ use super::reader::LogReader;
 use super::reader::queue::ReaderJob;
 use super::writer::Log;
 use super::writer::prewriter::{PrewriteStep, Prewriter};
-use super::{Append, ReadAnswer};
+use super::{Append, ReadResponse};
 use crate::limits::{
-    ANSWERS_MAX, APPEND_PLACES_FOR_VOTES, DISK_FULL_REST, LOG_BATCH_BYTES_MAX, PREWRITE_PAUSE, PREWRITE_RETRY,
-    READ_JOBS_MAX, SEAL_AFTER, UNPERSISTED_APPENDS_MAX,
+    APPEND_SLOTS_FOR_VOTES, DISK_FULL_RETRY_DELAY, LOG_BATCH_BYTES_MAX, LOG_RESPONSES_MAX, PREWRITE_PAUSE,
+    PREWRITE_RETRY, READ_JOBS_MAX, SEAL_AFTER, UNPERSISTED_APPENDS_MAX,
 };
 use crate::machine;
 use crate::mailbox::{self, RecvTimeoutError};
@@ -27,10 +27,10 @@ pub type Notify = Arc<dyn Fn() + Send + Sync>;
 
 /// A response from the writer or reader thread.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum LogAnswer {
+pub enum LogResponse {
     /// All appends up to this one are durable.
     Persisted(AppendId),
-    Read(ReadAnswer),
+    Read(ReadResponse),
     /// The disk is full and the writer is waiting for space. Nothing is lost, but nothing new becomes durable.
     Full {
         what: String,
@@ -51,7 +51,7 @@ pub struct LogThreads {
     /// To the reader thread. Holds [`READ_JOBS_MAX`] jobs.
     pub reads: mailbox::Sender<ReaderJob>,
     /// From both threads. They block while it is full, so drain it every iteration.
-    pub answers: channel::Receiver<LogAnswer>,
+    pub answers: channel::Receiver<LogResponse>,
     /// Dropping this stops a writer that is waiting for space.
     pub quit: channel::Sender<()>,
     /// The threads exit when the senders are dropped.
@@ -63,39 +63,39 @@ pub struct LogThreads {
 /// # Errors
 /// Fails if a thread cannot be spawned.
 pub fn spawn<D: Disk>(log: Log<D>, reader: LogReader<D>, notify: Notify) -> io::Result<LogThreads> {
-    let (appends, appends_out) = mailbox::bounded(UNPERSISTED_APPENDS_MAX + APPEND_PLACES_FOR_VOTES);
+    let (appends, appends_out) = mailbox::bounded(UNPERSISTED_APPENDS_MAX + APPEND_SLOTS_FOR_VOTES);
     let (reads, reads_out) = mailbox::bounded(READ_JOBS_MAX);
-    let (answers_in, answers) = channel::bounded(ANSWERS_MAX);
+    let (responses_in, responses) = channel::bounded(LOG_RESPONSES_MAX);
     let (quit, quit_out) = channel::bounded(0);
     let prewriter = log.prewriter();
-    let to_loop = Answers { sender: answers_in, notify };
+    let to_loop = ResponseSender { sender: responses_in, notify };
     let for_reader = to_loop.clone();
-    let ahead = Builder::new().name("log-ahead".to_owned());
+    let prewriting = Builder::new().name("log-ahead".to_owned());
     let writing = Builder::new().name("log-write".to_owned());
     let reading = Builder::new().name("log-read".to_owned());
     let threads = vec![
         reading.spawn(move || read(reader, &reads_out, &for_reader))?,
         writing.spawn(move || {
-            let writer = WritingThread { log, answers: to_loop, quit: quit_out, is_full: false };
+            let writer = WriterThread { log, answers: to_loop, quit: quit_out, is_full: false };
             writer.run(&appends_out);
         })?,
-        ahead.spawn(move || {
-            machine::stand_back();
+        prewriting.spawn(move || {
+            machine::lower_thread_priority();
             prewrite(&prewriter);
         })?,
     ];
-    Ok(LogThreads { appends, reads, answers, quit, threads })
+    Ok(LogThreads { appends, reads, answers: responses, quit, threads })
 }
 
 impl LogThreads {
     /// Shuts the threads down cleanly and returns the remaining responses. Queued appends are written and synced,
     /// unless the disk is full.
     #[must_use]
-    pub fn stop(self) -> Vec<LogAnswer> {
-        let LogThreads { appends, reads, answers, quit, threads } = self;
+    pub fn stop(self) -> Vec<LogResponse> {
+        let LogThreads { appends, reads, answers: responses, quit, threads } = self;
         drop((appends, reads, quit));
         // This terminates because each thread drops its sender on exit.
-        let left = answers.iter().collect();
+        let left = responses.iter().collect();
         for thread in threads {
             // A thread that panicked has already printed its message.
             let _ = thread.join();
@@ -105,21 +105,21 @@ impl LogThreads {
 }
 
 #[derive(Clone)]
-struct Answers {
-    sender: channel::Sender<LogAnswer>,
+struct ResponseSender {
+    sender: channel::Sender<LogResponse>,
     notify: Notify,
 }
 
-impl Answers {
+impl ResponseSender {
     /// Returns false if the receiver was dropped.
-    fn send(&self, answer: LogAnswer) -> bool {
-        let sent = self.sender.send(answer).is_ok();
+    fn send(&self, response: LogResponse) -> bool {
+        let sent = self.sender.send(response).is_ok();
         (self.notify)();
         sent
     }
 
     fn failed(&self, error: &io::Error) {
-        self.send(LogAnswer::Failed { what: error.to_string() });
+        self.send(LogResponse::Failed { what: error.to_string() });
     }
 }
 
@@ -128,20 +128,20 @@ fn duration(span: Span) -> Duration {
 }
 
 /// Stops the preallocation thread when the writer thread exits, even on a panic.
-struct StopAhead<D: Disk>(Prewriter<D>);
+struct PrewriterGuard<D: Disk>(Prewriter<D>);
 
-impl<D: Disk> Drop for StopAhead<D> {
+impl<D: Disk> Drop for PrewriterGuard<D> {
     fn drop(&mut self) {
         self.0.stop();
     }
 }
 
 /// The state of the writer thread.
-struct WritingThread<D: Disk> {
+struct WriterThread<D: Disk> {
     log: Log<D>,
-    answers: Answers,
+    answers: ResponseSender,
     quit: channel::Receiver<()>,
-    /// Whether the disk is currently reported as [`LogAnswer::Full`].
+    /// Whether the disk is currently reported as [`LogResponse::Full`].
     is_full: bool,
 }
 
@@ -149,12 +149,12 @@ struct WritingThread<D: Disk> {
 enum WriteOutcome {
     Done,
     /// The thread was told to stop while the disk was full.
-    GivenUp,
+    Aborted,
 }
 
-impl<D: Disk> WritingThread<D> {
+impl<D: Disk> WriterThread<D> {
     fn run(mut self, appends: &mailbox::Receiver<Append>) {
-        let _ahead = StopAhead(self.log.prewriter());
+        let _guard = PrewriterGuard(self.log.prewriter());
         loop {
             // A new append interrupts the wait before sealing.
             let next = if self.log.wants_seal() {
@@ -162,7 +162,7 @@ impl<D: Disk> WritingThread<D> {
             } else {
                 appends.recv().ok_or(RecvTimeoutError::Disconnected)
             };
-            let (outcome, over) = match next {
+            let (outcome, stopping) = match next {
                 Ok(first) => (self.batch(&first, appends), false),
                 Err(RecvTimeoutError::Timeout) => (self.seal(), false),
                 Err(RecvTimeoutError::Disconnected) => (self.log.close().map(|()| WriteOutcome::Done), true),
@@ -170,7 +170,7 @@ impl<D: Disk> WritingThread<D> {
             if let Err(error) = &outcome {
                 self.answers.failed(error);
             }
-            if over || !matches!(outcome, Ok(WriteOutcome::Done)) {
+            if stopping || !matches!(outcome, Ok(WriteOutcome::Done)) {
                 return;
             }
         }
@@ -180,8 +180,8 @@ impl<D: Disk> WritingThread<D> {
     fn batch(&mut self, first: &Append, more: &mailbox::Receiver<Append>) -> io::Result<WriteOutcome> {
         let mut append = first.clone();
         loop {
-            if let WriteOutcome::GivenUp = self.patiently(|log| log.append(&append))? {
-                return Ok(WriteOutcome::GivenUp);
+            if let WriteOutcome::Aborted = self.retry_while_full(|log| log.append(&append))? {
+                return Ok(WriteOutcome::Aborted);
             }
             if self.log.buffered() >= LOG_BATCH_BYTES_MAX {
                 break;
@@ -191,8 +191,8 @@ impl<D: Disk> WritingThread<D> {
                 Err(_) => break,
             }
         }
-        if let WriteOutcome::GivenUp = self.patiently(Log::flush)? {
-            return Ok(WriteOutcome::GivenUp);
+        if let WriteOutcome::Aborted = self.retry_while_full(Log::flush)? {
+            return Ok(WriteOutcome::Aborted);
         }
         self.sync()?;
         Ok(WriteOutcome::Done)
@@ -200,7 +200,7 @@ impl<D: Disk> WritingThread<D> {
 
     fn sync(&mut self) -> io::Result<()> {
         if let Some(id) = self.log.sync()? {
-            self.answers.send(LogAnswer::Persisted(id));
+            self.answers.send(LogResponse::Persisted(id));
         }
         Ok(())
     }
@@ -213,15 +213,18 @@ impl<D: Disk> WritingThread<D> {
         }
     }
 
-    /// Retries `act` until there is space for it. To the poll loop this looks like a stalled disk, but earlier appends
+    /// Retries `operation` until there is space for it. To the poll loop this looks like a stalled disk, but earlier appends
     /// are still acknowledged.
-    fn patiently(&mut self, mut act: impl FnMut(&mut Log<D>) -> io::Result<()>) -> io::Result<WriteOutcome> {
+    fn retry_while_full(
+        &mut self,
+        mut operation: impl FnMut(&mut Log<D>) -> io::Result<()>,
+    ) -> io::Result<WriteOutcome> {
         loop {
-            match act(&mut self.log) {
+            match operation(&mut self.log) {
                 Ok(()) => break,
                 Err(error) if is_full(&error) => {
                     if !std::mem::replace(&mut self.is_full, true) {
-                        self.answers.send(LogAnswer::Full { what: error.to_string() });
+                        self.answers.send(LogResponse::Full { what: error.to_string() });
                         match self.log.flush() {
                             Err(error) if !is_full(&error) => return Err(error),
                             Err(_) => {}
@@ -231,20 +234,20 @@ impl<D: Disk> WritingThread<D> {
                 }
                 Err(error) => return Err(error),
             }
-            if self.quit.recv_timeout(duration(DISK_FULL_REST)) == Err(RecvTimeoutError::Disconnected) {
-                return Ok(WriteOutcome::GivenUp);
+            if self.quit.recv_timeout(duration(DISK_FULL_RETRY_DELAY)) == Err(RecvTimeoutError::Disconnected) {
+                return Ok(WriteOutcome::Aborted);
             }
         }
         if std::mem::take(&mut self.is_full) {
-            self.answers.send(LogAnswer::FullNoMore);
+            self.answers.send(LogResponse::FullNoMore);
         }
         Ok(WriteOutcome::Done)
     }
 }
 
-fn read<D: Disk>(mut reader: LogReader<D>, jobs: &mailbox::Receiver<ReaderJob>, answers: &Answers) {
+fn read<D: Disk>(mut reader: LogReader<D>, jobs: &mailbox::Receiver<ReaderJob>, responses: &ResponseSender) {
     while let Some(job) = jobs.recv() {
-        let answer = match job {
+        let response = match job {
             ReaderJob::Index(items) => {
                 reader.index(&items);
                 continue;
@@ -259,14 +262,14 @@ fn read<D: Disk>(mut reader: LogReader<D>, jobs: &mailbox::Receiver<ReaderJob>, 
             }
             ReaderJob::Read(request) => reader.read(&request),
         };
-        match answer {
-            Ok(answer) => {
-                if !answers.send(LogAnswer::Read(answer)) {
+        match response {
+            Ok(response) => {
+                if !responses.send(LogResponse::Read(response)) {
                     return;
                 }
             }
             Err(error) => {
-                answers.failed(&error);
+                responses.failed(&error);
                 return;
             }
         }
@@ -277,9 +280,9 @@ fn prewrite<D: Disk>(prewriter: &Prewriter<D>) {
     while prewriter.wait() {
         match prewriter.step() {
             Ok(PrewriteStep::Idle | PrewriteStep::More { behind: true }) => {}
-            Ok(PrewriteStep::More { behind: false }) => prewriter.rest(duration(PREWRITE_PAUSE)),
+            Ok(PrewriteStep::More { behind: false }) => prewriter.sleep(duration(PREWRITE_PAUSE)),
             // Leave reporting to the writer, which hits the same error if it persists until the segment is needed.
-            Err(_) => prewriter.rest(duration(PREWRITE_RETRY)),
+            Err(_) => prewriter.sleep(duration(PREWRITE_RETRY)),
         }
     }
 }
@@ -309,7 +312,7 @@ mod tests {
     fn append(id: u64, model: &mut LogModel, texts: usize) -> Append {
         Append {
             id: AppendId(id),
-            records: (0..texts).map(|_| model.say(format!("text {id}").as_bytes())).collect(),
+            records: (0..texts).map(|_| model.post(format!("text {id}").as_bytes())).collect(),
             commits: Vec::new(),
             sync: true,
             items: 0,
@@ -328,8 +331,8 @@ mod tests {
 
     #[test]
     fn appends_are_persisted_in_order_and_read_back() {
-        let folder = tempfile::tempdir().unwrap();
-        let disk = RealDisk::new(folder.path());
+        let dir = tempfile::tempdir().unwrap();
+        let disk = RealDisk::new(dir.path());
         let (workers, wakes) = start(&disk);
         let (mut model, mut persisted) = (LogModel::default(), 0);
         for id in 1..=500 {
@@ -337,7 +340,7 @@ mod tests {
         }
         while persisted < 500 {
             match workers.answers.recv().unwrap() {
-                LogAnswer::Persisted(id) => {
+                LogResponse::Persisted(id) => {
                     assert!(id.0 > persisted);
                     persisted = id.0;
                 }
@@ -346,7 +349,9 @@ mod tests {
         }
         workers.reads.try_send(entries(1000)).unwrap();
         match workers.answers.recv().unwrap() {
-            LogAnswer::Read(ReadAnswer::Entries { token: 5, entries, .. }) => assert_eq!(entries, model.entries[999..]),
+            LogResponse::Read(ReadResponse::Entries { token: 5, entries, .. }) => {
+                assert_eq!(entries, model.entries[999..])
+            }
             other => panic!("{other:?}"),
         }
         assert!(workers.stop().is_empty());
@@ -364,7 +369,7 @@ mod tests {
             workers.appends.try_send(append(id, &mut model, 1)).unwrap();
         }
         let left = workers.stop();
-        assert_eq!(left.last(), Some(&LogAnswer::Persisted(AppendId(20))));
+        assert_eq!(left.last(), Some(&LogResponse::Persisted(AppendId(20))));
         disk.power_cut(&mut crate::rng::Rng::new(1));
         let opened = try_open(&disk).unwrap();
         assert_eq!(opened.groups[0].1, model.recovered(LogIndex(0)));
@@ -377,7 +382,7 @@ mod tests {
         let disk = SimDisk::new();
         let (workers, _) = start(&disk);
         workers.appends.try_send(append(1, &mut LogModel::default(), 1)).unwrap();
-        assert_eq!(workers.answers.recv().unwrap(), LogAnswer::Persisted(AppendId(1)));
+        assert_eq!(workers.answers.recv().unwrap(), LogResponse::Persisted(AppendId(1)));
         // With no more appends, a seal must eventually be written.
         while kinds(&disk)[2..] != [RecordKind::Entry, RecordKind::Seal] {
             std::thread::sleep(Duration::from_millis(1));
@@ -405,12 +410,12 @@ mod tests {
         let mut model = LogModel::default();
         workers.appends.try_send(append(1, &mut model, 1)).unwrap();
         match workers.answers.recv().unwrap() {
-            LogAnswer::Failed { what } => assert!(what.contains("input/output error"), "{what}"),
+            LogResponse::Failed { what } => assert!(what.contains("input/output error"), "{what}"),
             other => panic!("{other:?}"),
         }
         // The thread exits, which disconnects its channel.
-        let gone = |sent| matches!(sent, Err(mailbox::TrySendError::Disconnected(_)));
-        while !gone(workers.appends.try_send(append(2, &mut model, 1))) {
+        let is_disconnected = |sent| matches!(sent, Err(mailbox::TrySendError::Disconnected(_)));
+        while !is_disconnected(workers.appends.try_send(append(2, &mut model, 1))) {
             std::thread::yield_now();
         }
         assert!(workers.stop().is_empty());
@@ -422,21 +427,21 @@ mod tests {
         let (workers, _) = start(&disk);
         let mut model = LogModel::default();
         let (mut id, mut persisted) = (0, 0);
-        let mut hand_over = |model: &mut LogModel| {
+        let mut submit = |model: &mut LogModel| {
             id += 1;
             workers.appends.try_send(append(id, model, 20)).unwrap();
             id
         };
         // Allow no growth, so that writes succeed only until the segment is full.
         disk.set_space(Some(disk.used()));
-        let mut last = hand_over(&mut model);
+        let mut last = submit(&mut model);
         let what = loop {
             match workers.answers.recv().unwrap() {
-                LogAnswer::Persisted(id) => {
+                LogResponse::Persisted(id) => {
                     persisted = id.0;
-                    last = hand_over(&mut model);
+                    last = submit(&mut model);
                 }
-                LogAnswer::Full { what } => break what,
+                LogResponse::Full { what } => break what,
                 other => panic!("{other:?}"),
             }
         };
@@ -446,14 +451,16 @@ mod tests {
         workers.reads.try_send(entries(1)).unwrap();
         loop {
             match workers.answers.recv().unwrap() {
-                LogAnswer::Persisted(id) => assert!(id.0 < last, "an unwritten append was acknowledged"),
-                LogAnswer::Read(ReadAnswer::Entries { entries, .. }) => break assert_eq!(entries[0], model.entries[0]),
+                LogResponse::Persisted(id) => assert!(id.0 < last, "an unwritten append was acknowledged"),
+                LogResponse::Read(ReadResponse::Entries { entries, .. }) => {
+                    break assert_eq!(entries[0], model.entries[0]);
+                }
                 other => panic!("{other:?}"),
             }
         }
         disk.set_space(None);
-        assert_eq!(workers.answers.recv().unwrap(), LogAnswer::FullNoMore);
-        assert_eq!(workers.answers.recv().unwrap(), LogAnswer::Persisted(AppendId(last)));
+        assert_eq!(workers.answers.recv().unwrap(), LogResponse::FullNoMore);
+        assert_eq!(workers.answers.recv().unwrap(), LogResponse::Persisted(AppendId(last)));
         assert!(workers.stop().is_empty());
         let mut opened = try_open(&disk).unwrap();
         assert_eq!(read_all(&mut opened.reader), model.entries);
@@ -470,13 +477,13 @@ mod tests {
             id += 1;
             workers.appends.try_send(append(id, &mut model, 20)).unwrap();
             match workers.answers.recv().unwrap() {
-                LogAnswer::Persisted(_) => {}
-                LogAnswer::Full { .. } => break id - 1,
+                LogResponse::Persisted(_) => {}
+                LogResponse::Full { .. } => break id - 1,
                 other => panic!("{other:?}"),
             }
         };
         let left = workers.stop();
-        assert!(!left.iter().any(|answer| matches!(answer, LogAnswer::Failed { .. })), "{left:?}");
+        assert!(!left.iter().any(|response| matches!(response, LogResponse::Failed { .. })), "{left:?}");
         disk.power_cut(&mut crate::rng::Rng::new(1));
         let mut opened = try_open(&disk).unwrap();
         let read = read_all(&mut opened.reader);
@@ -489,14 +496,14 @@ mod tests {
         let disk = SimDisk::new();
         let (workers, _) = start(&disk);
         workers.appends.try_send(append(1, &mut LogModel::default(), 1)).unwrap();
-        assert_eq!(workers.answers.recv().unwrap(), LogAnswer::Persisted(AppendId(1)));
+        assert_eq!(workers.answers.recv().unwrap(), LogResponse::Persisted(AppendId(1)));
         let name = file_name(Lsn(0));
         let bytes = disk.contents(&name).unwrap();
         let text = bytes.windows(6).position(|part| part == b"text 1").unwrap();
         disk.flip_bit(&name, text as u64, 1);
         workers.reads.try_send(entries(1)).unwrap();
         match workers.answers.recv().unwrap() {
-            LogAnswer::Read(ReadAnswer::Damaged { what, .. }) => assert!(what.starts_with("log/"), "{what}"),
+            LogResponse::Read(ReadResponse::Damaged { what, .. }) => assert!(what.starts_with("log/"), "{what}"),
             other => panic!("{other:?}"),
         }
         drop(workers.stop());

@@ -1,5 +1,5 @@
 //! Account requests. A worker thread hashes passwords, and the change is then proposed to the log. It is retried until
-//! it is applied or the client stops waiting, which is safe because changes are idempotent. [`asks`] has the handler
+//! it is applied or the client stops waiting, which is safe because changes are idempotent. [`reads`] has the handler
 //! for each request.
 
 mod asks;
@@ -11,40 +11,42 @@ use std::collections::BTreeMap;
 
 use super::Node;
 use super::connections::Caller;
-use super::identity::ACCOUNTS;
-use super::requests::Question;
-use crate::chat::accounts::Person;
-use crate::chat::command::{AccountCommand, By, Change, Command, KeyId, PasswordHash};
-use crate::chat::rights::Wish;
+use super::identity::ACCOUNTS_LEVEL;
+use super::requests::FreshQuery;
+use crate::chat::accounts::Principal;
+use crate::chat::command::{AccountCommand, Actor, Change, Command, KeyId, PasswordHash};
+use crate::chat::rights::Permission;
 use crate::limits;
 use crate::rng::Rng;
-use crate::talk::{AccountAsk, AccountChange, AccountTold, AdminAsk, Answer, Code, Hidden, Name};
+use crate::talk::{
+    AccountChange, AccountRequest, AccountResponse, AdminRequest, ErrorCode, Name, Response, SecretString,
+};
 use crate::types::{ConnId, FeatureLevel, Origin, Span, Tick};
-use passwords::{HashJobs, Next};
+use passwords::{AfterHash, HashJobs};
 use rate_limits::{Budget, RateLimits};
 
 /// How long to wait for a change to be applied before proposing it again.
-const AGAIN: Span = Span::from_ms(1_000);
+const RETRY_INTERVAL: Span = Span::from_ms(1_000);
 
 /// A job for the hashing thread. Each part takes the same time regardless of its result.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct HashJob {
     /// A password to verify, and the stored hash. Without a hash it is compared with a dummy that matches no password.
-    pub check: Option<(Hidden, Option<PasswordHash>)>,
+    pub check: Option<(SecretString, Option<PasswordHash>)>,
     /// A new password to hash.
-    pub make: Option<Hidden>,
+    pub make: Option<SecretString>,
 }
 
 /// The result of a [`HashJob`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Hashed {
+pub struct HashResult {
     pub is_right: bool,
     pub made: Option<PasswordHash>,
 }
 
 /// The client that is waiting for a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Asker {
+struct AccountCaller {
     conn: ConnId,
     id: u64,
     /// Stored here because the connection may be closed by the time a rate limit is charged.
@@ -53,8 +55,8 @@ struct Asker {
     ticket: u64,
 }
 
-impl Asker {
-    fn command(self, by: By, author: &str, name: &str, change: Change) -> AccountCommand<'static> {
+impl AccountCaller {
+    fn command(self, by: Actor, author: &str, name: &str, change: Change) -> AccountCommand<'static> {
         let (author, name) = (author.to_string().into(), name.to_string().into());
         AccountCommand { ticket: self.ticket, by, author, name, change }
     }
@@ -63,232 +65,254 @@ impl Asker {
 /// A request that waits until this server has applied all committed entries. A lagging server would not know about a
 /// new password, key, invitation or account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Deferred {
-    asker: Asker,
-    request: AccountAsk,
-    /// The sender's credential: see [`Node::principal`].
+pub(super) struct DeferredRequest {
+    requester: AccountCaller,
+    request: AccountRequest,
+    /// The sender's credential: see [`Node::credential_of`].
     sender: (Option<KeyId>, bool),
 }
 
 /// An account change that was proposed but is not applied yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Coming {
-    asker: Asker,
+struct PendingChange {
+    requester: AccountCaller,
     command: AccountCommand<'static>,
-    again: Tick,
-    until: Tick,
+    retry_at: Tick,
+    expires_at: Tick,
 }
 
 /// The account requests in progress, and their rate limits.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Desk {
+pub(super) struct PendingAuth {
     rng: Rng,
-    hashing: HashJobs,
+    hash_jobs: HashJobs,
     /// Keyed by a server-assigned number, because several requests may wait for the same ticket.
-    coming: BTreeMap<u64, Coming>,
+    pending_changes: BTreeMap<u64, PendingChange>,
     last_change: u64,
     limits: RateLimits,
 }
 
-impl Desk {
-    pub fn new(seed: u64) -> Desk {
-        let (hashing, coming, last_change) = Default::default();
-        Desk { rng: Rng::new(seed ^ 0xACC0), hashing, coming, last_change, limits: RateLimits::new() }
+impl PendingAuth {
+    pub fn new(seed: u64) -> PendingAuth {
+        let (hashing, pending, last_change) = Default::default();
+        PendingAuth {
+            rng: Rng::new(seed ^ 0xACC0),
+            hash_jobs: hashing,
+            pending_changes: pending,
+            last_change,
+            limits: RateLimits::new(),
+        }
     }
 
     /// Returns the name, size and capacity of each queue.
     pub fn usage(&self) -> [(&'static str, usize, usize); 2] {
         [
-            ("password_hashes", self.hashing.len(), limits::HASHES_MAX),
-            ("pending_account_changes", self.coming.len(), limits::ACCOUNT_CHANGES_MAX),
+            ("password_hashes", self.hash_jobs.len(), limits::HASHES_MAX),
+            ("pending_account_changes", self.pending_changes.len(), limits::ACCOUNT_CHANGES_MAX),
         ]
     }
 
     pub fn deadline(&self) -> Option<Tick> {
-        self.coming.values().map(|coming| coming.again.min(coming.until)).min()
+        self.pending_changes.values().map(|pending| pending.retry_at.min(pending.expires_at)).min()
     }
 
     /// Drops the pending changes of a closed connection. Its hash jobs keep their slots until they finish.
     pub fn forget(&mut self, conn: ConnId) {
-        self.coming.retain(|_, coming| coming.asker.conn != conn);
+        self.pending_changes.retain(|_, pending| pending.requester.conn != conn);
     }
 }
 
 impl Node {
-    pub(super) fn take_account_ask(&mut self, conn: ConnId, id: u64, once: u64, ask: AccountAsk) {
-        let level = match ask {
-            AccountAsk::Administer(AdminAsk::Change { change: AccountChange::PasswordAndRevoke(_), .. })
-                if self.may(conn, Wish::Administer).is_ok() =>
-            {
-                FeatureLevel::HARDENED
-            }
-            _ => ACCOUNTS,
+    pub(super) fn receive_account_request(&mut self, conn: ConnId, id: u64, once: u64, request: AccountRequest) {
+        let level = match request {
+            AccountRequest::Administer(AdminRequest::Change {
+                change: AccountChange::PasswordAndRevoke(_), ..
+            }) if self.authorize(conn, Permission::Administer).is_ok() => FeatureLevel::HARDENED,
+            _ => ACCOUNTS_LEVEL,
         };
         if self.state.level() < level {
-            if self.behind(level).is_empty() {
-                return self.refuse(conn, id, Code::Busy);
+            if self.servers_below(level).is_empty() {
+                return self.reject(conn, id, ErrorCode::Busy);
             }
-            let text = self.held_back(level);
-            return self.reply(conn, Answer::Refused { id, code: Code::NotYet, text });
+            let text = self.upgrade_needed_message(level);
+            return self.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
         }
-        let sender @ (key, is_operator) = self.principal(conn);
+        let sender @ (key, is_operator) = self.credential_of(conn);
         let ticket = match once {
-            0 => self.desk.rng.draw(),
-            _ => tickets::ticket(once, key, is_operator, &ask),
+            0 => self.pending_auth.rng.draw(),
+            _ => tickets::ticket(once, key, is_operator, &request),
         };
-        let asker = Asker { conn, id, origin: self.origin_of(conn), ticket };
+        let requester = AccountCaller { conn, id, origin: self.origin_of(conn), ticket };
         // Check sizes first, so that a deferred request holds little memory.
-        let checked = match &ask {
-            AccountAsk::Login { .. } | AccountAsk::Register { .. } => asks::check_form(&ask),
-            AccountAsk::Administer(AdminAsk::Add { .. }) => {
-                self.may(conn, Wish::Administer).and(asks::check_form(&ask))
+        let checked = match &request {
+            AccountRequest::Login { .. } | AccountRequest::Register { .. } => asks::validate_request(&request),
+            AccountRequest::Administer(AdminRequest::Add { .. }) => {
+                self.authorize(conn, Permission::Administer).and(asks::validate_request(&request))
             }
-            AccountAsk::RemoveKey { .. }
-            | AccountAsk::Administer(AdminAsk::Change { .. } | AdminAsk::Uninvite { .. })
-                if asks::is_short(&ask) =>
+            AccountRequest::RemoveKey { .. }
+            | AccountRequest::Administer(AdminRequest::Change { .. } | AdminRequest::Uninvite { .. })
+                if asks::is_deferrable(&request) =>
             {
                 Ok(())
             }
-            _ => return self.handle_account_request(asker, ask),
+            _ => return self.handle_account_request(requester, request),
         };
         match checked {
-            Ok(()) => self.ask_fresh(conn, Question::Account(Deferred { asker, request: ask, sender }.into())),
-            Err(code) => self.refuse(conn, id, code),
+            Ok(()) => {
+                self.start_fresh_query(conn, FreshQuery::Account(DeferredRequest { requester, request, sender }.into()))
+            }
+            Err(code) => self.reject(conn, id, code),
         }
     }
 
     /// Returns the connection's key, and whether it authenticates as the operator.
-    fn principal(&self, conn: ConnId) -> (Option<KeyId>, bool) {
-        (self.key_of(conn), self.person(conn) == Person::Operator)
+    fn credential_of(&self, conn: ConnId) -> (Option<KeyId>, bool) {
+        (self.key_of(conn), self.principal_of(conn) == Principal::Operator)
     }
 
     /// Continues a deferred request. `fresh` is false if there was no quorum.
-    pub(super) fn resume_account_request(&mut self, Deferred { asker, request, sender }: Deferred, fresh: bool) {
+    pub(super) fn resume_account_request(
+        &mut self,
+        DeferredRequest { requester, request, sender }: DeferredRequest,
+        fresh: bool,
+    ) {
         // A leaked token must not delay its revocation by using up its account's share of waiting reads.
-        let is_urgent = matches!(request, AccountAsk::RemoveKey { .. }) && self.serves();
+        let is_urgent = matches!(request, AccountRequest::RemoveKey { .. }) && self.is_serving();
         // A request must not run with the permissions of an identity that the connection assumed while it waited.
-        let is_same_sender = sender == self.principal(asker.conn)
-            || matches!(request, AccountAsk::Login { .. } | AccountAsk::Register { .. });
+        let is_same_sender = sender == self.credential_of(requester.conn)
+            || matches!(request, AccountRequest::Login { .. } | AccountRequest::Register { .. });
         if (fresh || is_urgent) && is_same_sender {
-            self.handle_account_request(asker, request)
+            self.handle_account_request(requester, request)
         } else {
-            self.refuse(asker.conn, asker.id, Code::Busy)
+            self.reject(requester.conn, requester.id, ErrorCode::Busy)
         }
     }
 
-    fn handle_account_request(&mut self, asker: Asker, request: AccountAsk) {
+    fn handle_account_request(&mut self, requester: AccountCaller, request: AccountRequest) {
         // A ticket does not cover the password, so these are never answered from an earlier result.
         let checks_password =
-            matches!(request, AccountAsk::Login { .. } | AccountAsk::Administer(AdminAsk::Add { .. }));
-        let response = match self.state.accounts().outcome_of(asker.ticket).filter(|_| !checks_password) {
-            Some(outcome) => outcome.map(|()| Some(AccountTold::Done)),
-            None => self.answer_account_ask(asker, request),
+            matches!(request, AccountRequest::Login { .. } | AccountRequest::Administer(AdminRequest::Add { .. }));
+        let response = match self.state.accounts().outcome_of(requester.ticket).filter(|_| !checks_password) {
+            Some(outcome) => outcome.map(|()| Some(AccountResponse::Done)),
+            None => self.dispatch_account_request(requester, request),
         };
         match response {
-            Ok(Some(told)) => self.reply(asker.conn, Answer::Account { id: asker.id, told }),
+            Ok(Some(told)) => self.reply(requester.conn, Response::Account { id: requester.id, told }),
             Ok(None) => {}
-            Err(Code::LoginNeeded) if self.may_have_missed_key(asker.conn) => {
-                self.refuse(asker.conn, asker.id, Code::Busy)
+            Err(ErrorCode::LoginNeeded) if self.may_have_missed_key(requester.conn) => {
+                self.reject(requester.conn, requester.id, ErrorCode::Busy)
             }
-            Err(code) => self.refuse(asker.conn, asker.id, code),
+            Err(code) => self.reject(requester.conn, requester.id, code),
         }
     }
 
     /// Returns whether the connection's key may be too new for this server, which has no quorum.
     fn may_have_missed_key(&self, conn: ConnId) -> bool {
-        let is_ended = |key| self.state.accounts().is_ended_token(&key, self.now.wall_ms);
-        !self.serves() && self.key_of(conn).is_some_and(|key| !is_ended(key))
+        let is_invalid_token = |key| self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms);
+        !self.is_serving() && self.key_of(conn).is_some_and(|key| !is_invalid_token(key))
     }
 
-    fn count_attempt(&mut self, asker: Asker, name: Option<&Name>) -> Result<(), Code> {
-        self.desk.limits.attempt(self.now.tick, self.config.servers.len(), name, asker.origin)
+    fn count_attempt(&mut self, requester: AccountCaller, name: Option<&Name>) -> Result<(), ErrorCode> {
+        self.pending_auth.limits.attempt(self.now.tick, self.config.servers.len(), name, requester.origin)
     }
 
     /// Checks the password of the named account, hashes a new password, or both.
-    fn hash(
+    fn start_hash_job(
         &mut self,
-        asker: Asker,
-        check: Option<(&Name, Hidden)>,
-        make: Option<Hidden>,
-        next: Next,
-    ) -> Result<(), Code> {
+        requester: AccountCaller,
+        check: Option<(&Name, SecretString)>,
+        new_password: Option<SecretString>,
+        next: AfterHash,
+    ) -> Result<(), ErrorCode> {
         let check = check.map(|(name, password)| (password, self.state.accounts().named(&name.folded)));
-        let job = self.desk.hashing.start(asker, check, make, next)?;
+        let job = self.pending_auth.hash_jobs.start(requester, check, new_password, next)?;
         self.effects.push_back(job);
         Ok(())
     }
 
-    pub(super) fn hashed(&mut self, job: u64, hashed: Hashed) {
-        let Some((asker, verified, next)) = self.desk.hashing.finish(job, &hashed) else { return };
+    pub(super) fn on_hash_result(&mut self, job: u64, hash_result: HashResult) {
+        let Some((requester, verified, next)) = self.pending_auth.hash_jobs.finish(job, &hash_result) else { return };
         if let Some(verified) = &verified {
-            self.desk.limits.reset(verified, asker.origin);
+            self.pending_auth.limits.reset(verified, requester.origin);
         }
         let result = match (next, verified) {
-            (Next::LogIn(key), Some(verified)) => self.send_change(asker, verified.log_in(asker.ticket, key)),
-            (Next::LogIn(_), None) => Err(Code::WrongPassword),
-            (Next::Acknowledge, Some(_)) => {
-                return self.reply(asker.conn, Answer::Account { id: asker.id, told: AccountTold::Done });
+            (AfterHash::LogIn(key), Some(verified)) => {
+                self.send_change(requester, verified.log_in(requester.ticket, key))
             }
-            (Next::Acknowledge, None) => {
-                self.record_rejection(super::CredentialKind::Password, Some(asker.origin));
-                Err(Code::NameOwned)
+            (AfterHash::LogIn(_), None) => Err(ErrorCode::WrongPassword),
+            (AfterHash::Acknowledge, Some(_)) => {
+                return self.reply(requester.conn, Response::Account { id: requester.id, told: AccountResponse::Done });
             }
-            (Next::Propose(_), _) if !hashed.is_right => Err(Code::WrongPassword),
+            (AfterHash::Acknowledge, None) => {
+                self.record_rejection(super::CredentialKind::Password, Some(requester.origin));
+                Err(ErrorCode::NameOwned)
+            }
+            (AfterHash::Propose(_), _) if !hash_result.is_right => Err(ErrorCode::WrongPassword),
             // Hashing failed. Continuing would leave the account without a password.
-            (Next::Propose(_), _) if hashed.made.is_none() => Err(Code::Busy),
-            (Next::Propose(mut command), _) => {
+            (AfterHash::Propose(_), _) if hash_result.made.is_none() => Err(ErrorCode::Busy),
+            (AfterHash::Propose(mut command), _) => {
                 if let Change::Register { password: hash, .. }
                 | Change::Password { hash, .. }
                 | Change::PasswordAndRevoke { hash, .. } = &mut command.change
                 {
-                    *hash = hashed.made;
+                    *hash = hash_result.made;
                 }
-                self.send_change(asker, command)
+                self.send_change(requester, command)
             }
         };
-        if result == Err(Code::WrongPassword) && self.connections.get(asker.conn).is_none() {
+        if result == Err(ErrorCode::WrongPassword) && self.connections.get(requester.conn).is_none() {
             // Disconnecting early must not keep the address out of the log.
-            self.record_rejection(super::CredentialKind::Password, Some(asker.origin));
+            self.record_rejection(super::CredentialKind::Password, Some(requester.origin));
         } else if let Err(code) = result {
-            self.refuse(asker.conn, asker.id, code);
+            self.reject(requester.conn, requester.id, code);
         }
     }
 
-    fn give(&mut self, asker: Asker, by: By, author: &str, name: &str, change: Change) -> Result<(), Code> {
-        self.send_change(asker, asker.command(by, author, name, change))
+    fn propose_change(
+        &mut self,
+        requester: AccountCaller,
+        by: Actor,
+        author: &str,
+        name: &str,
+        change: Change,
+    ) -> Result<(), ErrorCode> {
+        self.send_change(requester, requester.command(by, author, name, change))
     }
 
-    fn send_change(&mut self, asker: Asker, command: AccountCommand<'static>) -> Result<(), Code> {
-        if self.desk.coming.len() >= limits::ACCOUNT_CHANGES_MAX {
-            return Err(Code::Busy);
+    fn send_change(&mut self, requester: AccountCaller, command: AccountCommand<'static>) -> Result<(), ErrorCode> {
+        if self.pending_auth.pending_changes.len() >= limits::ACCOUNT_CHANGES_MAX {
+            return Err(ErrorCode::Busy);
         }
         let (now, accounts) = (self.now.tick, self.state.accounts());
         let budget = match (command.by, &command.change) {
-            (By::Operator, _) => None,
-            (By::Key(key), _) => {
-                let account = accounts.key(&key).ok_or(Code::LoginNeeded)?.account;
+            (Actor::Operator, _) => None,
+            (Actor::Key(key), _) => {
+                let account = accounts.key(&key).ok_or(ErrorCode::LoginNeeded)?.account;
                 Some(if accounts.is_token(&key) { Budget::Tokens(account) } else { Budget::LoginKeys(account) })
             }
-            (By::Nobody | By::Network(_), Change::AddKey { account, .. }) => Some(Budget::Logins(*account)),
-            (By::Nobody | By::Network(_), change) => {
+            (Actor::Anonymous | Actor::Network(_), Change::AddKey { account, .. }) => Some(Budget::Logins(*account)),
+            (Actor::Anonymous | Actor::Network(_), change) => {
                 let is_invited = matches!(change, Change::Register { invitation: Some(_), .. });
-                Some(Budget::Registrations { origin: asker.origin, is_invited })
+                Some(Budget::Registrations { origin: requester.origin, is_invited })
             }
         };
         if let Some(budget) = budget {
-            self.desk.limits.change(now, self.config.servers.len(), budget)?;
+            self.pending_auth.limits.change(now, self.config.servers.len(), budget)?;
         }
         self.push_command(&Command::Account(command.clone().into()));
-        let (again, until) = (now.after(AGAIN), now.after(limits::AGENT_PATIENCE));
-        self.desk.last_change += 1;
-        self.desk.coming.insert(self.desk.last_change, Coming { asker, command, again, until });
+        let (retry_at, expires_at) = (now.after(RETRY_INTERVAL), now.after(limits::PROXY_TIMEOUT));
+        self.pending_auth.last_change += 1;
+        self.pending_auth
+            .pending_changes
+            .insert(self.pending_auth.last_change, PendingChange { requester, command, retry_at, expires_at });
         Ok(())
     }
 
     /// Responds to the requests that were waiting for a change that has now been applied.
-    pub(super) fn changed(&mut self, ticket: u64, result: Result<(), Code>) {
-        let waiting: Vec<_> = self.desk.coming.extract_if(.., |_, coming| coming.command.ticket == ticket).collect();
-        for (_, Coming { asker: Asker { conn, id, .. }, command, .. }) in waiting {
+    pub(super) fn on_change_applied(&mut self, ticket: u64, result: Result<(), ErrorCode>) {
+        let waiting: Vec<_> =
+            self.pending_auth.pending_changes.extract_if(.., |_, pending| pending.command.ticket == ticket).collect();
+        for (_, PendingChange { requester: AccountCaller { conn, id, .. }, command, .. }) in waiting {
             match result {
                 Ok(()) => {
                     // A successful login or registration also authenticates this connection as the account.
@@ -297,28 +321,32 @@ impl Node {
                     {
                         self.set_caller(conn, Caller::Key(key.id));
                     }
-                    self.reply(conn, Answer::Account { id, told: AccountTold::Done });
+                    self.reply(conn, Response::Account { id, told: AccountResponse::Done });
                 }
-                Err(code) => self.refuse(conn, id, code),
+                Err(code) => self.reject(conn, id, code),
             }
         }
     }
 
     /// Proposes changes again that may have been lost, and fails those that have timed out.
-    pub(super) fn repeat_changes(&mut self) {
+    pub(super) fn retry_account_changes(&mut self) {
         let now = self.now.tick;
-        let due = self.desk.coming.iter().filter(|(_, coming)| coming.again <= now || coming.until <= now);
+        let due = self
+            .pending_auth
+            .pending_changes
+            .iter()
+            .filter(|(_, pending)| pending.retry_at <= now || pending.expires_at <= now);
         for number in due.map(|(number, _)| *number).collect::<Vec<_>>() {
-            let Some(coming) = self.desk.coming.get_mut(&number) else { continue };
-            if coming.until <= now {
-                let Asker { conn, id, .. } = coming.asker;
-                self.desk.coming.remove(&number);
+            let Some(pending) = self.pending_auth.pending_changes.get_mut(&number) else { continue };
+            if pending.expires_at <= now {
+                let AccountCaller { conn, id, .. } = pending.requester;
+                self.pending_auth.pending_changes.remove(&number);
                 let text = "no quorum: the change may or may not have been applied; retry the request".to_string();
-                self.reply(conn, Answer::Refused { id, code: Code::Busy, text });
+                self.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text });
                 continue;
             }
-            coming.again = now.after(AGAIN);
-            let command = Command::Account(coming.command.clone().into());
+            pending.retry_at = now.after(RETRY_INTERVAL);
+            let command = Command::Account(pending.command.clone().into());
             self.push_command(&command);
         }
     }

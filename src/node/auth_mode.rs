@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use super::identity::ACCOUNTS;
-use super::{Effect, Level, Node};
-use crate::talk::Auth;
+use super::identity::ACCOUNTS_LEVEL;
+use super::{Effect, LogLevel, Node};
+use crate::talk::AuthMode;
 use crate::types::ServerId;
 use crate::wire::peer::{ANNOUNCES_AUTH, PeerMessage};
 
 /// What this server knows about the `auth` settings in the cluster.
 #[derive(Clone, Debug, Default)]
-pub(super) struct AuthMode {
+pub(super) struct AuthPolicy {
     /// The last setting that each peer reported. It outlives the link, so that an outage never relaxes the mode.
-    peers: BTreeMap<ServerId, Auth>,
+    peers: BTreeMap<ServerId, AuthMode>,
     /// The effective mode that open connections were last checked against; `None` before the first check.
-    enforced: Option<Auth>,
+    enforced: Option<AuthMode>,
 }
 
 impl Node {
@@ -23,20 +23,20 @@ impl Node {
     /// The exception is a cluster with a server whose release has no accounts. It stays open, because no user could log
     /// in.
     #[must_use]
-    pub fn auth(&self) -> Auth {
+    pub fn auth(&self) -> AuthMode {
         // A low level alone proves nothing: the disk may be new, or the log not yet replayed.
-        let predates_accounts = self.state.level() < ACCOUNTS
-            && self.applying.is_caught_up()
-            && self.levels.values().any(|level| *level < ACCOUNTS);
-        if predates_accounts { Auth::Open } else { self.state.auth().max(self.strictest_configured()) }
+        let predates_accounts = self.state.level() < ACCOUNTS_LEVEL
+            && self.apply_progress.is_caught_up()
+            && self.peer_levels.values().any(|level| *level < ACCOUNTS_LEVEL);
+        if predates_accounts { AuthMode::Open } else { self.state.auth().max(self.strictest_configured()) }
     }
 
-    fn strictest_configured(&self) -> Auth {
-        self.access.mode.peers.values().copied().fold(self.config.chat.auth, Auth::max)
+    fn strictest_configured(&self) -> AuthMode {
+        self.access.mode.peers.values().copied().fold(self.config.chat.auth, AuthMode::max)
     }
 
     /// Returns the mode that a leader replicates. It is lowered only if the setting of every server is known.
-    pub(super) fn auth_to_replicate(&self) -> Auth {
+    pub(super) fn auth_to_replicate(&self) -> AuthMode {
         let knows_all = self.access.mode.peers.len() + 1 >= self.config.servers.len();
         if knows_all { self.strictest_configured() } else { self.strictest_configured().max(self.state.auth()) }
     }
@@ -50,7 +50,7 @@ impl Node {
         }
     }
 
-    pub(super) fn record_peer_auth(&mut self, server: ServerId, auth: Auth) {
+    pub(super) fn record_peer_auth(&mut self, server: ServerId, auth: AuthMode) {
         let own = self.config.chat.auth;
         if self.access.mode.peers.insert(server, auth) != Some(auth) && auth != own {
             let (theirs, own) = (auth.name(), own.name());
@@ -58,7 +58,7 @@ impl Node {
                 "{server} has auth = \"{theirs}\", but this server has \"{own}\": the stricter applies; \
                  set the same value on all servers"
             );
-            self.event(Level::Warn, text);
+            self.log_event(LogLevel::Warn, text);
         }
     }
 
@@ -70,10 +70,13 @@ impl Node {
             return;
         }
         let (from, to, own) = (before.name(), auth.name(), self.config.chat.auth.name());
-        let level = if to == own { Level::Info } else { Level::Warn };
-        self.event(level, format!("effective auth changed from \"{from}\" to \"{to}\" (configured here: \"{own}\")"));
+        let level = if to == own { LogLevel::Info } else { LogLevel::Warn };
+        self.log_event(
+            level,
+            format!("effective auth changed from \"{from}\" to \"{to}\" (configured here: \"{own}\")"),
+        );
         if auth > before {
-            self.admit_anew();
+            self.recheck_auth_mode();
         }
     }
 }

@@ -3,11 +3,11 @@
 //! A server without a quorum does not learn of revocations, so it serves reads only for `read_without_quorum`. After
 //! a restart that time counts from the last timestamp in its log, which an idle cluster therefore keeps current.
 
-use super::{APPLIES_STUCK, Level, Node};
+use super::{APPLY_STALL_TIMEOUT, LogLevel, Node};
 use crate::chat::command::{Command, ServerCommand};
-use crate::chat::rights::Wish;
+use crate::chat::rights::Permission;
 use crate::limits;
-use crate::talk::{Answer, Code};
+use crate::talk::{ErrorCode, Response};
 use crate::types::{ConnId, LogIndex, Span, Tick};
 
 const REPLAYING: &str = "this server is replaying its log: use another server, or retry later";
@@ -38,13 +38,14 @@ impl Node {
     /// quorum.
     pub(super) fn is_replaying(&self) -> bool {
         let recovered = self.access.contact.recovered;
-        let refills = recovered == LogIndex(0) && self.cluster.leader().is_some() && !self.applying.is_caught_up();
-        (self.state.applied() < recovered || refills) && !self.state.accounts().is_unused() && !self.is_stuck()
+        let is_refilling =
+            recovered == LogIndex(0) && self.cluster.leader().is_some() && !self.apply_progress.is_caught_up();
+        (self.state.applied() < recovered || is_refilling) && !self.state.accounts().is_unused() && !self.is_stuck()
     }
 
     fn is_stuck(&self) -> bool {
         self.halted.is_some()
-            || self.applying.stuck_since().is_some_and(|since| self.now.tick.since(since) >= APPLIES_STUCK)
+            || self.apply_progress.stuck_since().is_some_and(|since| self.now.tick.since(since) >= APPLY_STALL_TIMEOUT)
     }
 
     /// Returns the age of the last applied command, if there is one.
@@ -59,7 +60,7 @@ impl Node {
     }
 
     fn is_stale(&self) -> bool {
-        let Some(limit) = self.read_limit().filter(|_| !self.serves()) else { return false };
+        let Some(limit) = self.read_limit().filter(|_| !self.is_serving()) else { return false };
         let cut_off_ms = match self.access.contact.last {
             Some(last) => self.now.tick.since(last).as_ms(),
             None => self.now.tick.since(self.started).as_ms().max(self.last_command_age_ms().unwrap_or(0)),
@@ -68,7 +69,7 @@ impl Node {
     }
 
     /// Rejects a read if this server is replaying its log or has been cut off for too long. Returns whether it did.
-    pub(super) fn refuse_if_stale(&mut self, conn: ConnId, id: u64) -> bool {
+    pub(super) fn reject_if_stale(&mut self, conn: ConnId, id: u64) -> bool {
         // A proxy session looks rooms up only to post in them.
         let is_client = self.connections.get(conn).is_some_and(|connection| connection.codec.is_some());
         let text = match is_client {
@@ -76,7 +77,7 @@ impl Node {
             true if self.is_stale() => STALE,
             _ => return false,
         };
-        self.reply(conn, Answer::Refused { id, code: Code::Busy, text: text.to_string() });
+        self.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text: text.to_string() });
         // Clients retry `busy` at the same server, but fail over when the connection closes.
         if self.is_quorum_lost() {
             self.end_streams(conn, text);
@@ -87,7 +88,7 @@ impl Node {
     /// Records contact with the quorum, or ends all streams if there has been none for too long.
     pub(super) fn track_quorum_contact(&mut self) {
         let Some(limit) = self.read_limit() else { return };
-        if self.serves() {
+        if self.is_serving() {
             self.access.contact.last = Some(self.now.tick);
             let interval = Span(limit.0 / limits::CONTACT_STAMPS_PER_PERIOD).max(limits::CONTACT_STAMP_INTERVAL_MIN);
             let is_idle = self.last_command_age_ms().is_some_and(|age_ms| age_ms >= interval.as_ms());
@@ -100,48 +101,48 @@ impl Node {
         let was_stale = std::mem::replace(&mut self.access.contact.is_stale, is_stale);
         if is_stale && !was_stale {
             let text = "no quorum for longer than read_without_quorum: rejecting reads until the quorum is restored";
-            self.event(Level::Warn, text.to_string());
-            let mut readers = self.fanout.subscriptions();
-            readers.dedup_by_key(|(conn, _)| *conn);
-            readers.into_iter().for_each(|(conn, _)| self.end_streams(conn, STALE));
+            self.log_event(LogLevel::Warn, text.to_string());
+            let mut subscribers = self.fanout.subscriptions();
+            subscribers.dedup_by_key(|(conn, _)| *conn);
+            subscribers.into_iter().for_each(|(conn, _)| self.end_streams(conn, STALE));
         }
     }
 
     /// Returns whether this server can serve clients: it knows a leader and is applying committed entries.
-    pub(super) fn serves(&self) -> bool {
-        self.cluster.leader().is_some() && self.applying.is_caught_up() && !self.is_stuck()
+    pub(super) fn is_serving(&self) -> bool {
+        self.cluster.leader().is_some() && self.apply_progress.is_caught_up() && !self.is_stuck()
     }
 
     /// Returns whether this server has been unable to serve for longer than a leader change takes.
     pub(super) fn is_quorum_lost(&self) -> bool {
         let lost = |since| self.now.tick.since(since) >= limits::NO_QUORUM_NOTICE;
-        !self.serves() && self.unserved.is_some_and(lost)
+        !self.is_serving() && self.unavailable_since.is_some_and(lost)
     }
 
     /// Notifies clients when the leader changes, or when this server has been unavailable for so long that they should
     /// try another.
-    pub(super) fn tell_leader(&mut self) {
-        if self.serves() {
-            self.unserved = None;
+    pub(super) fn announce_leader(&mut self) {
+        if self.is_serving() {
+            self.unavailable_since = None;
         } else {
-            self.unserved.get_or_insert(self.now.tick);
+            self.unavailable_since.get_or_insert(self.now.tick);
         }
         let leader = self.cluster.leader();
-        let told = if self.unserved.is_none() {
+        let status = if self.unavailable_since.is_none() {
             (leader, true)
         } else if self.is_quorum_lost() {
             (leader, false)
         } else {
             return;
         };
-        if told == self.told {
+        if status == self.announced {
             return;
         }
-        self.told = told;
+        self.announced = status;
         for conn in self.connections.ids() {
-            let (leader, available) = told;
-            let leader = leader.filter(|_| self.may(conn, Wish::Look).is_ok());
-            self.reply(conn, Answer::Quorum { available, leader });
+            let (leader, available) = status;
+            let leader = leader.filter(|_| self.authorize(conn, Permission::ViewCluster).is_ok());
+            self.reply(conn, Response::Quorum { available, leader });
         }
     }
 }

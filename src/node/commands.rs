@@ -1,13 +1,13 @@
 //! Admits commands from this server's clients, and routes each iteration's commands to the leader.
 
-use super::connections::Taken;
-use super::proposer::CommandFacts;
+use super::connections::SequenceCheck;
+use super::proposer::CommandMetadata;
 use super::{Effect, Node};
 use crate::chat::admission;
 use crate::chat::command::{Command, ServerCommand};
 use crate::cluster::ReplicaRole;
 use crate::limits;
-use crate::talk::{Ack, Act, Answer, Code, Head, Numbered, Outcome};
+use crate::talk::{Ack, ErrorCode, Operation, OperationHeader, Outcome, Response, SequencedOperation};
 use crate::types::{ClientSeq, ConnId, FeatureLevel, GroupId, Lamport, SessionId};
 use crate::wire::command;
 use crate::wire::peer::PeerMessage;
@@ -15,17 +15,17 @@ use crate::wire::peer::PeerMessage;
 impl Node {
     /// Encodes and queues a command that the server generated, or that admission modified.
     pub(super) fn push_command(&mut self, command: &Command<'_>) {
-        self.push(CommandFacts::of(command), |out| command::encode_into(command, out));
+        self.queue_command(CommandMetadata::of(command), |out| command::encode_into(command, out));
     }
 
-    fn push(&mut self, facts: CommandFacts, write: impl FnOnce(&mut Vec<u8>)) {
+    fn queue_command(&mut self, facts: CommandMetadata, write: impl FnOnce(&mut Vec<u8>)) {
         self.commands.push_with(write);
         self.facts.push(facts);
     }
 
     /// Handles an operation from a client. `bytes` is the operation in its log encoding.
-    pub(super) fn take_act(&mut self, conn: ConnId, mut act: Numbered<'_>, bytes: &[u8]) {
-        let Head { session, seq, unacknowledged, .. } = act.head;
+    pub(super) fn handle_operation(&mut self, conn: ConnId, mut operation: SequencedOperation<'_>, bytes: &[u8]) {
+        let OperationHeader { session, seq, unacknowledged, .. } = operation.head;
         if let Some(outcome) = self.known_outcome(conn, session, seq) {
             self.connections.applied(self.now.tick, conn, seq);
             return self.acks.entry(conn).or_default().push(Ack { seq, outcome });
@@ -33,19 +33,20 @@ impl Node {
         if self.redirect(conn) {
             return;
         }
-        match self.connections.take(self.now.tick, conn, &act.head, bytes.len()) {
-            Taken::Ignored => {}
-            Taken::NotOpen => {
-                self.refuse(conn, seq.0, Code::NotOpen);
+        match self.connections.accept_command(self.now.tick, conn, &operation.head, bytes.len()) {
+            SequenceCheck::Ignored => {}
+            SequenceCheck::NotOpen => {
+                self.reject(conn, seq.0, ErrorCode::NotOpen);
             }
-            Taken::Next => match self.admit(conn, &mut act) {
-                Ok(false) => self.push(CommandFacts::of(&Command::Act(act)), |out| out.extend_from_slice(bytes)),
-                Ok(true) => self.push_command(&Command::Act(act)),
+            SequenceCheck::Next => match self.admit(conn, &mut operation) {
+                Ok(false) => self
+                    .queue_command(CommandMetadata::of(&Command::Act(operation)), |out| out.extend_from_slice(bytes)),
+                Ok(true) => self.push_command(&Command::Act(operation)),
                 Err(code) => {
                     // Consume the sequence number, so that later operations are still accepted.
-                    let head = Head { session, seq, unacknowledged, lamport: Lamport::default() };
+                    let head = OperationHeader { session, seq, unacknowledged, lamport: Lamport::default() };
                     // Every server must be able to decode the error code.
-                    let code = if self.state.level() > FeatureLevel::RELEASED { code } else { code.released() };
+                    let code = if self.state.level() > FeatureLevel::RELEASED { code } else { code.to_legacy() };
                     self.push_command(&Command::Server(ServerCommand::Skip { head, code }));
                 }
             },
@@ -63,28 +64,32 @@ impl Node {
 
     /// Runs the checks that are possible before apply, and normalizes names. Returns whether the operation was
     /// modified.
-    fn admit(&mut self, conn: ConnId, Numbered { head, user, act }: &mut Numbered<'_>) -> Result<bool, Code> {
-        if act.level() > self.state.level() {
-            let text = self.held_back(act.level());
-            self.reply(conn, Answer::Refused { id: head.seq.0, code: Code::NotYet, text });
-            return Err(Code::NotYet);
+    fn admit(
+        &mut self,
+        conn: ConnId,
+        SequencedOperation { head, user, act: operation }: &mut SequencedOperation<'_>,
+    ) -> Result<bool, ErrorCode> {
+        if operation.level() > self.state.level() {
+            let text = self.upgrade_needed_message(operation.level());
+            self.reply(conn, Response::Refused { id: head.seq.0, code: ErrorCode::NotYet, text });
+            return Err(ErrorCode::NotYet);
         }
         if user.len() > limits::NAME_BYTES_MAX {
-            return Err(Code::WrongName);
+            return Err(ErrorCode::WrongName);
         }
-        let changed = admission::check(act, self.config.chat.message_size_max)?;
-        self.check_local_auth(conn, head.session, act)?;
-        self.confusables.check(&self.state, || self.account_on(conn), act)?;
-        if let Act::Notify { room, notice, .. } = act
+        let changed = admission::check(operation, self.config.chat.message_size_max)?;
+        self.check_local_auth(conn, head.session, operation)?;
+        self.confusables.check(&self.state, || self.account_on(conn), operation)?;
+        if let Operation::Notify { room, notice, .. } = operation
             && let Some(key) = self.state.qualified_key(head.session, *room, &notice.key)
         {
             notice.key = key.into();
             return Ok(true);
         }
-        if let Act::Rename { .. } = act {
+        if let Operation::Rename { .. } = operation {
             let rooms = self.state.session(head.session).map_or(0, |session| session.rooms().len());
-            if !self.connections.take_rename(self.now.tick, conn, rooms) {
-                return Err(Code::Busy);
+            if !self.connections.try_charge_rename(self.now.tick, conn, rooms) {
+                return Err(ErrorCode::Busy);
             }
         }
         Ok(changed)
@@ -92,7 +97,7 @@ impl Node {
 
     /// Passes this iteration's commands to the leader. Without a leader they are dropped, and clients are later asked
     /// to resend them.
-    pub(super) fn route(&mut self) {
+    pub(super) fn route_commands(&mut self) {
         if self.commands.is_empty() {
             return;
         }
@@ -100,7 +105,7 @@ impl Node {
         let facts = self.facts.drain(..);
         if self.cluster.role() == ReplicaRole::Leader {
             let held = commands.zip(facts);
-            held.for_each(|(command, facts)| self.proposer.hold(command, facts));
+            held.for_each(|(command, facts)| self.proposer.enqueue(command, facts));
             return;
         }
         let Some(leader) = self.cluster.leader() else { return };

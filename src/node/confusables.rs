@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::State;
 use crate::chat::command::{Change, Command};
-use crate::doors::web::hooks::Sender;
-use crate::talk::{Act, Code, Name, Numbered, Privacy, RoomChange};
+use crate::doors::web::hooks::WebhookSender;
+use crate::talk::{ErrorCode, Name, Operation, Privacy, RoomChange, SequencedOperation};
 use crate::types::{AccountId, RoomId};
 
 /// Returns the skeletons under which a name is compared: of its display form and of its case-folded form.
@@ -21,13 +21,13 @@ fn skeletons(name: &Name) -> BTreeSet<String> {
 
 /// Names by their skeletons. Ids are log indexes, so new entries are those above `newest`.
 #[derive(Clone, Debug, Default)]
-struct Index {
+struct SkeletonIndex {
     names: BTreeMap<u64, Name>,
     by_skeleton: BTreeSet<(String, u64)>,
     newest: u64,
 }
 
-impl Index {
+impl SkeletonIndex {
     fn set(&mut self, id: u64, name: Option<&Name>) {
         for skeleton in self.names.remove(&id).iter().flat_map(skeletons) {
             self.by_skeleton.remove(&(skeleton, id));
@@ -47,9 +47,9 @@ impl Index {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Confusables {
-    accounts: Index,
+    accounts: SkeletonIndex,
     /// Public rooms only: a rejection must not reveal a private one.
-    rooms: Index,
+    rooms: SkeletonIndex,
 }
 
 impl Confusables {
@@ -68,8 +68,10 @@ impl Confusables {
                 }
                 _ => self.add_new(state),
             },
-            Command::Act(Numbered { act: Act::Create { .. }, .. }) => self.add_new(state),
-            Command::Act(Numbered { act: Act::Change { room, .. }, .. }) if self.rooms.names.contains_key(&room.0) => {
+            Command::Act(SequencedOperation { act: Operation::Create { .. }, .. }) => self.add_new(state),
+            Command::Act(SequencedOperation { act: Operation::Change { room, .. }, .. })
+                if self.rooms.names.contains_key(&room.0) =>
+            {
                 self.rooms.set(room.0, state.room(*room).map(|room| &room.name));
             }
             _ => {}
@@ -86,42 +88,49 @@ impl Confusables {
     }
 
     /// Checks a name for a session or an account. An account's exact name is left to apply, which knows who may use it.
-    pub fn check_user(&self, state: &State, name: &Name) -> Result<(), Code> {
+    pub fn check_user(&self, state: &State, name: &Name) -> Result<(), ErrorCode> {
         let is_allowed = self.accounts.names.is_empty()
             || state.accounts().named(&name.folded).is_some_and(|account| account.name.shown == name.shown)
             || self.accounts.similar(name).all(|(_, other)| other.folded == name.folded);
-        if is_allowed { Ok(()) } else { Err(Code::ConfusableName) }
+        if is_allowed { Ok(()) } else { Err(ErrorCode::ConfusableName) }
     }
 
     /// Checks the name of a new account. Only an administrator may give an account the name of an integration.
-    pub fn check_account(&self, state: &State, name: &Name, by_administrator: bool) -> Result<(), Code> {
+    pub fn check_account(&self, state: &State, name: &Name, by_administrator: bool) -> Result<(), ErrorCode> {
         let own = skeletons(name);
-        let mut reserved = Sender::ALL.map(Sender::name).into_iter().chain([crate::doors::web::AUTHOR]);
+        let mut reserved = WebhookSender::ALL.map(WebhookSender::name).into_iter().chain([crate::doors::web::AUTHOR]);
         let is_reserved = reserved.any(|reserved| !skeletons(&reserved.into()).is_disjoint(&own));
         // Clients start event lines with `*`, and put a colon after a name.
         let is_misleading = own.contains("") || name.folded.ends_with(':');
         if state.accounts().named(&name.folded).is_none() && (is_misleading || (is_reserved && !by_administrator)) {
-            return Err(Code::ConfusableName);
+            return Err(ErrorCode::ConfusableName);
         }
         self.check_user(state, name)
     }
 
     /// Checks the name that an operation would give to a session or a room.
-    pub fn check(&self, state: &State, account: impl Fn() -> Option<AccountId>, act: &Act<'_>) -> Result<(), Code> {
-        match act {
-            Act::Rename { name } => self.check_user(state, name),
-            Act::Create { room, .. } if state.room_named(account(), &room.folded).is_some() => Ok(()),
-            Act::Create { room: name, .. } | Act::Gather { name: Some(name), .. } => self.check_room(name, None),
-            Act::Change { room, change: RoomChange::Name(name) } => self.check_room(name, Some(*room)),
+    pub fn check(
+        &self,
+        state: &State,
+        account: impl Fn() -> Option<AccountId>,
+        operation: &Operation<'_>,
+    ) -> Result<(), ErrorCode> {
+        match operation {
+            Operation::Rename { name } => self.check_user(state, name),
+            Operation::Create { room, .. } if state.room_named(account(), &room.folded).is_some() => Ok(()),
+            Operation::Create { room: name, .. } | Operation::Gather { name: Some(name), .. } => {
+                self.check_room(name, None)
+            }
+            Operation::Change { room, change: RoomChange::Name(name) } => self.check_room(name, Some(*room)),
             _ => Ok(()),
         }
     }
 
     /// Checks a new name for a room. Scripts create rooms such as `db1` and `dbl`, so two ASCII names never conflict.
-    fn check_room(&self, name: &Name, renamed: Option<RoomId>) -> Result<(), Code> {
+    fn check_room(&self, name: &Name, renamed: Option<RoomId>) -> Result<(), ErrorCode> {
         let mut others = self.rooms.similar(name).filter(|(id, _)| Some(RoomId(*id)) != renamed);
         let conflicts =
             |other: &Name| other.folded != name.folded && !(other.shown.is_ascii() && name.shown.is_ascii());
-        if others.any(|(_, other)| conflicts(other)) { Err(Code::ConfusableName) } else { Ok(()) }
+        if others.any(|(_, other)| conflicts(other)) { Err(ErrorCode::ConfusableName) } else { Ok(()) }
     }
 }

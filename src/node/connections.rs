@@ -7,19 +7,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::pace::Pace;
-use crate::chat::command::{KeyId, Open, SecretHash};
+use super::pace::RateLimiter;
+use crate::chat::command::{KeyId, OpenCommand, SecretHash};
 use crate::doors::Codec;
 use crate::limits;
 use crate::ordered_table::OrderedTable;
 use crate::small_list::SmallQueue;
-use crate::talk::Head;
+use crate::talk::OperationHeader;
 use crate::types::{ClientSeq, ConnId, Origin, SessionId, Span, Tick};
 
 /// How long commands may be pending without progress before the client is asked to resend them.
-const STALLED: Span = Span::from_ms(2_000);
+const STALL_TIMEOUT: Span = Span::from_ms(2_000);
 /// The delay of a resend request after a gap in the log or a rejected forward, so that one request covers a burst.
-pub(super) const RESEND_SOON: Span = Span::from_ms(20);
+pub(super) const RESEND_DELAY: Span = Span::from_ms(20);
 
 /// A connection that has sent its hello. Thousands may be idle, so state that only busy connections need is boxed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -27,13 +27,13 @@ pub(super) struct Connection {
     /// The encoding of its room events. `None` for this server's proxy sessions, which do not subscribe.
     pub codec: Option<Codec>,
     /// The session bound to this connection.
-    pub bound: Option<Bound>,
+    pub bound: Option<BoundSession>,
     /// The identity that authenticated without a session, if any.
     pub caller: Option<Box<Caller>>,
     /// The client's network.
     pub origin: Origin,
     /// Present only while something is pending.
-    waits: Option<Box<Waits>>,
+    pending: Option<Box<PendingWork>>,
 }
 
 /// The identity of a connection that authenticated without a session.
@@ -46,51 +46,51 @@ pub(super) enum Caller {
 
 /// A session that is bound to a connection of this server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Bound {
+pub(super) struct BoundSession {
     pub session: SessionId,
     /// The sequence number that the next command must have. Zero accepts any.
     next: ClientSeq,
     /// Whether out-of-order commands arrived, in which case the client may have missed a resend request.
-    ignored: bool,
+    saw_out_of_order: bool,
 }
 
 /// The pending work of a connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-struct Waits {
+struct PendingWork {
     /// The session that is being opened.
-    opening: Option<Box<Open>>,
+    opening: Option<Box<OpenCommand>>,
     /// The connection's deadline, which is its key in the timer table.
     timer: Option<Tick>,
     /// The sequence number and size of each command that was accepted but is not applied yet.
-    sent: SmallQueue<(ClientSeq, usize)>,
-    /// The total size of `sent`.
+    commands: SmallQueue<(ClientSeq, usize)>,
+    /// The total size of `commands`.
     bytes: usize,
 }
 
 impl Connection {
     /// Returns the session that is being opened.
-    pub fn opening(&self) -> Option<&Open> {
-        self.waits.as_ref()?.opening.as_deref()
+    pub fn opening(&self) -> Option<&OpenCommand> {
+        self.pending.as_ref()?.opening.as_deref()
     }
 
     /// Returns whether the client is waiting for the outcome of a command.
-    pub fn waits(&self) -> bool {
-        let ignored = self.bound.is_some_and(|bound| bound.ignored);
-        ignored || self.waits.as_ref().is_some_and(|waits| !waits.sent.is_empty())
+    pub fn awaits_outcome(&self) -> bool {
+        let ignored = self.bound.is_some_and(|bound| bound.saw_out_of_order);
+        ignored || self.pending.as_ref().is_some_and(|pending| !pending.commands.is_empty())
     }
 
     fn timer(&self) -> Option<Tick> {
-        self.waits.as_ref()?.timer
+        self.pending.as_ref()?.timer
     }
 
-    fn wait(&mut self) -> &mut Waits {
-        self.waits.get_or_insert_default()
+    fn pending_mut(&mut self) -> &mut PendingWork {
+        self.pending.get_or_insert_default()
     }
 }
 
 /// The result of checking an operation's sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Taken {
+pub(super) enum SequenceCheck {
     /// It is the next in sequence, and was accepted.
     Next,
     /// It is a duplicate, or arrived ahead of the one that was requested.
@@ -109,9 +109,9 @@ pub(super) struct Connections {
     /// The total size of all commands that were accepted but are not applied yet.
     unapplied_bytes: usize,
     /// Sessions that connected, disconnected or were renamed since the last presence update.
-    pub moved: BTreeSet<SessionId>,
+    pub presence_changes: BTreeSet<SessionId>,
     /// The rate limits for renames: server-wide and per connection.
-    renames: (Pace<()>, Pace<ConnId>),
+    renames: (RateLimiter<()>, RateLimiter<ConnId>),
 }
 
 impl Default for Connections {
@@ -122,8 +122,8 @@ impl Default for Connections {
             by_secret: BTreeMap::new(),
             timers: BTreeSet::new(),
             unapplied_bytes: 0,
-            moved: BTreeSet::new(),
-            renames: (Pace::new(limits::RENAMES_AHEAD), Pace::new(limits::RENAMES_AHEAD_OF_ONE)),
+            presence_changes: BTreeSet::new(),
+            renames: (RateLimiter::new(limits::RENAME_BURST), RateLimiter::new(limits::RENAME_BURST_PER_CLIENT)),
         }
     }
 }
@@ -131,12 +131,12 @@ impl Default for Connections {
 impl Connections {
     /// Charges a rename by a session in `rooms` rooms to the rate limits. Returns false if it exceeds them. A rename is
     /// a small command, but creates an event in every room of the session.
-    pub fn take_rename(&mut self, now: Tick, conn: ConnId, rooms: usize) -> bool {
+    pub fn try_charge_rename(&mut self, now: Tick, conn: ConnId, rooms: usize) -> bool {
         // Pending commands before it may be joins.
-        let waits = self.conns.get(&conn).and_then(|conn| conn.waits.as_ref());
-        let coming = waits.map_or(0, |waits| waits.sent.len().saturating_sub(1));
-        let rooms = (rooms + coming).min(limits::ROOMS_PER_SESSION_MAX) as u64;
-        let cost = limits::RENAME_ITEM_TIME.times(rooms);
+        let pending = self.conns.get(&conn).and_then(|conn| conn.pending.as_ref());
+        let pending_joins = pending.map_or(0, |pending| pending.commands.len().saturating_sub(1));
+        let rooms = (rooms + pending_joins).min(limits::ROOMS_PER_SESSION_MAX) as u64;
+        let cost = limits::RENAME_EVENT_COST.times(rooms);
         let (all, own) = &mut self.renames;
         let fits = all.wait(now, &()).is_none() && own.wait(now, &conn).is_none();
         if fits {
@@ -150,7 +150,9 @@ impl Connections {
         match self.conns.get_mut(&conn) {
             // An HTTP connection can carry successive requests in different formats, each with its own identity.
             Some(entry) => (entry.codec, entry.caller, entry.origin) = (codec, None, origin),
-            None => drop(self.conns.insert(conn, Connection { codec, bound: None, caller: None, origin, waits: None })),
+            None => {
+                drop(self.conns.insert(conn, Connection { codec, bound: None, caller: None, origin, pending: None }))
+            }
         }
     }
 
@@ -165,12 +167,12 @@ impl Connections {
         self.conns.get(&conn)
     }
 
-    /// Returns the number of clients other than `asker`.
-    pub fn clients_beside(&self, asker: ConnId) -> usize {
-        self.conns.iter().filter(|(conn, connection)| **conn != asker && connection.codec.is_some()).count()
+    /// Returns the number of clients other than `excluded`.
+    pub fn clients_except(&self, excluded: ConnId) -> usize {
+        self.conns.iter().filter(|(conn, connection)| **conn != excluded && connection.codec.is_some()).count()
     }
 
-    pub fn people(&self) -> usize {
+    pub fn user_count(&self) -> usize {
         self.conns.values().filter(|connection| connection.codec.is_some() && connection.bound.is_some()).count()
     }
 
@@ -186,20 +188,20 @@ impl Connections {
         self.by_session.keys().copied()
     }
 
-    pub fn of_session(&self, session: SessionId) -> Option<ConnId> {
+    pub fn conn_of_session(&self, session: SessionId) -> Option<ConnId> {
         self.by_session.get(&session).copied()
     }
 
-    pub fn of_secret(&self, secret: &SecretHash) -> Option<ConnId> {
+    pub fn conn_of_secret(&self, secret: &SecretHash) -> Option<ConnId> {
         self.by_secret.get(secret).copied()
     }
 
-    /// Returns whether a command from this connection can be accepted now, if at most `most` may be pending.
-    pub fn has_room(&self, conn: ConnId, most: usize) -> bool {
-        let waits = self.conns.get(&conn).and_then(|conn| conn.waits.as_ref());
-        let full = waits.is_some_and(|waits| {
-            waits.sent.len() >= most.min(limits::SESSION_RESULTS_MAX)
-                || waits.bytes >= limits::UNAPPLIED_BYTES_PER_CONNECTION_MAX
+    /// Returns whether a command from this connection can be accepted now, if at most `max_pending` may be pending.
+    pub fn has_capacity(&self, conn: ConnId, max_pending: usize) -> bool {
+        let pending = self.conns.get(&conn).and_then(|conn| conn.pending.as_ref());
+        let full = pending.is_some_and(|pending| {
+            pending.commands.len() >= max_pending.min(limits::SESSION_RESULTS_MAX)
+                || pending.bytes >= limits::UNAPPLIED_BYTES_PER_CONNECTION_MAX
         });
         !full && self.unapplied_bytes < limits::UNAPPLIED_BYTES_MAX
     }
@@ -214,16 +216,16 @@ impl Connections {
 
     /// Binds the session to this connection. Returns the connection on this server that it was bound to before, if any.
     pub fn bind(&mut self, conn: ConnId, session: SessionId) -> Option<ConnId> {
-        let old = self.of_session(session).filter(|&old| old != conn);
+        let old = self.conn_of_session(session).filter(|&old| old != conn);
         if let Some(old) = old {
             self.unbind(old);
         }
         self.unbind(conn);
         self.end_opening(conn);
         if let Some(entry) = self.conns.get_mut(&conn) {
-            entry.bound = Some(Bound { session, next: ClientSeq(0), ignored: false });
+            entry.bound = Some(BoundSession { session, next: ClientSeq(0), saw_out_of_order: false });
             self.by_session.insert(session, conn);
-            self.moved.insert(session);
+            self.presence_changes.insert(session);
         }
         old
     }
@@ -231,32 +233,32 @@ impl Connections {
     fn unbind(&mut self, conn: ConnId) {
         let Some(entry) = self.conns.get_mut(&conn) else { return };
         let Some(bound) = entry.bound.take() else { return };
-        if let Some(waits) = &mut entry.waits {
-            self.unapplied_bytes -= std::mem::take(&mut waits.bytes);
-            waits.sent = SmallQueue::default();
+        if let Some(pending) = &mut entry.pending {
+            self.unapplied_bytes -= std::mem::take(&mut pending.bytes);
+            pending.commands = SmallQueue::default();
         }
         self.by_session.remove(&bound.session);
-        self.moved.insert(bound.session);
+        self.presence_changes.insert(bound.session);
         self.set_timer(conn, None);
     }
 
-    /// Records that the connection is waiting for an `Open` to be applied. This cancels the wait of any earlier
+    /// Records that the connection is waiting for an `OpenCommand` to be applied. This cancels the wait of any earlier
     /// connection on which the client opened the same session.
-    pub fn begin_opening(&mut self, now: Tick, conn: ConnId, opening: Open) {
+    pub fn begin_opening(&mut self, now: Tick, conn: ConnId, opening: OpenCommand) {
         self.end_opening(conn);
-        if let Some(before) = self.of_secret(&opening.secret) {
+        if let Some(before) = self.conn_of_secret(&opening.secret) {
             self.end_opening(before);
         }
         if let Some(entry) = self.conns.get_mut(&conn) {
             self.by_secret.insert(opening.secret, conn);
-            entry.wait().opening = Some(Box::new(opening));
-            self.set_timer(conn, Some(now.after(STALLED)));
+            entry.pending_mut().opening = Some(Box::new(opening));
+            self.set_timer(conn, Some(now.after(STALL_TIMEOUT)));
         }
     }
 
     pub fn end_opening(&mut self, conn: ConnId) {
-        let waits = self.conns.get_mut(&conn).and_then(|entry| entry.waits.as_mut());
-        let Some(opening) = waits.and_then(|waits| waits.opening.take()) else {
+        let pending = self.conns.get_mut(&conn).and_then(|entry| entry.pending.as_mut());
+        let Some(opening) = pending.and_then(|pending| pending.opening.take()) else {
             return;
         };
         self.by_secret.remove(&opening.secret);
@@ -269,13 +271,13 @@ impl Connections {
     }
 
     /// Checks a command's sequence number, and records the command as pending if it is the next one.
-    pub fn take(&mut self, now: Tick, conn: ConnId, head: &Head, bytes: usize) -> Taken {
-        let Head { session, seq, unacknowledged, .. } = *head;
+    pub fn accept_command(&mut self, now: Tick, conn: ConnId, head: &OperationHeader, bytes: usize) -> SequenceCheck {
+        let OperationHeader { session, seq, unacknowledged, .. } = *head;
         let Some(entry) = self.conns.get_mut(&conn) else {
-            return Taken::NotOpen;
+            return SequenceCheck::NotOpen;
         };
         let Some(bound) = entry.bound.as_mut().filter(|bound| bound.session == session) else {
-            return Taken::NotOpen;
+            return SequenceCheck::NotOpen;
         };
         // A lagging server asks for commands that another server has already acknowledged. The client then starts at
         // its lowest unacknowledged number. Commands that were in flight when the resend was requested have higher
@@ -283,19 +285,19 @@ impl Connections {
         let next = bound.next;
         let expected = next == ClientSeq(0) || seq == next || (seq > next && seq == unacknowledged);
         if !expected {
-            bound.ignored |= seq > next;
-            return Taken::Ignored;
+            bound.saw_out_of_order |= seq > next;
+            return SequenceCheck::Ignored;
         }
         bound.next = seq.next();
-        bound.ignored = false;
-        let waits = entry.wait();
-        waits.sent.push((seq, bytes));
-        waits.bytes += bytes;
+        bound.saw_out_of_order = false;
+        let pending = entry.pending_mut();
+        pending.commands.push((seq, bytes));
+        pending.bytes += bytes;
         self.unapplied_bytes += bytes;
-        if waits.timer.is_none() {
-            self.set_timer(conn, Some(now.after(STALLED)));
+        if pending.timer.is_none() {
+            self.set_timer(conn, Some(now.after(STALL_TIMEOUT)));
         }
-        Taken::Next
+        SequenceCheck::Next
     }
 
     /// Records that the commands of this connection's session are applied up to `seq`.
@@ -306,35 +308,35 @@ impl Connections {
         if bound.next != ClientSeq(0) {
             bound.next = bound.next.max(seq.next());
         }
-        let Some(waits) = entry.waits.as_mut() else { return };
+        let Some(pending) = entry.pending.as_mut() else { return };
         let mut progress = false;
-        while let Some(&(first, bytes)) = waits.sent.get(0)
+        while let Some(&(first, bytes)) = pending.commands.get(0)
             && first <= seq
         {
-            waits.sent.pop();
-            waits.bytes -= bytes;
+            pending.commands.pop();
+            pending.bytes -= bytes;
             self.unapplied_bytes -= bytes;
             progress = true;
         }
-        if progress && waits.opening.is_none() {
-            let at = entry.waits().then(|| now.after(STALLED));
+        if progress && pending.opening.is_none() {
+            let at = entry.awaits_outcome().then(|| now.after(STALL_TIMEOUT));
             self.set_timer(conn, at);
         }
     }
 
     /// Schedules a resend request for `at`, because the connection's commands may be lost. Progress postpones it.
-    pub fn doubt(&mut self, conn: ConnId, at: Tick) {
+    pub fn schedule_resend(&mut self, conn: ConnId, at: Tick) {
         let Some(entry) = self.conns.get(&conn) else { return };
-        let waits = entry.waits() || entry.opening().is_some();
-        if waits && entry.timer().is_none_or(|timer| timer > at) {
+        let pending = entry.awaits_outcome() || entry.opening().is_some();
+        if pending && entry.timer().is_none_or(|timer| timer > at) {
             self.set_timer(conn, Some(at));
         }
     }
 
-    /// Like [`Connections::doubt`], for all connections.
-    pub fn doubt_all(&mut self, at: Tick) {
+    /// Like [`Connections::schedule_resend`], for all connections.
+    pub fn schedule_resend_all(&mut self, at: Tick) {
         for conn in self.ids() {
-            self.doubt(conn, at);
+            self.schedule_resend(conn, at);
         }
     }
 
@@ -342,12 +344,12 @@ impl Connections {
     pub fn restart(&mut self, now: Tick, conn: ConnId, from: ClientSeq) {
         let Some(entry) = self.conns.get_mut(&conn) else { return };
         let Some(bound) = entry.bound.as_mut() else { return };
-        bound.ignored = false;
+        bound.saw_out_of_order = false;
         bound.next = from;
-        let waits = entry.wait();
-        self.unapplied_bytes -= std::mem::take(&mut waits.bytes);
-        waits.sent = SmallQueue::default();
-        self.set_timer(conn, Some(now.after(STALLED)));
+        let pending = entry.pending_mut();
+        self.unapplied_bytes -= std::mem::take(&mut pending.bytes);
+        pending.commands = SmallQueue::default();
+        self.set_timer(conn, Some(now.after(STALL_TIMEOUT)));
     }
 
     /// Returns the earliest deadline of any connection.
@@ -377,11 +379,12 @@ impl Connections {
             if let Some(at) = at {
                 self.timers.insert((at, conn));
             }
-            entry.wait().timer = at;
+            entry.pending_mut().timer = at;
         }
-        let idle = |waits: &Waits| waits.timer.is_none() && waits.opening.is_none() && waits.sent.is_empty();
-        if entry.waits.as_deref().is_some_and(idle) {
-            entry.waits = None;
+        let idle =
+            |pending: &PendingWork| pending.timer.is_none() && pending.opening.is_none() && pending.commands.is_empty();
+        if entry.pending.as_deref().is_some_and(idle) {
+            entry.pending = None;
         }
     }
 }
@@ -393,13 +396,13 @@ mod tests {
     use crate::types::Lamport;
 
     const CONN: ConnId = ConnId(1);
-    const MOST: usize = limits::SESSION_RESULTS_MAX;
+    const MAX_PENDING: usize = limits::SESSION_RESULTS_MAX;
     const SESSION: SessionId = SessionId(9);
     const NOW: Tick = Tick::from_ms(1000);
 
-    fn head(seq: u64, unacknowledged: u64) -> Head {
+    fn head(seq: u64, unacknowledged: u64) -> OperationHeader {
         let (seq, unacknowledged) = (ClientSeq(seq), ClientSeq(unacknowledged));
-        Head { session: SESSION, seq, unacknowledged, lamport: Lamport(0) }
+        OperationHeader { session: SESSION, seq, unacknowledged, lamport: Lamport(0) }
     }
 
     fn bound() -> Connections {
@@ -409,21 +412,21 @@ mod tests {
         connections
     }
 
-    fn take(connections: &mut Connections, seq: u64, unacknowledged: u64) -> Taken {
-        connections.take(NOW, CONN, &head(seq, unacknowledged), 100)
+    fn take(connections: &mut Connections, seq: u64, unacknowledged: u64) -> SequenceCheck {
+        connections.accept_command(NOW, CONN, &head(seq, unacknowledged), 100)
     }
 
     #[test]
     fn ignores_commands_that_were_in_flight_at_a_resend_request() {
         let mut connections = bound();
         for seq in 5..=8 {
-            assert_eq!(take(&mut connections, seq, 5), Taken::Next);
+            assert_eq!(take(&mut connections, seq, 5), SequenceCheck::Next);
         }
         connections.restart(NOW, CONN, ClientSeq(5));
-        assert_eq!(take(&mut connections, 9, 5), Taken::Ignored, "sent before the resend request arrived");
-        assert_eq!(take(&mut connections, 5, 5), Taken::Next);
-        assert_eq!(take(&mut connections, 5, 5), Taken::Ignored, "duplicate");
-        assert_eq!(take(&mut connections, 6, 5), Taken::Next);
+        assert_eq!(take(&mut connections, 9, 5), SequenceCheck::Ignored, "sent before the resend request arrived");
+        assert_eq!(take(&mut connections, 5, 5), SequenceCheck::Next);
+        assert_eq!(take(&mut connections, 5, 5), SequenceCheck::Ignored, "duplicate");
+        assert_eq!(take(&mut connections, 6, 5), SequenceCheck::Next);
     }
 
     #[test]
@@ -431,31 +434,35 @@ mod tests {
         let mut connections = bound();
         connections.restart(NOW, CONN, ClientSeq(3));
         // The client knows the outcomes up to 6 from another server.
-        assert_eq!(take(&mut connections, 8, 7), Taken::Ignored);
-        assert_eq!(take(&mut connections, 7, 7), Taken::Next);
+        assert_eq!(take(&mut connections, 8, 7), SequenceCheck::Ignored);
+        assert_eq!(take(&mut connections, 7, 7), SequenceCheck::Next);
     }
 
     #[test]
     fn does_not_wait_for_a_resend_of_applied_commands() {
         let mut connections = bound();
         for seq in 5..=7 {
-            assert_eq!(take(&mut connections, seq, 5), Taken::Next);
+            assert_eq!(take(&mut connections, seq, 5), SequenceCheck::Next);
         }
         connections.restart(NOW, CONN, ClientSeq(5));
         connections.applied(NOW, CONN, ClientSeq(6));
-        assert_eq!(take(&mut connections, 7, 5), Taken::Next, "5 and 6 are acknowledged from the state");
+        assert_eq!(take(&mut connections, 7, 5), SequenceCheck::Next, "5 and 6 are acknowledged from the state");
     }
 
     #[test]
     fn repeated_open_is_answered_on_the_new_connection() {
         let mut connections = bound();
         connections.open(ConnId(2), Some(Codec::FIRST), Origin(0));
-        let opening =
-            Open { name: Name::default(), secret: SecretHash([1; 16]), lamport: Lamport(0), ..Open::default() };
+        let opening = OpenCommand {
+            name: Name::default(),
+            secret: SecretHash([1; 16]),
+            lamport: Lamport(0),
+            ..OpenCommand::default()
+        };
         connections.begin_opening(NOW, CONN, opening.clone());
         connections.begin_opening(NOW, ConnId(2), opening);
         connections.close(CONN);
-        assert_eq!(connections.of_secret(&SecretHash([1; 16])), Some(ConnId(2)));
+        assert_eq!(connections.conn_of_secret(&SecretHash([1; 16])), Some(ConnId(2)));
     }
 
     #[test]
@@ -463,57 +470,58 @@ mod tests {
         let mut connections = bound();
         let half = limits::UNAPPLIED_BYTES_PER_CONNECTION_MAX / 2;
         for seq in 1..=2 {
-            assert!(connections.has_room(CONN, MOST));
-            connections.take(NOW, CONN, &head(seq, 1), half);
+            assert!(connections.has_capacity(CONN, MAX_PENDING));
+            connections.accept_command(NOW, CONN, &head(seq, 1), half);
         }
-        assert!(!connections.has_room(CONN, MOST));
+        assert!(!connections.has_capacity(CONN, MAX_PENDING));
         connections.open(ConnId(2), Some(Codec::FIRST), Origin(0));
-        assert!(connections.has_room(ConnId(2), MOST));
+        assert!(connections.has_capacity(ConnId(2), MAX_PENDING));
     }
 
     #[test]
     fn one_connection_cannot_use_the_whole_rename_budget() {
         let mut connections = bound();
         let rooms = limits::ROOMS_PER_SESSION_MAX;
-        let taken = (0..100).filter(|_| connections.take_rename(NOW, CONN, rooms)).count();
+        let taken = (0..100).filter(|_| connections.try_charge_rename(NOW, CONN, rooms)).count();
         assert!((1..5).contains(&taken), "{taken}");
-        assert!(connections.take_rename(NOW, ConnId(2), rooms));
+        assert!(connections.try_charge_rename(NOW, ConnId(2), rooms));
         // Pending joins cost as much as rooms that were already joined.
         let mut connections = bound();
         for seq in 1..=rooms as u64 + 1 {
             take(&mut connections, seq, 1);
         }
-        assert_eq!((0..100).filter(|_| connections.take_rename(NOW, CONN, 0)).count(), taken);
-        let later = NOW.after(limits::RENAMES_AHEAD);
-        assert!(connections.take_rename(later, ConnId(2), 1));
+        assert_eq!((0..100).filter(|_| connections.try_charge_rename(NOW, CONN, 0)).count(), taken);
+        let later = NOW.after(limits::RENAME_BURST);
+        assert!(connections.try_charge_rename(later, ConnId(2), 1));
     }
 
     #[test]
     fn caller_can_lower_the_limit_on_pending_commands() {
         let mut connections = bound();
         take(&mut connections, 1, 1);
-        assert!(!connections.has_room(CONN, 1));
-        assert!(connections.has_room(CONN, 2));
+        assert!(!connections.has_capacity(CONN, 1));
+        assert!(connections.has_capacity(CONN, 2));
     }
 
     #[test]
     fn rejects_commands_of_another_session() {
         let mut connections = bound();
-        let other = connections.take(NOW, CONN, &Head { session: SessionId(8), ..head(1, 1) }, 100);
-        assert_eq!(other, Taken::NotOpen);
-        assert_eq!(connections.take(NOW, ConnId(2), &head(1, 1), 100), Taken::NotOpen);
+        let other =
+            connections.accept_command(NOW, CONN, &OperationHeader { session: SessionId(8), ..head(1, 1) }, 100);
+        assert_eq!(other, SequenceCheck::NotOpen);
+        assert_eq!(connections.accept_command(NOW, ConnId(2), &head(1, 1), 100), SequenceCheck::NotOpen);
     }
 
     #[test]
     fn pending_commands_are_bounded_and_applying_frees_capacity() {
         let mut connections = bound();
         for seq in 1..=limits::SESSION_RESULTS_MAX as u64 {
-            assert!(connections.has_room(CONN, MOST));
+            assert!(connections.has_capacity(CONN, MAX_PENDING));
             take(&mut connections, seq, 1);
         }
-        assert!(!connections.has_room(CONN, MOST));
+        assert!(!connections.has_capacity(CONN, MAX_PENDING));
         connections.applied(NOW, CONN, ClientSeq(10));
-        assert!(connections.has_room(CONN, MOST));
+        assert!(connections.has_capacity(CONN, MAX_PENDING));
         connections.close(CONN);
         assert_eq!(connections.unapplied_bytes, 0);
         assert_eq!(connections.deadline(), None);
@@ -525,16 +533,16 @@ mod tests {
         take(&mut connections, 1, 1);
         take(&mut connections, 2, 1);
         let first = connections.deadline();
-        assert_eq!(first, Some(NOW.after(STALLED)));
-        let later = NOW.after(RESEND_SOON);
+        assert_eq!(first, Some(NOW.after(STALL_TIMEOUT)));
+        let later = NOW.after(RESEND_DELAY);
         connections.applied(later, CONN, ClientSeq(1));
-        assert_eq!(connections.deadline(), Some(later.after(STALLED)));
+        assert_eq!(connections.deadline(), Some(later.after(STALL_TIMEOUT)));
         assert_eq!(connections.pop_due(later), None);
-        connections.doubt(CONN, later);
+        connections.schedule_resend(CONN, later);
         assert_eq!(connections.pop_due(later), Some(CONN));
         connections.applied(later, CONN, ClientSeq(2));
         assert_eq!(connections.deadline(), None);
-        connections.doubt(CONN, later);
+        connections.schedule_resend(CONN, later);
         assert_eq!(connections.deadline(), None, "nothing is pending");
     }
 
@@ -544,12 +552,12 @@ mod tests {
         take(&mut connections, 1, 1);
         connections.open(ConnId(2), Some(Codec::FIRST), Origin(0));
         assert_eq!(connections.bind(ConnId(2), SESSION), Some(CONN));
-        assert_eq!(connections.of_session(SESSION), Some(ConnId(2)));
+        assert_eq!(connections.conn_of_session(SESSION), Some(ConnId(2)));
         assert_eq!(connections.unapplied_bytes, 0);
-        assert_eq!(take(&mut connections, 2, 1), Taken::NotOpen);
+        assert_eq!(take(&mut connections, 2, 1), SequenceCheck::NotOpen);
         connections.close(CONN);
         assert_eq!(
-            connections.of_session(SESSION),
+            connections.conn_of_session(SESSION),
             Some(ConnId(2)),
             "closing the old connection must not unbind the session"
         );

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Node;
 use crate::limits;
-use crate::talk::{AccountAsk, Act, AdminAsk, Ask, RoomChange, Standing};
+use crate::talk::{AccountRequest, AdminRequest, Operation, Request, RoomChange, RoomRole};
 use crate::types::{AccountId, ConnId, Origin};
 
 /// The user to whom a request is charged.
@@ -57,37 +57,37 @@ impl Node {
     }
 
     /// Estimates the part of an operation's cost that grows with the state, in messages.
-    pub(super) fn extra_cost(&self, act: &Act<'_>) -> usize {
-        let (Act::Place { room, .. } | Act::Change { room, .. }) = act else { return 0 };
+    pub(super) fn extra_cost(&self, operation: &Operation<'_>) -> usize {
+        let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
         let Some(room) = self.state.room(*room) else { return 0 };
         let members = room.group.as_deref().map_or(0, |group| group.size());
         // Removing users from a room scans all sessions.
         let sessions = if room.members() == 0 { 0 } else { self.state.session_count() };
-        let (updated, scanned) = match act {
-            Act::Change { change: RoomChange::Name(_), .. } => (members, 0),
-            Act::Change { change: RoomChange::Deleted, .. } => (members, sessions),
-            Act::Place { standing: None | Some(Standing::Banned), .. } => (0, members + sessions),
+        let (updated, scanned) = match operation {
+            Operation::Change { change: RoomChange::Name(_), .. } => (members, 0),
+            Operation::Change { change: RoomChange::Deleted, .. } => (members, sessions),
+            Operation::Place { standing: None | Some(RoomRole::Banned), .. } => (0, members + sessions),
             _ => (0, members),
         };
         updated * limits::MESSAGES_PER_MEMBER + scanned / limits::SCANNED_PER_MESSAGE
     }
 
     /// Returns the extra cost for the rate limit. A delay must not reveal a room that the sender cannot read.
-    pub(crate) fn extra_weight(&self, conn: ConnId, act: &Act<'_>) -> u64 {
-        let (Act::Place { room, .. } | Act::Change { room, .. }) = act else { return 0 };
-        if matches!(self.room_for(conn, *room), Ok(Some(_))) { self.extra_cost(act) as u64 } else { 0 }
+    pub(crate) fn extra_weight(&self, conn: ConnId, operation: &Operation<'_>) -> u64 {
+        let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
+        if matches!(self.room_for(conn, *room), Ok(Some(_))) { self.extra_cost(operation) as u64 } else { 0 }
     }
 
     /// Returns how many queries a request counts as in the budget of a loop iteration.
-    pub(crate) fn query_cost(&self, request: &Ask) -> usize {
+    pub(crate) fn query_cost(&self, request: &Request) -> usize {
         match request {
-            Ask::Who { .. } => limits::WHO_QUESTIONS,
+            Request::Who { .. } => limits::WHO_QUERY_COST,
             // To fill one page, these may have to skip every room.
-            Ask::Rooms { .. } | Ask::OwnRooms { .. } => 1 + self.state.room_count() / limits::ROOMS_PER_QUERY,
-            Ask::Account { ask, .. } => match **ask {
-                AccountAsk::Administer(AdminAsk::Accounts { .. } | AdminAsk::Invitations | AdminAsk::Bans) => {
-                    limits::WHO_QUESTIONS
-                }
+            Request::Rooms { .. } | Request::OwnRooms { .. } => 1 + self.state.room_count() / limits::ROOMS_PER_QUERY,
+            Request::Account { ask, .. } => match **ask {
+                AccountRequest::Administer(
+                    AdminRequest::Accounts { .. } | AdminRequest::Invitations | AdminRequest::Bans,
+                ) => limits::WHO_QUERY_COST,
                 _ => 1,
             },
             _ => 1,

@@ -6,7 +6,7 @@
 //! Events that retention has removed form a gap. If a log read starts after the cursor's position, the cursor jumps
 //! there, and its client receives a gap frame before the events.
 //!
-//! A cursor is always between two events. If a connection accepts only part of an event, [`Fanout::taken`] hands over
+//! A cursor is always between two events. If a connection accepts only part of an event, [`Fanout::consume`] hands over
 //! the remainder, at most one event, for the connection's own output buffer. So a tail can be trimmed, and other
 //! responses sent, at any time.
 
@@ -19,15 +19,15 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use block::Block;
-use cursor::{At, Cursor};
-use stream::{Source, Stream};
+use cursor::{Cursor, CursorPosition};
+use stream::{RoomStream, SliceSource};
 
 use crate::doors::Codec;
 use crate::limits;
 use crate::log::ReadFrom;
 use crate::ordered_table::OrderedTable;
 use crate::small_list::SmallList;
-use crate::talk::Item;
+use crate::talk::RoomEvent;
 use crate::types::{ConnId, Lamport, Position, RoomId, Seq};
 
 /// A room in one encoding. Subscribers with the same codec share its encoded events.
@@ -39,14 +39,14 @@ struct Offer {
     conn: ConnId,
     channel: Channel,
     cursor: usize,
-    source: Source,
+    source: SliceSource,
     from: usize,
     to: usize,
 }
 
 /// A read that should be sent to the log reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Wanted {
+pub struct FanoutRead {
     /// Identifies the response.
     pub token: u64,
     /// The channel to read events for.
@@ -58,7 +58,7 @@ pub struct Wanted {
 /// All streams and cursors of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Fanout {
-    streams: BTreeMap<Channel, Stream>,
+    streams: BTreeMap<Channel, RoomStream>,
     /// The cursors of each connection, in round-robin order. Most connections have only one.
     cursors: OrderedTable<ConnId, SmallList<Cursor>>,
     offer: Option<Offer>,
@@ -67,15 +67,15 @@ pub struct Fanout {
     /// A counter for block use times and read tokens.
     clock: u64,
     /// Reads that are queued until the log reader has capacity.
-    wanted: VecDeque<Wanted>,
+    queued_reads: VecDeque<FanoutRead>,
     /// Tokens of the reads in flight.
-    reading: BTreeSet<u64>,
+    reads_in_flight: BTreeSet<u64>,
     /// Tokens of the reads that cannot complete until the log is repaired.
-    put_off: BTreeSet<u64>,
+    blocked_reads: BTreeSet<u64>,
     /// Connections that may have something to send. May contain duplicates.
     ready: Vec<ConnId>,
     /// Channels with new events. All their subscribers are ready.
-    fresh: Vec<Channel>,
+    updated: Vec<Channel>,
     done: BTreeSet<(ConnId, RoomId)>,
     /// The number of events that connections have consumed.
     delivered: u64,
@@ -90,13 +90,13 @@ impl Fanout {
 
     /// Returns whether the room has subscribers, so that its events must be encoded.
     #[must_use]
-    pub fn has(&self, room: RoomId) -> bool {
-        self.streams.range(all_of(room)).next().is_some()
+    pub fn has_subscribers(&self, room: RoomId) -> bool {
+        self.streams.range(channels_of(room)).next().is_some()
     }
 
     /// Returns the number of other rooms that a connection subscribes to.
     #[must_use]
-    pub fn subscriptions_beside(&self, conn: ConnId, room: RoomId) -> usize {
+    pub fn subscriptions_except(&self, conn: ConnId, room: RoomId) -> usize {
         let cursors = self.cursors.get(&conn).into_iter().flat_map(|cursors| cursors.iter());
         cursors.filter(|cursor| cursor.channel.0 != room).count()
     }
@@ -112,29 +112,29 @@ impl Fanout {
         (name, last): (Arc<str>, Position),
     ) {
         self.unsubscribe(conn, channel.0);
-        let stream = self.streams.entry(channel).or_insert_with(|| Stream {
+        let stream = self.streams.entry(channel).or_insert_with(|| RoomStream {
             name,
             tail: Block::new(last.next()),
             blocks: BTreeMap::new(),
             subscribers: OrderedTable::default(),
-            asked: Vec::new(),
-            is_fresh: false,
+            pending_reads: Vec::new(),
+            has_new_events: false,
         });
         stream.subscribers.insert(conn, ());
         let at = match from {
-            ReadFrom::Position(at) => At::Position(Position(at.0.max(1))),
-            ReadFrom::AfterSeq(Seq(0)) => At::Position(Position(1)),
-            ReadFrom::AfterSeq(seq) => At::AfterSeq(seq),
-            ReadFrom::Since(lamport, time_ms) => At::Since(lamport, time_ms),
+            ReadFrom::Position(at) => CursorPosition::Position(Position(at.0.max(1))),
+            ReadFrom::AfterSeq(Seq(0)) => CursorPosition::Position(Position(1)),
+            ReadFrom::AfterSeq(seq) => CursorPosition::AfterSeq(seq),
+            ReadFrom::Since(lamport, time_ms) => CursorPosition::Since(lamport, time_ms),
         };
         let cursor = Cursor {
             channel,
             at,
             end: end.unwrap_or(Position(u64::MAX)),
-            waits: 0,
+            awaited_read: 0,
             gap: None,
-            skips: Lamport(0),
-            due: None,
+            skip_until: Lamport(0),
+            next_lamport: None,
         };
         if cursor.is_done() {
             self.done.insert((conn, channel.0));
@@ -159,7 +159,7 @@ impl Fanout {
 
     /// Returns the connections that subscribe to a room.
     pub(super) fn subscribers(&self, room: RoomId) -> Vec<ConnId> {
-        self.streams.range(all_of(room)).flat_map(|(_, stream)| stream.subscribers.keys().copied()).collect()
+        self.streams.range(channels_of(room)).flat_map(|(_, stream)| stream.subscribers.keys().copied()).collect()
     }
 
     /// Ends a subscription immediately.
@@ -194,8 +194,8 @@ impl Fanout {
             return;
         };
         stream.subscribers.remove(&conn);
-        for asked in &mut stream.asked {
-            asked.waiting.remove(&conn);
+        for pending in &mut stream.pending_reads {
+            pending.waiting.remove(&conn);
         }
         if stream.subscribers.is_empty() {
             self.bytes -= stream.weight();
@@ -204,20 +204,20 @@ impl Fanout {
     }
 
     /// Appends a new event to the room's tails, and marks its subscribers as ready.
-    pub fn publish(&mut self, item: &Item<'_>) {
-        let most = limits::TAIL_BYTES_MAX.min(limits::BLOCKS_BYTES_MAX / 2 / self.streams.len().max(1));
-        for (&channel, stream) in self.streams.range_mut(all_of(item.room)) {
-            assert_eq!(stream.tail.next(), item.position, "room events must be published in order");
+    pub fn publish(&mut self, event: &RoomEvent<'_>) {
+        let max_bytes = limits::TAIL_BYTES_MAX.min(limits::BLOCKS_BYTES_MAX / 2 / self.streams.len().max(1));
+        for (&channel, stream) in self.streams.range_mut(channels_of(event.room)) {
+            assert_eq!(stream.tail.next(), event.position, "room events must be published in order");
             let before = stream.tail.weight();
-            stream.tail.push(channel.1, &stream.name, item);
-            if stream.tail.weight() > most {
+            stream.tail.push(channel.1, &stream.name, event);
+            if stream.tail.weight() > max_bytes {
                 // Trim to half, so that bytes are rarely moved.
-                stream.tail.trim(most / 2);
+                stream.tail.trim(max_bytes / 2);
             }
             self.bytes = self.bytes + stream.tail.weight() - before;
             // Once per iteration, not once per event.
-            if !std::mem::replace(&mut stream.is_fresh, true) {
-                self.fresh.push(channel);
+            if !std::mem::replace(&mut stream.has_new_events, true) {
+                self.updated.push(channel);
             }
         }
         if self.bytes > limits::BLOCKS_BYTES_MAX {
@@ -236,12 +236,12 @@ impl Fanout {
     pub fn reset(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position)>) {
         self.offer = None;
         for (room, last) in rooms {
-            for (&channel, stream) in self.streams.range_mut(all_of(room)) {
+            for (&channel, stream) in self.streams.range_mut(channels_of(room)) {
                 self.bytes -= stream.weight();
                 stream.tail = Block::new(last.next());
                 stream.blocks.clear();
-                if !std::mem::replace(&mut stream.is_fresh, true) {
-                    self.fresh.push(channel);
+                if !std::mem::replace(&mut stream.has_new_events, true) {
+                    self.updated.push(channel);
                 }
             }
         }
@@ -249,38 +249,45 @@ impl Fanout {
 
     /// Marks a read as blocked: it failed, and the caller will retry it until it succeeds. Waiting connections may read
     /// other rooms in the meantime. Returns false if no cursor is waiting for it any more.
-    pub fn put_off(&mut self, token: u64, channel: Channel) -> bool {
-        self.reading.remove(&token);
-        if !self.awaits(channel, token) {
+    pub fn mark_blocked(&mut self, token: u64, channel: Channel) -> bool {
+        self.reads_in_flight.remove(&token);
+        if !self.is_awaited(channel, token) {
             return false;
         }
-        let mut asked = self.streams.get(&channel).into_iter().flat_map(|stream| &stream.asked);
-        if let Some(asked) = asked.find(|asked| asked.token == token)
-            && self.put_off.insert(token)
+        let mut pending = self.streams.get(&channel).into_iter().flat_map(|stream| &stream.pending_reads);
+        if let Some(pending) = pending.find(|pending| pending.token == token)
+            && self.blocked_reads.insert(token)
         {
-            self.ready.extend(&asked.waiting);
+            self.ready.extend(&pending.waiting);
         }
         true
     }
 
     /// Handles the result of a read: zero or more consecutive events from `start`. `before` is the number of messages
     /// in the room before them.
-    pub fn answer(&mut self, token: u64, channel: Channel, start: Position, before: Seq, items: &[Item<'_>]) {
-        self.reading.remove(&token);
-        self.put_off.remove(&token);
+    pub fn complete_read(
+        &mut self,
+        token: u64,
+        channel: Channel,
+        start: Position,
+        before: Seq,
+        events: &[RoomEvent<'_>],
+    ) {
+        self.reads_in_flight.remove(&token);
+        self.blocked_reads.remove(&token);
         let Some(stream) = self.streams.get_mut(&channel) else {
             return;
         };
-        let Some(at) = stream.asked.iter().position(|asked| asked.token == token) else {
+        let Some(at) = stream.pending_reads.iter().position(|pending| pending.token == token) else {
             return;
         };
-        for conn in stream.asked.swap_remove(at).waiting {
+        for conn in stream.pending_reads.swap_remove(at).waiting {
             let mut cursors = self.cursors.get_mut(&conn).into_iter().flat_map(|all| all.iter_mut());
-            if let Some(cursor) = cursors.find(|cursor| cursor.waits == token) {
-                cursor.waits = 0;
-                cursor.found(start, before);
-                if let At::Position(at) = cursor.at {
-                    cursor.due = items.get((at.0 - start.0) as usize).map(|item| item.lamport);
+            if let Some(cursor) = cursors.find(|cursor| cursor.awaited_read == token) {
+                cursor.awaited_read = 0;
+                cursor.resolve(start, before);
+                if let CursorPosition::Position(at) = cursor.at {
+                    cursor.next_lamport = events.get((at.0 - start.0) as usize).map(|event| event.lamport);
                 }
                 if cursor.is_done() {
                     self.done.insert((conn, channel.0));
@@ -288,13 +295,13 @@ impl Fanout {
                 self.ready.push(conn);
             }
         }
-        if !items.is_empty() {
+        if !events.is_empty() {
             let mut block = Block::new(start);
-            for item in items {
-                block.push(channel.1, &stream.name, item);
+            for event in events {
+                block.push(channel.1, &stream.name, event);
             }
             self.clock += 1;
-            block.used = self.clock;
+            block.last_used = self.clock;
             self.bytes += block.weight();
             if let Some(old) = stream.blocks.insert(start, block) {
                 self.bytes -= old.weight();
@@ -305,13 +312,13 @@ impl Fanout {
 
     /// Evicts the least recently used blocks until the rest fit. The block that was just read stays, to guarantee
     /// progress.
-    fn evict(&mut self, kept: Option<(Channel, Position)>) {
+    fn evict(&mut self, protected: Option<(Channel, Position)>) {
         while self.bytes > limits::BLOCKS_BYTES_MAX {
             let oldest = self
                 .streams
                 .iter()
-                .flat_map(|(&channel, it)| it.blocks.values().map(move |block| (block.used, channel, block.start)))
-                .filter(|&(_, channel, start)| Some((channel, start)) != kept)
+                .flat_map(|(&channel, it)| it.blocks.values().map(move |block| (block.last_used, channel, block.start)))
+                .filter(|&(_, channel, start)| Some((channel, start)) != protected)
                 .min();
             let Some((_, channel, start)) = oldest else {
                 return self.trim_tails();
@@ -323,10 +330,10 @@ impl Fanout {
 
     /// Also trims the tails of inactive rooms. Their events can be read from the log.
     fn trim_tails(&mut self) {
-        let most = limits::BLOCKS_BYTES_MAX / 2 / self.streams.len().max(1);
+        let max_bytes = limits::BLOCKS_BYTES_MAX / 2 / self.streams.len().max(1);
         for stream in self.streams.values_mut() {
             let before = stream.tail.weight();
-            stream.tail.trim(most);
+            stream.tail.trim(max_bytes);
             self.bytes = self.bytes + stream.tail.weight() - before;
         }
     }
@@ -339,17 +346,17 @@ impl Fanout {
         if is_merged {
             self.offer_merged(conn);
         } else {
-            self.offer_in_turn(conn);
+            self.offer_round_robin(conn);
         }
-        if self.wanted.len() > 2 * self.cursors.len() {
+        if self.queued_reads.len() > 2 * self.cursors.len() {
             // Most of these belong to subscriptions that have ended or been replaced.
-            let wanted = std::mem::take(&mut self.wanted);
-            self.wanted = wanted.into_iter().filter(|it| self.awaits(it.channel, it.token)).collect();
+            let queued = std::mem::take(&mut self.queued_reads);
+            self.queued_reads = queued.into_iter().filter(|it| self.is_awaited(it.channel, it.token)).collect();
         }
     }
 
     /// Serves the connection's rooms round-robin.
-    fn offer_in_turn(&mut self, conn: ConnId) {
+    fn offer_round_robin(&mut self, conn: ConnId) {
         let cursors = self.cursors.get_mut(&conn).map(|cursors| &mut **cursors);
         let cursors = cursors.unwrap_or_default();
         let mut missing = None;
@@ -367,13 +374,14 @@ impl Fanout {
         });
         // Read one room at a time. Blocks read for all rooms at once would be evicted long before they are sent.
         if let Some((index, from)) = missing
-            && (cursors.iter()).all(|cursor| cursor.waits == 0 || self.put_off.contains(&cursor.waits))
+            && (cursors.iter())
+                .all(|cursor| cursor.awaited_read == 0 || self.blocked_reads.contains(&cursor.awaited_read))
             && let Some(stream) = self.streams.get_mut(&cursors[index].channel)
         {
-            stream.ask(conn, &mut cursors[index], from, &mut self.clock, &mut self.wanted);
-            if self.put_off.contains(&cursors[index].waits) {
+            stream.request_read(conn, &mut cursors[index], from, &mut self.clock, &mut self.queued_reads);
+            if self.blocked_reads.contains(&cursors[index].awaited_read) {
                 // Another connection started the same read and it is blocked, so try the next room.
-                self.offer_in_turn(conn);
+                self.offer_round_robin(conn);
             }
         }
     }
@@ -382,22 +390,24 @@ impl Fanout {
     fn offer_merged(&mut self, conn: ConnId) {
         self.offer = None;
         while let Some(cursors) = self.cursors.get_mut(&conn) {
-            let mut all_due = Vec::new();
+            let mut next_times = Vec::new();
             for (index, cursor) in cursors.iter_mut().enumerate() {
                 let Some(stream) = self.streams.get_mut(&cursor.channel) else { continue };
-                match cursor.waits {
-                    0 => match stream.due(cursor) {
-                        Ok(Some(due)) => all_due.push((due, index)),
+                match cursor.awaited_read {
+                    0 => match stream.next_lamport(cursor) {
+                        Ok(Some(due)) => next_times.push((due, index)),
                         Ok(None) if cursor.is_done() => drop(self.done.insert((conn, cursor.channel.0))),
                         Ok(None) => {}
-                        Err(from) => return stream.ask(conn, cursor, from, &mut self.clock, &mut self.wanted),
+                        Err(from) => {
+                            return stream.request_read(conn, cursor, from, &mut self.clock, &mut self.queued_reads);
+                        }
                     },
                     _ => return,
                 }
             }
-            all_due.sort_unstable();
-            let Some(&(_, index)) = all_due.first() else { return };
-            let before = all_due.get(1).map_or(Lamport(u64::MAX), |(due, _)| *due);
+            next_times.sort_unstable();
+            let Some(&(_, index)) = next_times.first() else { return };
+            let before = next_times.get(1).map_or(Lamport(u64::MAX), |(due, _)| *due);
             let cursor = &mut cursors[index];
             let channel = cursor.channel;
             let Some(stream) = self.streams.get_mut(&channel) else { return };
@@ -409,7 +419,7 @@ impl Fanout {
                 Ok(None) if cursor.is_done() => drop(self.done.insert((conn, channel.0))),
                 Ok(None) => {}
                 // The block was evicted in the meantime.
-                Err(from) => return stream.ask(conn, cursor, from, &mut self.clock, &mut self.wanted),
+                Err(from) => return stream.request_read(conn, cursor, from, &mut self.clock, &mut self.queued_reads),
             }
         }
     }
@@ -419,7 +429,7 @@ impl Fanout {
     pub fn offered(&self) -> Option<&[u8]> {
         let offer = self.offer.as_ref()?;
         let bytes = match offer.source {
-            Source::Gap => &self.cursor(offer)?.gap.as_ref()?.frame,
+            SliceSource::Gap => &self.cursor(offer)?.gap.as_ref()?.frame,
             _ => &self.block(offer)?.bytes,
         };
         bytes.get(offer.from..offer.to)
@@ -427,8 +437,8 @@ impl Fanout {
 
     /// Returns whether a read can be started or a subscription has ended.
     #[must_use]
-    pub fn has_news(&self) -> bool {
-        self.may_ask() || !self.done.is_empty()
+    pub fn has_work(&self) -> bool {
+        self.can_start_read() || !self.done.is_empty()
     }
 
     fn cursor(&self, offer: &Offer) -> Option<&Cursor> {
@@ -441,12 +451,12 @@ impl Fanout {
 
     /// Records that the connection consumed `n` bytes of the offered slice. The remainder of a partly consumed event is
     /// appended to `rest`, which the connection must send before anything else.
-    pub fn taken(&mut self, conn: ConnId, n: usize, rest: &mut Vec<u8>) {
+    pub fn consume(&mut self, conn: ConnId, n: usize, rest: &mut Vec<u8>) {
         let Some(offer) = self.offer.take().filter(|offer| offer.conn == conn) else {
             return;
         };
-        if offer.source == Source::Gap {
-            return self.gap_taken(&offer, n, rest);
+        if offer.source == SliceSource::Gap {
+            return self.consume_gap(&offer, n, rest);
         }
         let Some(block) = self.block(&offer) else { return };
         let sent = (offer.from + n).min(offer.to);
@@ -456,10 +466,10 @@ impl Fanout {
         let Some(cursors) = self.cursors.get_mut(&conn) else {
             return;
         };
-        if let At::Position(before) = cursors[offer.cursor].at {
+        if let CursorPosition::Position(before) = cursors[offer.cursor].at {
             self.delivered += at.0 - before.0;
         }
-        cursors[offer.cursor].go(at);
+        cursors[offer.cursor].seek(at);
         if cursors[offer.cursor].is_done() {
             self.done.insert((conn, offer.channel.0));
         }
@@ -467,8 +477,8 @@ impl Fanout {
         cursors.rotate_left(offer.cursor + 1);
     }
 
-    /// Like [`Fanout::taken`], for a gap frame. The cursor stays first, so the events after the gap come next.
-    fn gap_taken(&mut self, offer: &Offer, n: usize, rest: &mut Vec<u8>) {
+    /// Like [`Fanout::consume`], for a gap frame. The cursor stays first, so the events after the gap come next.
+    fn consume_gap(&mut self, offer: &Offer, n: usize, rest: &mut Vec<u8>) {
         let cursor = self.cursors.get_mut(&offer.conn).and_then(|cursors| cursors.get_mut(offer.cursor));
         if let Some(cursor) = cursor.filter(|_| n > 0)
             && let Some(gap) = cursor.gap.take()
@@ -491,9 +501,9 @@ impl Fanout {
 
     /// Returns the connections that may have something new to send, sorted and deduplicated.
     pub fn drain_ready(&mut self) -> Vec<ConnId> {
-        for channel in self.fresh.drain(..) {
+        for channel in self.updated.drain(..) {
             if let Some(stream) = self.streams.get_mut(&channel) {
-                stream.is_fresh = false;
+                stream.has_new_events = false;
                 self.ready.extend(stream.subscribers.keys());
             }
         }
@@ -503,29 +513,29 @@ impl Fanout {
     }
 
     /// Returns whether any cursor is still waiting for a read. If none is, the read is forgotten.
-    fn awaits(&mut self, channel: Channel, token: u64) -> bool {
+    fn is_awaited(&mut self, channel: Channel, token: u64) -> bool {
         let awaits = self.streams.get_mut(&channel).is_some_and(|stream| {
-            stream.asked.retain(|asked| asked.token != token || !asked.waiting.is_empty());
-            stream.asked.iter().any(|asked| asked.token == token)
+            stream.pending_reads.retain(|pending| pending.token != token || !pending.waiting.is_empty());
+            stream.pending_reads.iter().any(|pending| pending.token == token)
         });
         if !awaits {
-            self.put_off.remove(&token);
+            self.blocked_reads.remove(&token);
         }
         awaits
     }
 
-    fn may_ask(&self) -> bool {
-        !self.wanted.is_empty() && self.reading.len() < limits::READER_QUESTIONS_MAX
+    fn can_start_read(&self) -> bool {
+        !self.queued_reads.is_empty() && self.reads_in_flight.len() < limits::READER_QUERIES_MAX
     }
 
     /// Returns the next read to start. Only a few are in flight at a time, because reads for replication and apply
     /// queue behind them, and because blocks read for everyone at once would be evicted before they are sent.
-    pub fn next_wanted(&mut self) -> Option<Wanted> {
-        while self.may_ask() {
-            let wanted = self.wanted.pop_front()?;
-            if self.awaits(wanted.channel, wanted.token) {
-                self.reading.insert(wanted.token);
-                return Some(wanted);
+    pub fn next_read(&mut self) -> Option<FanoutRead> {
+        while self.can_start_read() {
+            let read = self.queued_reads.pop_front()?;
+            if self.is_awaited(read.channel, read.token) {
+                self.reads_in_flight.insert(read.token);
+                return Some(read);
             }
         }
         None
@@ -533,7 +543,7 @@ impl Fanout {
 }
 
 /// Returns the range of all channels of a room.
-fn all_of(room: RoomId) -> RangeInclusive<Channel> {
+fn channels_of(room: RoomId) -> RangeInclusive<Channel> {
     (room, Codec::FIRST)..=(room, Codec::LAST)
 }
 

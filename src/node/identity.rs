@@ -1,28 +1,28 @@
 //! Authentication and authorization of connections. Every request is checked here before it is handled.
 
 use super::Node;
-use super::auth_mode::AuthMode;
+use super::auth_mode::AuthPolicy;
 use super::availability::QuorumContact;
 use super::connections::Caller;
 use super::rejections::Rejections;
 use super::revocation::StreamKeys;
 use crate::chat::Room;
-use crate::chat::accounts::Person;
+use crate::chat::accounts::Principal;
 use crate::chat::command::KeyId;
-use crate::chat::rights::{Place, Wish, may};
+use crate::chat::rights::{Permission, RoomRef, authorize};
 use crate::doors::Codec;
-use crate::talk::{Act, Auth, Code};
+use crate::talk::{AuthMode, ErrorCode, Operation};
 use crate::types::{AccountId, ConnId, FeatureLevel, Origin, RoomId, SessionId};
 
 /// The feature level that introduced accounts.
-pub(super) const ACCOUNTS: FeatureLevel = FeatureLevel(5);
+pub(super) const ACCOUNTS_LEVEL: FeatureLevel = FeatureLevel(5);
 /// The error message for a client from a banned network.
-pub const KEPT_OUT: &str = "connections from your network are banned; contact a cluster administrator";
+pub const BANNED_MESSAGE: &str = "connections from your network are banned; contact a cluster administrator";
 
 /// The part of access control that is local to this server.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AccessControl {
-    pub mode: AuthMode,
+    pub mode: AuthPolicy,
     pub streams: StreamKeys,
     pub rejections: Rejections,
     pub contact: QuorumContact,
@@ -44,43 +44,50 @@ impl Node {
     }
 
     /// Returns the mode for a connection. An invalid token grants nothing in any mode, and over HTTP every key is a token.
-    fn auth_on(&self, conn: ConnId, person: Person<'_>) -> Auth {
-        let is_ended = |key| self.state.accounts().is_ended_token(&key, self.now.wall_ms);
-        if person == Person::Guest && (self.is_http(conn) || self.key_of(conn).is_some_and(is_ended)) {
-            Auth::Closed
+    fn auth_on(&self, conn: ConnId, principal: Principal<'_>) -> AuthMode {
+        let is_invalid_token = |key| self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms);
+        if principal == Principal::Guest && (self.is_http(conn) || self.key_of(conn).is_some_and(is_invalid_token)) {
+            AuthMode::Closed
         } else {
             self.auth()
         }
     }
 
     /// Checks an operation against the rules that apply cannot enforce, because it knows only the replicated mode.
-    pub(super) fn check_local_auth(&self, conn: ConnId, session: SessionId, act: &Act<'_>) -> Result<(), Code> {
+    pub(super) fn check_local_auth(
+        &self,
+        conn: ConnId,
+        session: SessionId,
+        operation: &Operation<'_>,
+    ) -> Result<(), ErrorCode> {
         if self.auth() <= self.state.auth() && (self.state.accounts().is_unused() || !self.is_http(conn)) {
             return Ok(());
         }
         let Some(session) = self.state.session(session) else { return Ok(()) };
-        let person = self.state.accounts().person(&session.key, self.now.wall_ms);
-        let auth = self.auth_on(conn, person);
-        match (person, act) {
-            _ if auth == Auth::Open => Ok(()),
-            (_, Act::Leave { .. } | Act::Close) => Ok(()),
-            (Person::Guest, _) => Err(Code::LoginNeeded),
-            (Person::Account(account, _), Act::Rename { name }) => {
+        let principal = self.state.accounts().principal(&session.key, self.now.wall_ms);
+        let auth = self.auth_on(conn, principal);
+        match (principal, operation) {
+            _ if auth == AuthMode::Open => Ok(()),
+            (_, Operation::Leave { .. } | Operation::Close) => Ok(()),
+            (Principal::Guest, _) => Err(ErrorCode::LoginNeeded),
+            (Principal::Account(account, _), Operation::Rename { name }) => {
                 if name.folded == account.name.folded {
                     Ok(())
                 } else {
-                    Err(Code::NotPermitted)
+                    Err(ErrorCode::NotPermitted)
                 }
             }
-            (Person::Account(account, _), _) if account.name.folded != session.name.folded => Err(Code::WrongName),
+            (Principal::Account(account, _), _) if account.name.folded != session.name.folded => {
+                Err(ErrorCode::WrongName)
+            }
             _ => Ok(()),
         }
     }
 
     /// Checks that the key may have a session on this connection.
-    pub(super) fn may_enter(&self, conn: ConnId, key: &KeyId) -> Result<(), Code> {
-        let person = self.state.accounts().person(key, self.now.wall_ms);
-        may(self.auth_on(conn, person), person, Wish::Enter)
+    pub(super) fn authorize_session(&self, conn: ConnId, key: &KeyId) -> Result<(), ErrorCode> {
+        let principal = self.state.accounts().principal(key, self.now.wall_ms);
+        authorize(self.auth_on(conn, principal), principal, Permission::OpenSession)
     }
 
     /// Returns the network that a connection comes from.
@@ -90,8 +97,8 @@ impl Node {
 
     /// Returns whether the origin is banned.
     #[must_use]
-    pub fn keeps_out(&self, origin: Origin) -> bool {
-        !origin.is_cluster_token() && self.state.bans().keep_out(origin, self.now.wall_ms)
+    pub fn is_banned(&self, origin: Origin) -> bool {
+        !origin.is_cluster_token() && self.state.bans().is_banned(origin, self.now.wall_ms)
     }
 
     /// Returns the account that a connection authenticates as. Most clusters have no accounts.
@@ -100,9 +107,9 @@ impl Node {
         if self.state.accounts().is_unused() {
             return None;
         }
-        match self.person(conn) {
-            Person::Account(account, _) => Some(account.id),
-            Person::Operator | Person::Agent | Person::Guest => None,
+        match self.principal_of(conn) {
+            Principal::Account(account, _) => Some(account.id),
+            Principal::Operator | Principal::Proxy | Principal::Guest => None,
         }
     }
 
@@ -119,23 +126,23 @@ impl Node {
         }
     }
 
-    pub(super) fn person(&self, conn: ConnId) -> Person<'_> {
+    pub(super) fn principal_of(&self, conn: ConnId) -> Principal<'_> {
         let connection = self.connections.get(conn);
         if connection.and_then(|connection| connection.caller.as_deref()) == Some(&Caller::Operator) {
-            return Person::Operator;
+            return Principal::Operator;
         }
         match (self.key_of(conn), connection.map(|connection| connection.codec)) {
-            (Some(key), _) => self.state.accounts().person(&key, self.now.wall_ms),
+            (Some(key), _) => self.state.accounts().principal(&key, self.now.wall_ms),
             // A proxy session, or a client that the HTTP API has authenticated. Only these send requests without a
             // hello.
-            (None, None | Some(None | Some(Codec::Web(_)))) => Person::Agent,
-            (None, Some(Some(Codec::Native(_) | Codec::Page))) => Person::Guest,
+            (None, None | Some(None | Some(Codec::Web(_)))) => Principal::Proxy,
+            (None, Some(Some(Codec::Native(_) | Codec::WebUi))) => Principal::Guest,
         }
     }
 
-    pub(super) fn may(&self, conn: ConnId, wish: Wish<'_>) -> Result<(), Code> {
-        let person = self.person(conn);
-        may(self.auth_on(conn, person), person, wish)
+    pub(super) fn authorize(&self, conn: ConnId, permission: Permission<'_>) -> Result<(), ErrorCode> {
+        let principal = self.principal_of(conn);
+        authorize(self.auth_on(conn, principal), principal, permission)
     }
 
     /// Returns a room if the connection may read it. A room that is hidden from the caller is reported as missing
@@ -143,111 +150,114 @@ impl Node {
     ///
     /// # Errors
     /// Returns the reason why the caller may not read the room.
-    pub(super) fn room_for(&self, conn: ConnId, room: RoomId) -> Result<Option<&Room>, Code> {
-        let Some(room) = self.state.room(room) else { return self.may_read_any(conn).map(|()| None) };
-        match self.may(conn, Wish::Read(room.into())) {
+    pub(super) fn room_for(&self, conn: ConnId, room: RoomId) -> Result<Option<&Room>, ErrorCode> {
+        let Some(room) = self.state.room(room) else { return self.authorize_any_read(conn).map(|()| None) };
+        match self.authorize(conn, Permission::Read(room.into())) {
             Ok(()) => Ok(Some(room)),
-            Err(Code::NoSuchRoom) => self.may_read_any(conn).map(|()| None),
+            Err(ErrorCode::NoSuchRoom) => self.authorize_any_read(conn).map(|()| None),
             Err(code) => Err(code),
         }
     }
 
     /// Like [`Node::room_for`], for the room that a name resolves to for this caller.
-    pub(super) fn room_named_for(&self, conn: ConnId, folded: &str) -> Result<Option<&Room>, Code> {
-        let resolved = self.state.rooms().lookup(self.person(conn), folded);
+    pub(super) fn room_named_for(&self, conn: ConnId, folded: &str) -> Result<Option<&Room>, ErrorCode> {
+        let resolved = self.state.rooms().lookup(self.principal_of(conn), folded);
         let found = resolved.ok().flatten();
-        match self.may(conn, Wish::Read(found.map_or(Place::named(folded), Place::from))) {
+        match self.authorize(conn, Permission::Read(found.map_or(RoomRef::named(folded), RoomRef::from))) {
             Ok(())
                 if found.is_some()
                     && self.key_of(conn).is_some_and(|key| self.state.may_mean_private_room(&key, folded)) =>
             {
-                Err(Code::LoginNeeded)
+                Err(ErrorCode::LoginNeeded)
             }
             Ok(()) => resolved,
-            Err(Code::NoSuchRoom) => Ok(None),
+            Err(ErrorCode::NoSuchRoom) => Ok(None),
             Err(code) => Err(code),
         }
     }
 
     /// Returns the rooms that a connection may read, in ascending order.
     pub(super) fn readable_rooms(&self, conn: ConnId) -> Vec<RoomId> {
-        let person = self.person(conn);
-        let auth = self.auth_on(conn, person);
+        let principal = self.principal_of(conn);
+        let auth = self.auth_on(conn, principal);
         let rooms = self.state.rooms().after(RoomId(0));
-        rooms.filter(|room| may(auth, person, Wish::Read((*room).into())).is_ok()).map(|room| room.id).collect()
+        rooms
+            .filter(|room| authorize(auth, principal, Permission::Read((*room).into())).is_ok())
+            .map(|room| room.id)
+            .collect()
     }
 
     /// Checks that the connection is allowed to read at least some rooms.
-    pub(super) fn may_read_any(&self, conn: ConnId) -> Result<(), Code> {
-        match self.may(conn, Wish::Read(Place::named(""))) {
+    pub(super) fn authorize_any_read(&self, conn: ConnId) -> Result<(), ErrorCode> {
+        match self.authorize(conn, Permission::Read(RoomRef::named(""))) {
             // The key is restricted to specific rooms.
-            Err(Code::NotPermitted) => Ok(()),
+            Err(ErrorCode::NotPermitted) => Ok(()),
             other => other,
         }
     }
 
     /// Handles a change of the `auth` mode. Clients that may no longer see the cluster information they were sent are
     /// disconnected, so that they reconnect and present a key if they have one.
-    pub(super) fn admit_anew(&mut self) {
+    pub(super) fn recheck_auth_mode(&mut self) {
         for conn in self.connections.ids() {
-            if self.may(conn, Wish::Look).is_err() {
-                self.fatal(conn, "authentication is now required; log in to continue");
+            if self.authorize(conn, Permission::ViewCluster).is_err() {
+                self.close_with_error(conn, "authentication is now required; log in to continue");
             }
         }
-        self.review();
+        self.recheck_connections();
     }
 
     /// Closes connections that subscribe to a room they may no longer read. Their clients learn the reason when they
     /// reconnect.
-    fn review_readers(&mut self) {
+    fn recheck_subscribers(&mut self) {
         for (conn, room) in self.fanout.subscriptions() {
-            self.review_reader(conn, room);
+            self.recheck_subscriber(conn, room);
         }
     }
 
     /// Changes who a connection authenticates as.
     pub(super) fn set_caller(&mut self, conn: ConnId, caller: Caller) {
         self.connections.identify(conn, caller);
-        self.review_identity(conn);
+        self.recheck_identity(conn);
     }
 
     /// Makes the subscriptions of a connection depend on its new identity.
-    pub(super) fn review_identity(&mut self, conn: ConnId) {
+    pub(super) fn recheck_identity(&mut self, conn: ConnId) {
         let rooms = self.fanout.rooms_of(conn);
         if !rooms.is_empty() {
             self.watch_key(conn);
         }
         if let Some(room) = rooms.into_iter().find(|room| !matches!(self.room_for(conn, *room), Ok(Some(_)))) {
-            self.review_reader(conn, room);
+            self.recheck_subscriber(conn, room);
         }
     }
 
-    pub(super) fn review_reader(&mut self, conn: ConnId, room: RoomId) {
+    pub(super) fn recheck_subscriber(&mut self, conn: ConnId, room: RoomId) {
         if !matches!(self.room_for(conn, room), Ok(Some(_))) {
             self.fanout.forget(conn);
-            self.fatal(conn, "the read permissions of this connection have changed");
+            self.close_with_error(conn, "the read permissions of this connection have changed");
         }
     }
 
     /// Rechecks all connections: ends streams that lost access, closes connections from banned networks, and notifies
     /// clients whose session was ended.
-    pub(super) fn review(&mut self) {
+    pub(super) fn recheck_connections(&mut self) {
         self.end_revoked_streams();
         // A guest may have logged in since it subscribed.
         for (conn, _) in self.fanout.subscriptions() {
             self.watch_key(conn);
         }
-        self.review_readers();
+        self.recheck_subscribers();
         for conn in self.connections.ids() {
-            if self.keeps_out(self.origin_of(conn)) {
-                self.fatal(conn, KEPT_OUT);
+            if self.is_banned(self.origin_of(conn)) {
+                self.close_with_error(conn, BANNED_MESSAGE);
                 continue;
             }
             let bound = self.connections.get(conn).and_then(|connection| connection.bound);
             if bound.is_some_and(|bound| self.state.session(bound.session).is_none()) {
                 self.connections.forget_session(conn);
                 self.send_acks(conn);
-                self.refuse_session(conn, Code::NoSuchSession);
+                self.reject_session(conn, ErrorCode::NoSuchSession);
             }
         }
     }

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{Effect, Level, Node, Reading};
+use super::{Effect, LogLevel, Node, PendingRead};
 use crate::chat::State;
 use crate::cluster::message::{CheckpointId, Entry, Hole};
-use crate::keep::{Holdings, KeepJob, Kept};
+use crate::keep::{MaintenanceJob, MaintenanceReport, RetentionStatus};
 use crate::limits;
 use crate::log::CORRUPTION_PREFIX;
 use crate::log::ReadRequest;
@@ -14,46 +14,46 @@ use crate::log::disk::Space;
 use crate::types::{Blob, LogIndex, ServerId, Span, Tick};
 
 /// How long to wait before retrying a failed read. Other servers may have supplied the missing entries by then.
-const READ_AGAIN: Span = Span::from_ms(100);
+const READ_RETRY_INTERVAL: Span = Span::from_ms(100);
 
 /// The state of log maintenance.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Keeping {
+pub(super) struct MaintenanceState {
     /// Commands applied since the last checkpoint was due.
     commands: u64,
     /// The checkpoint that is due: its entry, and the digest of the state at that entry.
     due: Option<(LogIndex, u64)>,
     /// Whether there is only one checkpoint and the log no longer starts at entry 1. A second is then created at the
     /// next entry, in case the first gets corrupted.
-    alone: bool,
+    needs_spare_checkpoint: bool,
     /// Whether a checkpoint is being created.
-    making: bool,
+    is_checkpointing: bool,
     /// The last removable entry, as last reported to the worker.
-    trim_told: LogIndex,
+    requested_trim: LogIndex,
     /// The follower that each checkpoint chunk is being read for, by token.
-    pieces: BTreeMap<u64, ServerId>,
-    /// The last token in `pieces`.
-    piece: u64,
+    chunk_reads: BTreeMap<u64, ServerId>,
+    /// The last token in `chunk_reads`.
+    last_chunk_token: u64,
     /// Failed reads for cursors, to be retried.
-    again: Vec<ReadRequest>,
+    failed_reads: Vec<ReadRequest>,
     /// When to retry them.
-    again_at: Option<Tick>,
+    retry_at: Option<Tick>,
     /// The last corruption message, so that repeats do not flood the server log.
     reported: Option<String>,
     /// Whether there is too little disk space to be the leader.
-    cramped: bool,
+    is_low_on_space: bool,
     /// The disk space, once it is known.
     space: Option<Space>,
 }
 
-impl Keeping {
+impl MaintenanceState {
     /// Returns when failed reads must be retried.
     pub fn deadline(&self) -> Option<Tick> {
-        self.again_at
+        self.retry_at
     }
 
     /// Returns the disk space, once it is known.
-    pub fn room(&self) -> Option<Space> {
+    pub fn disk_space(&self) -> Option<Space> {
         self.space
     }
 
@@ -65,7 +65,7 @@ impl Keeping {
         if is_time {
             self.commands = 0;
         }
-        is_time | std::mem::take(&mut self.alone)
+        is_time | std::mem::take(&mut self.needs_spare_checkpoint)
     }
 
     /// Schedules a checkpoint at an entry where the state has this digest. While one is being created, only the latest
@@ -75,40 +75,40 @@ impl Keeping {
     }
 
     /// Handles a change of the retained log and checkpoints.
-    fn held(&mut self, before: &Holdings, now: &Holdings) {
+    fn on_holdings_changed(&mut self, before: &RetentionStatus, now: &RetentionStatus) {
         // Only if the oldest checkpoint changed, so that a failed attempt does not trigger another.
         if before.marks.first().map(|mark| mark.index) != now.marks.first().map(|mark| mark.index) {
-            self.alone = now.marks.len() == 1 && now.first > LogIndex(1);
+            self.needs_spare_checkpoint = now.marks.len() == 1 && now.first > LogIndex(1);
         }
     }
 }
 
 impl Node {
     /// Retries failed reads when they are due.
-    pub(super) fn read_again(&mut self) {
-        if self.keeping.again_at.is_none_or(|at| self.now.tick < at) {
+    pub(super) fn retry_failed_reads(&mut self) {
+        if self.maintenance.retry_at.is_none_or(|at| self.now.tick < at) {
             return;
         }
-        self.keeping.again_at = None;
-        for request in std::mem::take(&mut self.keeping.again) {
+        self.maintenance.retry_at = None;
+        for request in std::mem::take(&mut self.maintenance.failed_reads) {
             self.effects.push_back(Effect::Read(request));
         }
     }
 
     /// Issues the maintenance jobs that became due in this iteration.
-    pub(super) fn keep(&mut self) {
-        if !self.keeping.making
-            && let Some((index, digest)) = self.keeping.due.take()
+    pub(super) fn issue_maintenance_jobs(&mut self) {
+        if !self.maintenance.is_checkpointing
+            && let Some((index, digest)) = self.maintenance.due.take()
         {
-            self.keeping.making = true;
-            self.effects.push_back(Effect::Keep(KeepJob::Make { index, digest }));
+            self.maintenance.is_checkpointing = true;
+            self.effects.push_back(Effect::Keep(MaintenanceJob::Make { index, digest }));
         }
         // Nothing is removed until a majority has confirmed the same state at that index or later.
         let index = self.state.trimmed().min(self.cluster.agreed());
-        if index > self.keeping.trim_told {
-            self.keeping.trim_told = index;
-            self.forget_unneeded();
-            self.effects.push_back(Effect::Keep(KeepJob::Trim { index }));
+        if index > self.maintenance.requested_trim {
+            self.maintenance.requested_trim = index;
+            self.update_first_offered_entry();
+            self.effects.push_back(Effect::Keep(MaintenanceJob::Trim { index }));
         }
     }
 
@@ -116,159 +116,167 @@ impl Node {
     /// disk. It also excludes those covered by the oldest checkpoint once retention hides all of them, even if their
     /// segment remains: other servers may have removed them and could not repair them. A checkpoint that covers visible
     /// entries cannot be the starting point, because its recipient would lack those entries.
-    fn forget_unneeded(&mut self) {
+    fn update_first_offered_entry(&mut self) {
         let trimmed = self.state.trimmed();
         let oldest = self.holdings.marks.first().map(|mark| mark.index);
         let unneeded = oldest.filter(|&oldest| oldest <= trimmed).unwrap_or(LogIndex(0));
-        self.cluster.kept_from(self.now, self.holdings.first.max(unneeded.next()));
+        self.cluster.trim_before(self.now, self.holdings.first.max(unneeded.next()));
     }
 
     /// Reads a chunk of a local checkpoint for a follower.
-    pub(super) fn read_piece(&mut self, follower: ServerId, id: Option<CheckpointId>, offset: u64) {
-        self.keeping.piece += 1;
-        let token = self.keeping.piece;
-        self.keeping.pieces.insert(token, follower);
-        self.effects.push_back(Effect::Keep(KeepJob::Read { token, id, offset }));
+    pub(super) fn read_checkpoint_chunk(&mut self, follower: ServerId, id: Option<CheckpointId>, offset: u64) {
+        self.maintenance.last_chunk_token += 1;
+        let token = self.maintenance.last_chunk_token;
+        self.maintenance.chunk_reads.insert(token, follower);
+        self.effects.push_back(Effect::Keep(MaintenanceJob::Read { token, id, offset }));
     }
 
     /// Stores a chunk of a checkpoint from the leader.
-    pub(super) fn store_piece(&mut self, id: CheckpointId, offset: u64, bytes: Blob) {
-        self.effects.push_back(Effect::Keep(KeepJob::Store { id, offset, bytes }));
+    pub(super) fn store_checkpoint_chunk(&mut self, id: CheckpointId, offset: u64, bytes: Blob) {
+        self.effects.push_back(Effect::Keep(MaintenanceJob::Store { id, offset, bytes }));
     }
 
     /// Handles a report from the maintenance worker.
-    pub(super) fn kept(&mut self, kept: Kept) {
+    pub(super) fn on_maintenance_report(&mut self, report: MaintenanceReport) {
         let now = self.now;
-        match kept {
-            Kept::Made { id } => {
-                self.keeping.making = false;
-                self.event(Level::Debug, format!("created a checkpoint at entry {}", id.at.index));
+        match report {
+            MaintenanceReport::Made { id } => {
+                self.maintenance.is_checkpointing = false;
+                self.log_event(LogLevel::Debug, format!("created a checkpoint at entry {}", id.at.index));
             }
-            Kept::Unmade { index, why } => {
-                self.keeping.making = false;
+            MaintenanceReport::Unmade { index, why } => {
+                self.maintenance.is_checkpointing = false;
                 // If the log was restarted after that entry in the meantime, the checkpoint is no longer needed.
-                let is_void = index <= self.cluster.base().index;
-                let level = if is_void { Level::Debug } else { Level::Warn };
-                self.event(level, format!("cannot create a checkpoint at entry {index}: {why}"));
+                let is_obsolete = index <= self.cluster.base().index;
+                let level = if is_obsolete { LogLevel::Debug } else { LogLevel::Warn };
+                self.log_event(level, format!("cannot create a checkpoint at entry {index}: {why}"));
             }
-            Kept::Differs { index, live, made } => {
-                self.keeping.making = false;
+            MaintenanceReport::Differs { index, live, made } => {
+                self.maintenance.is_checkpointing = false;
                 let text = format!(
                     "the state rebuilt from the log at entry {index} (digest {made:016x}) differs from the \
                          state in memory ({live:016x}): this server will not apply further entries; restart it"
                 );
-                self.event(Level::Error, text.clone());
+                self.log_event(LogLevel::Error, text.clone());
                 self.halted = Some(text);
             }
-            Kept::Stored { id, next } => self.cluster.checkpoint_stored(now, id, next),
-            Kept::Installed { id, members, state } => self.install(id, members, *state),
-            Kept::Piece { token, piece } => {
-                if let Some(follower) = self.keeping.pieces.remove(&token) {
+            MaintenanceReport::Stored { id, next } => self.cluster.checkpoint_stored(now, id, next),
+            MaintenanceReport::Installed { id, members, state } => self.install_checkpoint(id, members, *state),
+            MaintenanceReport::Piece { token, piece } => {
+                if let Some(follower) = self.maintenance.chunk_reads.remove(&token) {
                     self.cluster.checkpoint_read(now, follower, piece);
                 }
             }
-            Kept::Holdings(holdings) => {
-                self.keeping.held(&self.holdings, &holdings);
+            MaintenanceReport::Holdings(holdings) => {
+                self.maintenance.on_holdings_changed(&self.holdings, &holdings);
                 self.holdings = holdings;
-                self.forget_unneeded();
+                self.update_first_offered_entry();
             }
-            Kept::Damaged { holes, what, .. } => self.damaged(&holes, what),
-            Kept::Space(space) => self.space(space),
-            Kept::Said { level, text } => self.event(level, text),
+            MaintenanceReport::Damaged { holes, what, .. } => self.report_corruption(&holes, what),
+            MaintenanceReport::Space(space) => self.on_disk_space(space),
+            MaintenanceReport::Said { level, text } => self.log_event(level, text),
         }
     }
 
     /// Handles a disk space report. A server whose disk is almost full must not be the leader: the cluster can continue
     /// without it, but not with it as the leader.
-    fn space(&mut self, space: Space) {
-        self.keeping.space = Some(space);
+    fn on_disk_space(&mut self, space: Space) {
+        self.maintenance.space = Some(space);
         let free = space.free;
-        let enough = self.config.log.segment_size.saturating_mul(2) + limits::DISK_MARGIN_BYTES;
-        let cramped = if self.keeping.cramped { free < enough + limits::DISK_MARGIN_BYTES } else { free < enough };
-        if cramped == self.keeping.cramped {
+        let required = self.config.log.segment_size.saturating_mul(2) + limits::DISK_MARGIN_BYTES;
+        let is_low_on_space = if self.maintenance.is_low_on_space {
+            free < required + limits::DISK_MARGIN_BYTES
+        } else {
+            free < required
+        };
+        if is_low_on_space == self.maintenance.is_low_on_space {
             return;
         }
-        self.keeping.cramped = cramped;
+        self.maintenance.is_low_on_space = is_low_on_space;
         let mib = |bytes: u64| bytes >> 20;
-        if cramped {
+        if is_low_on_space {
             let text = format!(
                 "low disk space ({} MiB free, {} MiB required): this server will not be the leader until \
                      space is freed",
                 mib(free),
-                mib(enough)
+                mib(required)
             );
-            self.event(Level::Warn, text);
+            self.log_event(LogLevel::Warn, text);
         } else {
-            self.event(
-                Level::Info,
+            self.log_event(
+                LogLevel::Info,
                 format!("disk space recovered ({} MiB free): this server can be the leader again", mib(free)),
             );
         }
-        self.cluster.set_room(self.now, !cramped);
+        self.cluster.set_has_disk_space(self.now, !is_low_on_space);
     }
 
     /// Handles a failed log read.
-    pub(super) fn unreadable(&mut self, reading: Reading, holes: &[Hole], what: String) {
+    pub(super) fn on_read_failed(&mut self, reading: PendingRead, holes: &[Hole], description: String) {
         let now = self.now;
-        self.damaged(holes, what);
+        self.report_corruption(holes, description);
         match reading {
-            Reading::Follower(follower, purpose, from) => {
+            PendingRead::Follower(follower, purpose, from) => {
                 self.cluster.entries_read(now, follower, purpose, from, Vec::new());
             }
-            Reading::Apply => self.applying.answer(now.tick, Vec::new()),
-            Reading::Search(conn) => self.search_failed(conn),
+            PendingRead::Apply => self.apply_progress.on_entries_read(now.tick, Vec::new()),
+            PendingRead::Search(conn) => self.search_failed(conn),
             // The waiting subscribers may have left, and the entries may stay unreadable forever.
-            Reading::Items(asked, channel, _) if !self.fanout.put_off(asked, channel) => {}
-            Reading::Items(_, (room, _), from) => {
-                let token = self.ask(reading);
+            PendingRead::Items(fanout_token, channel, _) if !self.fanout.mark_blocked(fanout_token, channel) => {}
+            PendingRead::Items(_, (room, _), from) => {
+                let token = self.register_read(reading);
                 let bytes_max = limits::READ_BYTES_MAX;
-                self.keeping.again.push(ReadRequest::Items { token, room, from, bytes_max });
-                self.keeping.again_at.get_or_insert(now.tick.after(READ_AGAIN));
+                self.maintenance.failed_reads.push(ReadRequest::Items { token, room, from, bytes_max });
+                self.maintenance.retry_at.get_or_insert(now.tick.after(READ_RETRY_INTERVAL));
             }
         }
     }
 
     /// Reports corruption in the log. Entries that other servers have are fetched from them.
-    pub(super) fn damaged(&mut self, holes: &[Hole], what: String) {
-        let what = if what.starts_with(CORRUPTION_PREFIX) { what } else { format!("{CORRUPTION_PREFIX} {what}") };
-        if self.keeping.reported.as_ref() != Some(&what) {
-            self.event(Level::Error, what.clone());
-            self.keeping.reported = Some(what);
+    pub(super) fn report_corruption(&mut self, holes: &[Hole], description: String) {
+        let description = if description.starts_with(CORRUPTION_PREFIX) {
+            description
+        } else {
+            format!("{CORRUPTION_PREFIX} {description}")
+        };
+        if self.maintenance.reported.as_ref() != Some(&description) {
+            self.log_event(LogLevel::Error, description.clone());
+            self.maintenance.reported = Some(description);
         }
-        self.cluster.damaged(self.now, holes);
+        self.cluster.mark_unreadable(self.now, holes);
     }
 
     /// Replaces the applied state with a checkpoint from the leader.
-    fn install(&mut self, id: CheckpointId, members: Entry, state: State) {
+    fn install_checkpoint(&mut self, id: CheckpointId, members: Entry, state: State) {
         if id.at.index <= self.state.applied() {
             // The checkpoint is obsolete, because the entries arrived in the meantime.
             let (index, taken) = (id.at.index, false);
-            return self.effects.push_back(Effect::Keep(KeepJob::Begun { index, taken }));
+            return self.effects.push_back(Effect::Keep(MaintenanceJob::Begun { index, taken }));
         }
-        self.event(
-            Level::Info,
+        self.log_event(
+            LogLevel::Info,
             format!("installed a checkpoint from the leader: the log now starts after entry {}", id.at.index),
         );
         if !self.cluster.checkpoint_installed(self.now, id, members) {
             let (index, taken) = (id.at.index, false);
-            return self.effects.push_back(Effect::Keep(KeepJob::Begun { index, taken }));
+            return self.effects.push_back(Effect::Keep(MaintenanceJob::Begun { index, taken }));
         }
         self.confusables = super::confusables::Confusables::of(&state);
         self.state = state;
         self.cluster.applied(self.state.applied());
-        self.forget_applying();
+        self.reset_apply_progress();
         let rooms: Vec<_> = self.state.room_ends().collect();
         self.fanout.reset(rooms.iter().map(|&(room, position, _)| (room, position)));
         let (index, taken) = (id.at.index, true);
-        self.effects.push_back(Effect::Keep(KeepJob::Begun { index, taken }));
+        self.effects.push_back(Effect::Keep(MaintenanceJob::Begun { index, taken }));
         // Restart the count as the leader did. With checkpoints at the same entries everywhere, another server can
         // resume a transfer.
-        (self.keeping.due, self.keeping.commands) = (None, 0);
+        (self.maintenance.due, self.maintenance.commands) = (None, 0);
         self.effects.push_back(Effect::Seed(rooms));
         self.effects.push_back(Effect::Trim(self.state.trimmed()));
         // The new state contains the outcomes of the skipped commands.
-        self.connections.doubt_all(self.now.tick);
+        self.connections.schedule_resend_all(self.now.tick);
         // It may also have revoked subscribers' permissions.
-        self.review();
+        self.recheck_connections();
     }
 }

@@ -14,8 +14,8 @@
 //! - `requests`, `commands`: client requests.
 //! - `identity`: authentication and authorization.
 //! - `accounts`, `rooms`, `search`: requests on these topics.
-//! - `applying`: from a committed entry to acknowledgements and room events.
-//! - `keeping`: checkpoints and corruption.
+//! - `apply_progress`: from a committed entry to acknowledgements and room events.
+//! - `maintenance`: checkpoints and corruption.
 //! - `past`: cluster history.
 //! - `presence`: who is connected.
 //! - `proposer`: what the leader adds.
@@ -45,11 +45,11 @@ mod rooms;
 mod seam;
 mod search;
 
-pub use crate::types::Level;
-pub use accounts::{HashJob, Hashed};
-pub use identity::KEPT_OUT;
+pub use crate::types::LogLevel;
+pub use accounts::{HashJob, HashResult};
+pub use identity::BANNED_MESSAGE;
 pub(crate) use rejections::CredentialKind;
-pub use seam::{Effect, Event, Input, Setup};
+pub use seam::{Effect, Input, LogEvent, Setup};
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -58,24 +58,24 @@ use crate::chat::State;
 use crate::cluster::message::{Datagram, Record, SenderIdentity};
 use crate::cluster::{Cluster, ClusterOutput, ReadPurpose, ReplicaIdentity, ReplicaRole};
 use crate::config::Config;
-use crate::keep::Holdings;
+use crate::keep::RetentionStatus;
 use crate::limits;
-use crate::log::{Append, ItemRef, ReadAnswer, ReadFrom, ReadRequest};
-use crate::talk::{Ack, Answer, Numbered};
+use crate::log::{Append, EventRef, ReadFrom, ReadRequest, ReadResponse};
+use crate::talk::{Ack, Response, SequencedOperation};
 use crate::types::{
-    AccountId, AppendId, ConnId, FeatureLevel, GroupId, LogIndex, Now, Pieces, RoomId, Seq, ServerId, Span, Tick,
+    AccountId, AppendId, BlobBuilder, ConnId, FeatureLevel, GroupId, LogIndex, Now, RoomId, Seq, ServerId, Span, Tick,
 };
 use crate::wire::peer::PeerMessage;
 
 /// How long a new commit index waits for records to be written with, before it is written alone.
-const COMMIT_ALONE: Span = Span::from_ms(30);
+const COMMIT_WRITE_DELAY: Span = Span::from_ms(30);
 /// A server that has committed entries but applies none for this long, for example because its disk hangs, stops
 /// serving clients.
-const APPLIES_STUCK: Span = Span::from_ms(500);
+const APPLY_STALL_TIMEOUT: Span = Span::from_ms(500);
 
 /// The purpose of a pending log read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Reading {
+enum PendingRead {
     /// Entries for another server, either for the next append or because its own copy is unreadable.
     Follower(ServerId, ReadPurpose, LogIndex),
     /// Committed entries to apply after a restart.
@@ -98,48 +98,48 @@ pub struct Node {
     connections: connections::Connections,
     fanout: fanout::Fanout,
     proposer: proposer::Proposer,
-    keeping: keeping::Keeping,
+    maintenance: keeping::MaintenanceState,
     /// The retained log range and checkpoints.
-    holdings: Holdings,
-    applying: applying::Applying,
-    questions: requests::Questions,
-    searches: BTreeMap<ConnId, search::Searching>,
-    desk: accounts::Desk,
+    holdings: RetentionStatus,
+    apply_progress: applying::ApplyProgress,
+    queries: requests::PendingQueries,
+    searches: BTreeMap<ConnId, search::ActiveSearch>,
+    pending_auth: accounts::PendingAuth,
     confusables: confusables::Confusables,
     /// Commands from this server's clients to send to the leader in this iteration.
-    commands: Pieces,
+    commands: BlobBuilder,
     /// The stamping metadata of each entry of `commands`.
-    facts: Vec<proposer::CommandFacts>,
+    facts: Vec<proposer::CommandMetadata>,
     acks: BTreeMap<ConnId, Vec<Ack>>,
-    readings: BTreeMap<u64, Reading>,
-    reading: u64,
+    pending_reads: BTreeMap<u64, PendingRead>,
+    last_read_token: u64,
     appended: AppendId,
     persisted: AppendId,
     commit_logged: LogIndex,
     /// The number of room events not yet reported to the log writer.
-    items: usize,
+    unreported_events: usize,
     /// When to write the commit index even if there are no records.
     commit_due: Option<Tick>,
     effects: VecDeque<Effect>,
     /// Whether anything has changed since effects were last gathered.
     dirty: bool,
     /// The feature level that each other server supported when it was last connected.
-    levels: BTreeMap<ServerId, FeatureLevel>,
+    peer_levels: BTreeMap<ServerId, FeatureLevel>,
     /// The leader and quorum status last announced to clients. A quorum is assumed until it can be determined.
-    told: (Option<ServerId>, bool),
+    announced: (Option<ServerId>, bool),
     /// Since when this server has been unable to serve clients.
-    unserved: Option<Tick>,
+    unavailable_since: Option<Tick>,
     touch_at: Tick,
     /// Read markers from this server's clients that are not applied yet.
-    marks: BTreeMap<(AccountId, RoomId), Seq>,
-    marks_at: Option<Tick>,
+    read_markers: BTreeMap<(AccountId, RoomId), Seq>,
+    read_markers_due: Option<Tick>,
     /// Why this server has stopped applying entries, for example one that this binary cannot decode.
     halted: Option<String>,
     stopping: bool,
     stopped: bool,
-    rest: Vec<u8>,
-    counted: figures::Counted,
-    memory: past::Memory,
+    partial_event: Vec<u8>,
+    counters: figures::NodeCounters,
+    history: past::HistoryRecorder,
     presence: presence::Presence,
     access: identity::AccessControl,
 }
@@ -167,36 +167,36 @@ impl Node {
             connections: connections::Connections::default(),
             fanout: fanout::Fanout::default(),
             proposer: proposer::Proposer::default(),
-            keeping: keeping::Keeping::default(),
-            holdings: Holdings::default(),
-            applying: applying::Applying::default(),
-            questions: requests::Questions::default(),
-            desk: accounts::Desk::new(seed),
-            commands: Pieces::default(),
+            maintenance: keeping::MaintenanceState::default(),
+            holdings: RetentionStatus::default(),
+            apply_progress: applying::ApplyProgress::default(),
+            queries: requests::PendingQueries::default(),
+            pending_auth: accounts::PendingAuth::new(seed),
+            commands: BlobBuilder::default(),
             facts: Vec::new(),
             acks: BTreeMap::new(),
-            readings: BTreeMap::new(),
-            reading: 0,
+            pending_reads: BTreeMap::new(),
+            last_read_token: 0,
             appended: AppendId(0),
             persisted: AppendId(0),
             commit_logged: LogIndex(0),
-            items: 0,
+            unreported_events: 0,
             commit_due: None,
             effects: VecDeque::new(),
             dirty: true,
-            levels: BTreeMap::new(),
-            told: (None, true),
-            unserved: Some(now.tick),
+            peer_levels: BTreeMap::new(),
+            announced: (None, true),
+            unavailable_since: Some(now.tick),
             touch_at,
             searches: BTreeMap::new(),
-            marks: BTreeMap::new(),
-            marks_at: None,
+            read_markers: BTreeMap::new(),
+            read_markers_due: None,
             halted: None,
             stopping: false,
             stopped: false,
-            rest: Vec::new(),
-            counted: figures::Counted::default(),
-            memory: past::Memory::default(),
+            partial_event: Vec::new(),
+            counters: figures::NodeCounters::default(),
+            history: past::HistoryRecorder::default(),
             presence: presence::Presence::default(),
             access: identity::AccessControl { contact, ..Default::default() },
         })
@@ -207,37 +207,37 @@ impl Node {
         self.now = now;
         self.dirty = true;
         match input {
-            Input::ClientCame(conn, codec, origin) => self.come(conn, Some(codec), origin),
-            Input::AgentCame(conn, origin) => self.come(conn, None, origin),
-            Input::Client(conn, ask) => self.take_ask(conn, ask),
-            Input::ClientGone(conn) => self.gone(conn),
+            Input::ClientCame(conn, codec, origin) => self.on_client_connected(conn, Some(codec), origin),
+            Input::AgentCame(conn, origin) => self.on_client_connected(conn, None, origin),
+            Input::Client(conn, request) => self.handle_request(conn, request),
+            Input::ClientGone(conn) => self.on_client_disconnected(conn),
             Input::LinkUp { server, directory, boot, version } => {
-                self.levels.insert(server, FeatureLevel(version));
+                self.peer_levels.insert(server, FeatureLevel(version));
                 self.cluster.link_up(now, server, directory, boot);
-                self.tell_all_presence(server);
+                self.send_full_presence(server);
                 self.announce_auth(server, version);
-                if self.told.0 == Some(server) {
+                if self.announced.0 == Some(server) {
                     // Commands forwarded over the old link may have been lost.
-                    self.connections.doubt_all(now.tick.after(connections::RESEND_SOON));
+                    self.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
                 }
             }
             Input::LinkDown { server } => {
                 self.forget_presence(server);
                 self.cluster.link_down(now, server);
             }
-            Input::Heard(server) => self.cluster.heard(now, server),
-            Input::Peer(from, message) => self.peer(from, message),
+            Input::Heard(server) => self.cluster.link_activity(now, server),
+            Input::Peer(from, message) => self.on_peer_message(from, message),
             Input::Datagram(from, directory, datagram) => self.cluster.datagram(now, from, directory, datagram),
             Input::Persisted(id) => {
                 self.persisted = self.persisted.max(id);
-                self.memory.wrote(now.tick, id);
+                self.history.on_write_persisted(now.tick, id);
                 self.cluster.persisted(now, id);
             }
-            Input::Read(answer) => self.read(answer),
-            Input::Kept(kept) => self.kept(kept),
-            Input::Hashed(ticket, hashed) => self.hashed(ticket, hashed),
+            Input::Read(response) => self.on_read_result(response),
+            Input::Kept(kept) => self.on_maintenance_report(kept),
+            Input::Hashed(ticket, hashed) => self.on_hash_result(ticket, hashed),
             Input::Secrets(secrets) => self.replace_secrets(secrets),
-            Input::Timer => self.timer(),
+            Input::Timer => self.on_timer(),
             Input::Stop => {
                 self.stopping = true;
                 self.cluster.stop(now);
@@ -246,17 +246,17 @@ impl Node {
     }
 
     /// Handles an operation from a client. `bytes` is the operation in its log encoding.
-    pub fn act(&mut self, now: Now, conn: ConnId, act: Numbered<'_>, bytes: &[u8]) {
+    pub fn submit_operation(&mut self, now: Now, conn: ConnId, operation: SequencedOperation<'_>, bytes: &[u8]) {
         self.now = now;
         self.dirty = true;
-        self.take_act(conn, act, bytes);
+        self.handle_operation(conn, operation, bytes);
     }
 
     /// Returns the next effect. Drain all effects before the next step.
     pub fn poll(&mut self) -> Option<Effect> {
         if self.effects.is_empty() && self.dirty {
             self.dirty = false;
-            self.settle();
+            self.run_iteration();
         }
         self.effects.pop_front()
     }
@@ -264,26 +264,30 @@ impl Node {
     /// Returns the latest time at which [`Input::Timer`] must be delivered.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
-        if self.dirty || !self.effects.is_empty() || self.applying.has_more() {
+        if self.dirty || !self.effects.is_empty() || self.apply_progress.has_more() {
             return Some(self.now.tick);
         }
-        let notice = self.unserved.filter(|_| self.told.1).map(|since| since.after(limits::NO_QUORUM_NOTICE));
-        let stuck =
-            self.applying.stuck_since().filter(|_| self.unserved.is_none()).map(|since| since.after(APPLIES_STUCK));
-        let office =
+        let notice =
+            self.unavailable_since.filter(|_| self.announced.1).map(|since| since.after(limits::NO_QUORUM_NOTICE));
+        let stuck = self
+            .apply_progress
+            .stuck_since()
+            .filter(|_| self.unavailable_since.is_none())
+            .map(|since| since.after(APPLY_STALL_TIMEOUT));
+        let proposer_deadline =
             self.proposer.deadline(&self.config, &self.state, &self.holdings).filter(|_| self.cluster.can_propose());
         let touch = (self.connections.sessions().next().is_some()).then_some(self.touch_at);
         let all = [
             self.cluster.deadline(),
             self.connections.deadline(),
-            office,
+            proposer_deadline,
             stuck,
-            self.keeping.deadline(),
-            self.questions.deadline(),
-            self.desk.deadline(),
+            self.maintenance.deadline(),
+            self.queries.deadline(),
+            self.pending_auth.deadline(),
             notice,
             touch,
-            self.marks_at,
+            self.read_markers_due,
             self.presence_due(),
             self.access.streams.deadline(self.now),
         ];
@@ -291,29 +295,30 @@ impl Node {
     }
 
     /// Returns the next whole encoded events for a connection. The connection sends what it can and reports that with
-    /// [`Node::taken`]. After `None`, [`Effect::Deliver`] signals when there is more.
-    pub fn pump(&mut self, conn: ConnId) -> Option<&[u8]> {
+    /// [`Node::consume_delivery`]. After `None`, [`Effect::Deliver`] signals when there is more.
+    pub fn next_delivery(&mut self, conn: ConnId) -> Option<&[u8]> {
         self.fanout.offer(conn);
         // This may have queued a log read.
-        self.dirty |= self.fanout.has_news();
+        self.dirty |= self.fanout.has_work();
         self.fanout.offered()
     }
 
-    /// Records that the connection consumed `n` bytes of what [`Node::pump`] returned. Returns the remainder of a
+    /// Records that the connection consumed `n` bytes of what [`Node::next_delivery`] returned. Returns the remainder of a
     /// partly consumed event, which the connection must send before anything else.
-    pub fn taken(&mut self, conn: ConnId, n: usize) -> &[u8] {
-        self.rest.clear();
-        self.fanout.taken(conn, n, &mut self.rest);
+    pub fn consume_delivery(&mut self, conn: ConnId, n: usize) -> &[u8] {
+        self.partial_event.clear();
+        self.fanout.consume(conn, n, &mut self.partial_event);
         // A subscription may have ended.
-        self.dirty |= self.fanout.has_news();
-        &self.rest
+        self.dirty |= self.fanout.has_work();
+        &self.partial_event
     }
 
     /// Returns whether the connection's next request can be accepted now. If not, check again in the next iteration.
     #[must_use]
-    pub fn accepts_commands(&self, conn: ConnId, most: usize) -> bool {
-        let leads = self.cluster.role() == ReplicaRole::Leader;
-        self.connections.has_room(conn, most) && (!leads || self.proposer.has_room(limits::HELD_BYTES_MAX / 2))
+    pub fn accepts_commands(&self, conn: ConnId, max_pending: usize) -> bool {
+        let is_leader = self.cluster.role() == ReplicaRole::Leader;
+        self.connections.has_capacity(conn, max_pending)
+            && (!is_leader || self.proposer.has_capacity(limits::HELD_BYTES_MAX / 2))
     }
 
     /// Returns this server's identity for datagrams and handshakes.
@@ -334,47 +339,47 @@ impl Node {
         &self.cluster
     }
 
-    fn peer(&mut self, from: ServerId, message: PeerMessage) {
+    fn on_peer_message(&mut self, from: ServerId, message: PeerMessage) {
         let now = self.now;
         match message {
             PeerMessage::Cluster(message) => {
-                self.applying.hear(&message);
+                self.apply_progress.on_cluster_message(&message);
                 self.cluster.message(now, from, message);
             }
             PeerMessage::Forward { group, term, commands } => {
                 let level = self.state.level();
-                self.cluster.heard(now, from);
+                self.cluster.link_activity(now, from);
                 let bytes: usize = commands.iter().map(|command| command.len()).sum();
-                let taken = self.cluster.role() == ReplicaRole::Leader
+                let accepted = self.cluster.role() == ReplicaRole::Leader
                     && term == self.cluster.term()
                     && group == GroupId::ROOT
-                    && self.proposer.has_room(bytes);
-                if taken {
+                    && self.proposer.has_capacity(bytes);
+                if accepted {
                     self.cluster.forwarded(now, from);
-                    commands.into_iter().for_each(|command| self.proposer.hold_forwarded(command, level));
+                    commands.into_iter().for_each(|command| self.proposer.enqueue_forwarded(command, level));
                 } else {
-                    let refused = PeerMessage::ForwardRefused { group, term: self.cluster.term() };
-                    self.effects.push_back(Effect::Peer(from, refused));
+                    let rejection = PeerMessage::ForwardRefused { group, term: self.cluster.term() };
+                    self.effects.push_back(Effect::Peer(from, rejection));
                 }
             }
             PeerMessage::ForwardRefused { .. } => {
-                self.cluster.heard(now, from);
-                self.connections.doubt_all(now.tick.after(connections::RESEND_SOON));
+                self.cluster.link_activity(now, from);
+                self.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
             }
             PeerMessage::Heartbeat(heartbeat) => self.cluster.link_heartbeat(now, from, heartbeat),
-            PeerMessage::Presence { is_all, here, gone } => self.hear_presence(from, is_all, here, &gone),
+            PeerMessage::Presence { is_all, here, gone } => self.on_presence(from, is_all, here, &gone),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
         }
     }
 
-    fn timer(&mut self) {
+    fn on_timer(&mut self) {
         let now = self.now;
         self.cluster.timer(now);
-        self.ask_again();
-        self.repeat_changes();
-        self.read_again();
+        self.retry_queries();
+        self.retry_account_changes();
+        self.retry_failed_reads();
         self.retry_due();
-        self.log_marks();
+        self.propose_read_markers();
         if now.tick >= self.touch_at {
             self.touch_at = now.tick.after(self.config.chat.touch_interval);
             self.touch();
@@ -383,34 +388,34 @@ impl Node {
 
     /// Runs until nothing changes, then gathers the effects in a deterministic order: appends first, then those that
     /// depend on nothing.
-    fn settle(&mut self) {
+    fn run_iteration(&mut self) {
         let mut records = Vec::new();
-        let mut turn = Turn::default();
+        let mut iteration = Iteration::default();
         loop {
-            self.route();
-            let mut quiet = !self.work();
+            self.route_commands();
+            let mut quiet = !self.run_proposer();
             while let Some(output) = self.cluster.poll() {
                 quiet = false;
-                self.output(output, &mut records, &mut turn);
+                self.on_cluster_output(output, &mut records, &mut iteration);
             }
-            quiet &= !self.apply(&mut turn);
+            quiet &= !self.apply(&mut iteration);
             if quiet {
                 break;
             }
         }
         self.enforce_access();
-        self.measure();
-        self.remember();
-        self.tell_presence();
-        self.tell_leader();
-        self.answer_questions();
-        self.items += turn.refs.len();
+        self.update_metrics();
+        self.update_history();
+        self.send_presence_changes();
+        self.announce_leader();
+        self.complete_ready_queries();
+        self.unreported_events += iteration.refs.len();
         self.append(records);
-        if !turn.refs.is_empty() {
-            self.effects.push_back(Effect::Index(std::mem::take(&mut turn.refs)));
+        if !iteration.refs.is_empty() {
+            self.effects.push_back(Effect::Index(std::mem::take(&mut iteration.refs)));
         }
-        self.keep();
-        self.effects.append(&mut turn.later);
+        self.issue_maintenance_jobs();
+        self.effects.append(&mut iteration.deferred);
         while let Some((&conn, _)) = self.acks.first_key_value() {
             self.send_acks(conn);
         }
@@ -423,34 +428,36 @@ impl Node {
         }
     }
 
-    fn work(&mut self) -> bool {
-        let agreed = (self.supported(), self.auth_to_replicate());
+    fn run_proposer(&mut self) -> bool {
+        let agreed = (self.common_level(), self.auth_to_replicate());
         let (config, cluster) = (&self.config, &mut self.cluster);
-        self.proposer.work(self.now, config, cluster, &self.state, &self.holdings, agreed)
+        self.proposer.propose_pending(self.now, config, cluster, &self.state, &self.holdings, agreed)
     }
 
-    fn output(&mut self, output: ClusterOutput, records: &mut Vec<Record>, turn: &mut Turn) {
+    fn on_cluster_output(&mut self, output: ClusterOutput, records: &mut Vec<Record>, iteration: &mut Iteration) {
         match output {
-            ClusterOutput::Send(to, message) => turn.later.push_back(Effect::Peer(to, PeerMessage::Cluster(message))),
+            ClusterOutput::Send(to, message) => {
+                iteration.deferred.push_back(Effect::Peer(to, PeerMessage::Cluster(message)))
+            }
             ClusterOutput::Datagram(datagram) => {
                 if let Datagram::Heartbeat(heartbeat) = &datagram {
-                    let beat = |server| Effect::Peer(server, PeerMessage::Heartbeat(heartbeat.clone()));
-                    turn.later.extend(self.cluster.links().map(beat));
+                    let heartbeat_for = |server| Effect::Peer(server, PeerMessage::Heartbeat(heartbeat.clone()));
+                    iteration.deferred.extend(self.cluster.links().map(heartbeat_for));
                 }
-                turn.later.push_back(Effect::Datagram(datagram));
+                iteration.deferred.push_back(Effect::Datagram(datagram));
             }
             ClusterOutput::Record(record) => records.push(record),
             ClusterOutput::ReadEntries { follower, purpose, from, to, bytes_max } => {
-                let token = self.ask(Reading::Follower(follower, purpose, from));
+                let token = self.register_read(PendingRead::Follower(follower, purpose, from));
                 let group = GroupId::ROOT;
                 let request = ReadRequest::Entries { token, group, from, to, bytes_max };
-                turn.later.push_back(Effect::Read(request));
+                iteration.deferred.push_back(Effect::Read(request));
             }
-            ClusterOutput::ReadDone { token, index } => self.question_answered(token, index),
+            ClusterOutput::ReadDone { token, index } => self.on_read_index(token, index),
             ClusterOutput::LeaderChanged => self.leader_changed(),
-            ClusterOutput::Event { level, text } => self.effects.push_back(Effect::Event(Event { level, text })),
-            ClusterOutput::ReadCheckpoint { follower, id, offset } => self.read_piece(follower, id, offset),
-            ClusterOutput::StoreCheckpoint { id, offset, bytes } => self.store_piece(id, offset, bytes),
+            ClusterOutput::Event { level, text } => self.effects.push_back(Effect::Event(LogEvent { level, text })),
+            ClusterOutput::ReadCheckpoint { follower, id, offset } => self.read_checkpoint_chunk(follower, id, offset),
+            ClusterOutput::StoreCheckpoint { id, offset, bytes } => self.store_checkpoint_chunk(id, offset, bytes),
             ClusterOutput::Renounce(text) => self.effects.push_back(Effect::Renounce(text)),
             ClusterOutput::Misconfigured(text) => self.effects.push_back(Effect::Misconfigured(text)),
         }
@@ -464,13 +471,13 @@ impl Node {
             if commit == self.commit_logged {
                 return;
             }
-            let due = *self.commit_due.get_or_insert(self.now.tick.after(COMMIT_ALONE));
+            let due = *self.commit_due.get_or_insert(self.now.tick.after(COMMIT_WRITE_DELAY));
             if self.now.tick < due {
                 return;
             }
             // These appends would pile up if the disk hangs.
             if self.persisted < self.appended {
-                self.commit_due = Some(self.now.tick.after(COMMIT_ALONE));
+                self.commit_due = Some(self.now.tick.after(COMMIT_WRITE_DELAY));
                 return;
             }
         }
@@ -483,56 +490,60 @@ impl Node {
             records,
             commits: vec![(GroupId::ROOT, commit)],
             sync,
-            items: std::mem::take(&mut self.items),
+            items: std::mem::take(&mut self.unreported_events),
         };
         self.cluster.appended(self.appended);
         if sync {
-            self.memory.writes(self.now.tick, self.appended);
+            self.history.on_write_started(self.now.tick, self.appended);
         }
         self.effects.push_back(Effect::Append(append));
     }
 
-    fn ask(&mut self, reading: Reading) -> u64 {
-        self.reading += 1;
-        self.readings.insert(self.reading, reading);
-        self.reading
+    fn register_read(&mut self, read: PendingRead) -> u64 {
+        self.last_read_token += 1;
+        self.pending_reads.insert(self.last_read_token, read);
+        self.last_read_token
     }
 
-    fn read(&mut self, answer: ReadAnswer) {
-        let Some(reading) = self.readings.remove(&answer.token()) else {
+    fn on_read_result(&mut self, response: ReadResponse) {
+        let Some(read) = self.pending_reads.remove(&response.token()) else {
             return;
         };
-        match (reading, answer) {
-            (reading, ReadAnswer::Damaged { holes, what, .. }) => self.unreadable(reading, &holes, what),
-            (Reading::Follower(follower, purpose, _), ReadAnswer::Entries { from, entries, .. }) => {
+        match (read, response) {
+            (read, ReadResponse::Damaged { holes, what, .. }) => self.on_read_failed(read, &holes, what),
+            (PendingRead::Follower(follower, purpose, _), ReadResponse::Entries { from, entries, .. }) => {
                 self.cluster.entries_read(self.now, follower, purpose, from, entries);
             }
-            (Reading::Apply, ReadAnswer::Entries { entries, .. }) => self.applying.answer(self.now.tick, entries),
-            (Reading::Items(token, channel, from), ReadAnswer::Items { start, before, items, .. }) => {
-                self.items_read((token, channel, from), (start, before), &items)
+            (PendingRead::Apply, ReadResponse::Entries { entries, .. }) => {
+                self.apply_progress.on_entries_read(self.now.tick, entries)
             }
-            (Reading::Search(conn), ReadAnswer::Found { found, next, .. }) => self.found(conn, &found, next),
-            (_, answer) => panic!("log reader response does not match its request: {answer:?}"),
+            (PendingRead::Items(token, channel, from), ReadResponse::Items { start, before, items, .. }) => {
+                self.on_events_read((token, channel, from), (start, before), &items)
+            }
+            (PendingRead::Search(conn), ReadResponse::Found { found, next, .. }) => {
+                self.on_search_results(conn, &found, next)
+            }
+            (_, response) => panic!("log reader response does not match its request: {response:?}"),
         }
     }
 
-    fn event(&mut self, level: Level, text: String) {
-        self.effects.push_back(Effect::Event(Event { level, text }));
+    fn log_event(&mut self, level: LogLevel, text: String) {
+        self.effects.push_back(Effect::Event(LogEvent { level, text }));
     }
 
-    fn reply(&mut self, conn: ConnId, response: Answer) {
-        self.counted.told(&response);
-        self.trace_refusal(conn, &response);
+    fn reply(&mut self, conn: ConnId, response: Response) {
+        self.counters.count_response(&response);
+        self.track_rejection(conn, &response);
         self.effects.push_back(Effect::Reply(conn, response));
     }
 
     /// Emits the fan-out's effects: log reads, ended subscriptions, and connections with something to send.
     fn deliver(&mut self) {
-        while let Some(wanted) = self.fanout.next_wanted() {
-            self.read_items(wanted.token, wanted.channel, wanted.from);
+        while let Some(read) = self.fanout.next_read() {
+            self.read_events(read.token, read.channel, read.from);
         }
         for (conn, room) in self.fanout.drain_done() {
-            self.reply(conn, Answer::End { room });
+            self.reply(conn, Response::End { room });
         }
         let ready = self.fanout.drain_ready();
         if !ready.is_empty() {
@@ -541,13 +552,13 @@ impl Node {
     }
 
     fn leader_changed(&mut self) {
-        self.counted.leaders += 1;
+        self.counters.leader_changes += 1;
         if self.cluster.role() != ReplicaRole::Leader {
             self.proposer.close();
         }
         if self.cluster.leader().is_some() {
             // Commands that were sent to another leader, or dropped for lack of one, may be lost.
-            self.connections.doubt_all(self.now.tick);
+            self.connections.schedule_resend_all(self.now.tick);
             self.retry_due();
         }
     }
@@ -555,18 +566,18 @@ impl Node {
     /// Sends resend requests to the clients whose deadline has passed.
     fn retry_due(&mut self) {
         while let Some(conn) = self.connections.pop_due(self.now.tick) {
-            self.retry(conn);
+            self.request_resend(conn);
         }
     }
 }
 
 /// The results that one iteration collects, to be emitted in the right order.
 #[derive(Default)]
-struct Turn {
+struct Iteration {
     /// Events for the room index.
-    refs: Vec<ItemRef>,
+    refs: Vec<EventRef>,
     /// Effects that must follow the appends and index updates.
-    later: VecDeque<Effect>,
+    deferred: VecDeque<Effect>,
     /// The number of commands applied.
     applied: usize,
     /// The sum of their [`Node::extra_cost`].

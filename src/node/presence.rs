@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::identity::ACCOUNTS;
+use super::identity::ACCOUNTS_LEVEL;
 use super::{Effect, Node};
 use crate::chat::Room;
 use crate::doors::Codec;
@@ -20,11 +20,11 @@ pub(super) struct Presence {
     /// The name under which each local session was counted.
     counted: BTreeMap<SessionId, Arc<str>>,
     /// The number of local sessions with each name. Never 0.
-    here: BTreeMap<Arc<str>, u32>,
+    local_counts: BTreeMap<Arc<str>, u32>,
     /// The names at each other server that is connected.
-    elsewhere: BTreeMap<ServerId, Names>,
+    remote: BTreeMap<ServerId, Names>,
     /// The earliest time for the next update.
-    rests_until: Tick,
+    next_update: Tick,
 }
 
 impl Presence {
@@ -36,14 +36,14 @@ impl Presence {
             None => self.counted.remove(&session),
         };
         if let Some(name) = &name {
-            *self.here.entry(Arc::clone(name)).or_default() += 1;
+            *self.local_counts.entry(Arc::clone(name)).or_default() += 1;
         }
         if let Some(before) = &before
-            && let Some(count) = self.here.get_mut(before)
+            && let Some(count) = self.local_counts.get_mut(before)
         {
             *count -= 1;
             if *count == 0 {
-                self.here.remove(before);
+                self.local_counts.remove(before);
             }
         }
         [before, name]
@@ -53,50 +53,50 @@ impl Presence {
 impl Node {
     /// Returns when the next presence update must be sent.
     pub(super) fn presence_due(&self) -> Option<Tick> {
-        (!self.connections.moved.is_empty()).then_some(self.presence.rests_until)
+        (!self.connections.presence_changes.is_empty()).then_some(self.presence.next_update)
     }
 
-    pub(super) fn tell_presence(&mut self) {
+    pub(super) fn send_presence_changes(&mut self) {
         let now = self.now.tick;
         if self.presence_due().is_none_or(|at| now < at) {
             return;
         }
-        self.presence.rests_until = now.after(limits::PRESENCE_REST);
+        self.presence.next_update = now.after(limits::PRESENCE_BATCH_DELAY);
         let mut changed = Names::new();
-        for session in std::mem::take(&mut self.connections.moved) {
-            let name = self.name_here(session);
+        for session in std::mem::take(&mut self.connections.presence_changes) {
+            let name = self.local_session_name(session);
             changed.extend(self.presence.count(session, name).into_iter().flatten());
         }
         let (here, gone): (Vec<_>, Vec<_>) =
-            changed.into_iter().partition(|name| self.presence.here.contains_key(name));
+            changed.into_iter().partition(|name| self.presence.local_counts.contains_key(name));
         let message = PeerMessage::Presence { is_all: false, here, gone };
-        let links: Vec<ServerId> = self.cluster.links().filter(|server| self.tells_presence(*server)).collect();
+        let links: Vec<ServerId> = self.cluster.links().filter(|server| self.supports_presence(*server)).collect();
         self.effects.extend(links.into_iter().map(|server| Effect::Peer(server, message.clone())));
     }
 
     /// Returns the name of a session if it is connected to this server.
-    fn name_here(&self, session: SessionId) -> Option<Arc<str>> {
-        self.connections.of_session(session)?;
+    fn local_session_name(&self, session: SessionId) -> Option<Arc<str>> {
+        self.connections.conn_of_session(session)?;
         self.state.session(session).map(|session| Arc::clone(&session.name.folded))
     }
 
     /// Returns whether that server's binary supports presence.
-    fn tells_presence(&self, server: ServerId) -> bool {
-        self.levels.get(&server).is_some_and(|level| *level >= ACCOUNTS)
+    fn supports_presence(&self, server: ServerId) -> bool {
+        self.peer_levels.get(&server).is_some_and(|level| *level >= ACCOUNTS_LEVEL)
     }
 
     /// Sends the full set of names over a new link.
-    pub(super) fn tell_all_presence(&mut self, server: ServerId) {
-        self.presence.elsewhere.remove(&server);
-        if self.tells_presence(server) {
-            let here = self.presence.here.keys().cloned().collect();
+    pub(super) fn send_full_presence(&mut self, server: ServerId) {
+        self.presence.remote.remove(&server);
+        if self.supports_presence(server) {
+            let here = self.presence.local_counts.keys().cloned().collect();
             self.effects
                 .push_back(Effect::Peer(server, PeerMessage::Presence { is_all: true, here, gone: Vec::new() }));
         }
     }
 
-    pub(super) fn hear_presence(&mut self, from: ServerId, is_all: bool, here: Vec<Arc<str>>, gone: &[Arc<str>]) {
-        let names = self.presence.elsewhere.entry(from).or_default();
+    pub(super) fn on_presence(&mut self, from: ServerId, is_all: bool, here: Vec<Arc<str>>, gone: &[Arc<str>]) {
+        let names = self.presence.remote.entry(from).or_default();
         if is_all {
             names.clear();
         }
@@ -111,30 +111,33 @@ impl Node {
     }
 
     pub(super) fn forget_presence(&mut self, server: ServerId) {
-        self.presence.elsewhere.remove(&server);
+        self.presence.remote.remove(&server);
     }
 
     /// Returns a room's members: those who are online, and those who are offline but may return.
-    pub(super) fn people_in(&self, asker: ConnId, room: &Room) -> (Vec<String>, Vec<String>) {
+    pub(super) fn members_by_presence(&self, conn: ConnId, room: &Room) -> (Vec<String>, Vec<String>) {
         // Protocol version 1 has a single list of everyone who has joined.
-        if self.connections.get(asker).is_some_and(|connection| connection.codec == Some(Codec::Native(1))) {
+        if self.connections.get(conn).is_some_and(|connection| connection.codec == Some(Codec::Native(1))) {
             return (self.state.users_in(room.id), Vec::new());
         }
-        let uncounted = self.connections.moved.iter().filter_map(|session| self.name_here(*session)).collect();
+        let uncounted =
+            self.connections.presence_changes.iter().filter_map(|session| self.local_session_name(*session)).collect();
         let alive: Vec<ServerId> =
-            self.cluster.sights().filter(|sight| sight.is_here).map(|sight| sight.server).collect();
+            self.cluster.peer_statuses().filter(|peer| peer.is_here).map(|peer| peer.server).collect();
         // Servers of earlier releases do not report presence.
-        let is_told = alive.iter().all(|server| self.tells_presence(*server));
+        let is_complete = alive.iter().all(|server| self.supports_presence(*server));
         let others: Vec<&Names> =
-            alive.iter().filter_map(|server| self.presence.elsewhere.get(server)).chain([&uncounted]).collect();
-        let is_here = |folded: &str| {
-            !is_told || self.presence.here.contains_key(folded) || others.iter().any(|names| names.contains(folded))
+            alive.iter().filter_map(|server| self.presence.remote.get(server)).chain([&uncounted]).collect();
+        let is_online = |folded: &str| {
+            !is_complete
+                || self.presence.local_counts.contains_key(folded)
+                || others.iter().any(|names| names.contains(folded))
         };
         let (mut here, mut away) = (Vec::new(), Vec::new());
-        for (folded, shown) in room.people().take(limits::WHO_USERS_MAX) {
-            if is_here(folded) { &mut here } else { &mut away }.push(shown.to_string());
+        for (folded, shown) in room.user_names().take(limits::WHO_USERS_MAX) {
+            if is_online(folded) { &mut here } else { &mut away }.push(shown.to_string());
         }
-        away.extend(self.absent_from(room));
+        away.extend(self.absent_members(room));
         (here, away)
     }
 
@@ -142,8 +145,8 @@ impl Node {
     #[must_use]
     pub fn present(&self, at: ServerId) -> Vec<Arc<str>> {
         if at == self.me {
-            return self.presence.here.keys().cloned().collect();
+            return self.presence.local_counts.keys().cloned().collect();
         }
-        self.presence.elsewhere.get(&at).into_iter().flatten().cloned().collect()
+        self.presence.remote.get(&at).into_iter().flatten().cloned().collect()
     }
 }

@@ -5,16 +5,16 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::identity::ACCOUNTS;
+use super::identity::ACCOUNTS_LEVEL;
 use crate::chat::State;
 use crate::chat::command::{Command, LeaderCommand, Settings, Stamp};
 use crate::cluster::Cluster;
 use crate::cluster::message::EntryKind;
 use crate::config::{Config, Retention};
-use crate::keep::{Holdings, Mark};
+use crate::keep::{RetainedCheckpoint, RetentionStatus};
 use crate::limits;
-use crate::talk::{Act, Auth};
-use crate::types::{Blob, ClientSeq, FeatureLevel, Lamport, LogIndex, Now, Pieces, SessionId, Span, Tick};
+use crate::talk::{AuthMode, Operation};
+use crate::types::{Blob, BlobBuilder, ClientSeq, FeatureLevel, Lamport, LogIndex, Now, SessionId, Span, Tick};
 use crate::wire::{command, entry};
 
 /// The maximum number of name releases and session expiries proposed at once.
@@ -27,10 +27,10 @@ pub(super) struct Proposer {
     /// clock values that it must not fall behind.
     stamper: Option<Stamper>,
     /// Commands that cannot be proposed yet, in arrival order.
-    held: VecDeque<(Blob, CommandFacts)>,
-    held_bytes: usize,
+    queue: VecDeque<(Blob, CommandMetadata)>,
+    queued_bytes: usize,
     /// Payloads between stamping and proposing. Otherwise empty.
-    stamped: Pieces,
+    stamped: BlobBuilder,
 }
 
 /// The most recently stamped entry, while more commands can be added to it.
@@ -42,28 +42,32 @@ struct OpenEntry {
 
 /// The metadata needed to stamp a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct CommandFacts {
+pub(super) struct CommandMetadata {
     /// Its session and sequence number, if it belongs to a session.
     number: Option<(SessionId, ClientSeq)>,
     /// The highest Lamport time that its client had seen.
     seen: Lamport,
     /// Whether it can share an entry with other commands.
-    shares: bool,
+    is_batchable: bool,
 }
 
-impl CommandFacts {
-    pub fn of(command: &Command<'_>) -> CommandFacts {
+impl CommandMetadata {
+    pub fn of(command: &Command<'_>) -> CommandMetadata {
         let head = command.head();
         // A new room or session takes its id from the entry's index, so its command needs its own entry.
-        let (seen, shares) = match command {
+        let (seen, is_batchable) = match command {
             Command::Open(open) => (open.lamport, false),
             Command::Account(_) => (Lamport(0), false),
             // These can be expensive, and apply can only pause between entries.
-            Command::Act(act) if matches!(act.act, Act::Place { .. } | Act::Change { .. }) => (act.head.lamport, false),
-            Command::Act(act) => (act.head.lamport, !matches!(act.act, Act::Create { .. } | Act::Gather { .. })),
+            Command::Act(operation) if matches!(operation.act, Operation::Place { .. } | Operation::Change { .. }) => {
+                (operation.head.lamport, false)
+            }
+            Command::Act(operation) => {
+                (operation.head.lamport, !matches!(operation.act, Operation::Create { .. } | Operation::Gather { .. }))
+            }
             Command::Server(_) | Command::Leader(_) => (head.map_or(Lamport(0), |head| head.lamport), true),
         };
-        CommandFacts { number: head.map(|head| (head.session, head.seq)), seen, shares }
+        CommandMetadata { number: head.map(|head| (head.session, head.seq)), seen, is_batchable }
     }
 }
 
@@ -72,34 +76,34 @@ struct Stamper {
     /// The last stamp.
     stamp: Stamp,
     /// When the log's age was last advanced.
-    aged: Tick,
+    aged_at: Tick,
     /// The index of the last leader-only command. No more are proposed until it is applied.
     proposed: LogIndex,
 }
 
 impl Proposer {
     /// Returns whether a command of this size fits in the queue.
-    pub fn has_room(&self, bytes: usize) -> bool {
-        self.held_bytes + bytes <= limits::HELD_BYTES_MAX
+    pub fn has_capacity(&self, bytes: usize) -> bool {
+        self.queued_bytes + bytes <= limits::HELD_BYTES_MAX
     }
 
-    /// Queues a command until [`work`](Proposer::work). `facts` comes from decoding it, which ensures that only
+    /// Queues a command until [`propose_pending`](Proposer::propose_pending). `metadata` comes from decoding it, which ensures that only
     /// commands that every replica can decode enter the log.
-    pub fn hold(&mut self, command: Blob, facts: CommandFacts) {
-        self.held_bytes += command.len();
-        self.held.push_back((command, facts));
+    pub fn enqueue(&mut self, command: Blob, metadata: CommandMetadata) {
+        self.queued_bytes += command.len();
+        self.queue.push_back((command, metadata));
     }
 
-    /// Like [`hold`](Proposer::hold), for a command from another server. It is dropped if it is malformed, leader-only,
+    /// Like [`enqueue`](Proposer::enqueue), for a command from another server. It is dropped if it is malformed, leader-only,
     /// or not yet supported by all servers. Its client will be asked to resend.
-    pub fn hold_forwarded(&mut self, command: Blob, level: FeatureLevel) {
-        let facts = match command::decode(&command) {
-            Ok(Command::Act(act)) if act.act.level() > level => return,
-            Ok(Command::Account(_)) if level < ACCOUNTS => return,
+    pub fn enqueue_forwarded(&mut self, command: Blob, level: FeatureLevel) {
+        let metadata = match command::decode(&command) {
+            Ok(Command::Act(operation)) if operation.act.level() > level => return,
+            Ok(Command::Account(_)) if level < ACCOUNTS_LEVEL => return,
             Ok(Command::Leader(_)) | Err(_) => return,
-            Ok(command) => CommandFacts::of(&command),
+            Ok(command) => CommandMetadata::of(&command),
         };
-        self.hold(command, facts);
+        self.enqueue(command, metadata);
     }
 
     /// Drops the queue after losing leadership. Clients will resend.
@@ -109,14 +113,14 @@ impl Proposer {
 
     /// Proposes as many commands as possible, batched into entries. `supported` is the feature level that all servers
     /// support, and `auth` is the mode to replicate. Returns whether anything was proposed.
-    pub fn work(
+    pub fn propose_pending(
         &mut self,
         now: Now,
         config: &Arc<Config>,
         cluster: &mut Cluster,
         state: &State,
-        holdings: &Holdings,
-        (supported, auth): (FeatureLevel, Auth),
+        holdings: &RetentionStatus,
+        (supported, auth): (FeatureLevel, AuthMode),
     ) -> bool {
         let start = cluster.term_start();
         if start == LogIndex(0) || state.applied() < start {
@@ -124,43 +128,43 @@ impl Proposer {
             return false;
         }
         let clock = state.clock();
-        let stamper = self.stamper.get_or_insert(Stamper { stamp: clock, aged: now.tick, proposed: LogIndex(0) });
-        let mut worked = false;
+        let stamper = self.stamper.get_or_insert(Stamper { stamp: clock, aged_at: now.tick, proposed: LogIndex(0) });
+        let mut proposed_any = false;
         // Stamp as many commands as fit into one buffer, with many commands per entry.
-        let (room, mut taken) = (cluster.room_for_proposals(), 0);
+        let (capacity, mut used) = (cluster.proposal_budget(), 0);
         let mut open = OpenEntry::default();
         let bytes_max = entry_bytes_max(config);
-        while taken < room
-            && let Some((bytes, facts)) = self.held.pop_front()
+        while used < capacity
+            && let Some((bytes, metadata)) = self.queue.pop_front()
         {
-            self.held_bytes -= bytes.len();
+            self.queued_bytes -= bytes.len();
             // Skip duplicates. The client's server finds the outcome in its own state.
             let is_applied = |(session, seq)| state.session(session).is_some_and(|session| seq <= session.last);
-            if facts.number.is_some_and(is_applied) {
+            if metadata.number.is_some_and(is_applied) {
                 continue;
             }
-            let follows = stamper.stamp(now, facts.seen);
-            if facts.shares && follows && open.takes(bytes.len(), bytes_max) {
+            let follows = stamper.stamp(now, metadata.seen);
+            if metadata.is_batchable && follows && open.fits(bytes.len(), bytes_max) {
                 self.stamped.extend_last(&bytes);
             } else {
                 self.stamped.push_with(|out| entry::payload_into(&stamper.stamp, &bytes, out));
-                taken += entry::STAMP_BYTES + limits::ENTRY_OVERHEAD_BYTES;
+                used += entry::STAMP_BYTES + limits::ENTRY_OVERHEAD_BYTES;
                 open = OpenEntry::default();
             }
-            taken += bytes.len();
-            if facts.shares {
+            used += bytes.len();
+            if metadata.is_batchable {
                 open.commands += 1;
                 open.bytes += bytes.len();
             }
         }
         if !self.stamped.is_empty() {
-            worked = true;
+            proposed_any = true;
             for payload in self.stamped.take() {
                 cluster.propose(now, EntryKind::Command, payload);
             }
         }
         if cluster.can_propose() && state.applied() >= stamper.proposed {
-            stamper.age(now.tick);
+            stamper.advance_age(now.tick);
             let settings = settings(config);
             let mut due = state.due(stamper.stamp.age_ms, DUE_MAX);
             if state.settings() != settings {
@@ -169,7 +173,7 @@ impl Proposer {
             if let Some(index) = trim_due(config.log.retention, holdings, stamper.stamp.age_ms, state) {
                 due.push(Command::Leader(LeaderCommand::Trim { index }));
             }
-            if state.level() >= ACCOUNTS && state.auth() != auth {
+            if state.level() >= ACCOUNTS_LEVEL && state.auth() != auth {
                 due.push(Command::Leader(LeaderCommand::Admit { auth }));
             }
             if supported > state.level() {
@@ -180,43 +184,43 @@ impl Proposer {
                 let payload = entry::payload(&stamper.stamp, &command::encode(&command));
                 let index = cluster.propose(now, EntryKind::Command, payload);
                 stamper.proposed = index.unwrap_or(stamper.proposed);
-                worked = true;
+                proposed_any = true;
             }
         }
-        worked
+        proposed_any
     }
 
     /// Returns when the next leader-only command is due.
-    pub fn deadline(&self, config: &Config, state: &State, holdings: &Holdings) -> Option<Tick> {
+    pub fn deadline(&self, config: &Config, state: &State, holdings: &RetentionStatus) -> Option<Tick> {
         let stamper = self.stamper.as_ref().filter(|stamper| state.applied() >= stamper.proposed)?;
         let trim = next_trim(config.log.retention, holdings, state);
         let due_ms = state.next_due().into_iter().chain(trim).min()?;
         let wait = Span::from_ms(due_ms.saturating_sub(stamper.stamp.age_ms));
         // The log age advances by a bounded step, so the clock must be read at least that often.
-        Some(stamper.aged.after(wait.min(limits::AGE_STEP_MAX).max(Span::from_ms(10))))
+        Some(stamper.aged_at.after(wait.min(limits::AGE_STEP_MAX).max(Span::from_ms(10))))
     }
 }
 
 impl OpenEntry {
     /// Returns whether another command fits in this entry.
-    fn takes(self, bytes: usize, bytes_max: usize) -> bool {
+    fn fits(self, bytes: usize, bytes_max: usize) -> bool {
         (1..limits::ENTRY_COMMANDS_MAX).contains(&self.commands) && self.bytes + bytes <= bytes_max
     }
 }
 
 impl Stamper {
-    fn age(&mut self, now: Tick) {
-        let step = now.since(self.aged).min(limits::AGE_STEP_MAX);
+    fn advance_age(&mut self, now: Tick) {
+        let step = now.since(self.aged_at).min(limits::AGE_STEP_MAX);
         // Carry fractions of a millisecond over to the next call.
         self.stamp.age_ms += step.as_ms();
-        self.aged = if step == limits::AGE_STEP_MAX { now } else { self.aged.after(Span::from_ms(step.as_ms())) };
+        self.aged_at = if step == limits::AGE_STEP_MAX { now } else { self.aged_at.after(Span::from_ms(step.as_ms())) };
     }
 
     /// Advances the stamp for a command whose client had seen the Lamport time `seen`. Returns whether the result
     /// equals the implicit stamp that the command would get in the previous command's entry.
     fn stamp(&mut self, now: Now, seen: Lamport) -> bool {
         let before = self.stamp;
-        self.age(now.tick);
+        self.advance_age(now.tick);
         let ours = self.stamp.lamport.0;
         let seen = seen.0.min(ours.saturating_add(limits::LAMPORT_STEP_MAX));
         self.stamp.lamport = Lamport(ours.max(seen).saturating_add(1));
@@ -242,16 +246,19 @@ fn settings(config: &Config) -> Settings {
 
 /// Returns the checkpoints that retention could advance to, in ascending order. Those beyond the applied index are
 /// excluded: such a command would trim less than requested, and be proposed again.
-fn marks<'a>(holdings: &'a Holdings, state: &State) -> impl DoubleEndedIterator<Item = &'a Mark> {
+fn trim_candidates<'a>(
+    holdings: &'a RetentionStatus,
+    state: &State,
+) -> impl DoubleEndedIterator<Item = &'a RetainedCheckpoint> {
     let (trimmed, applied) = (state.trimmed(), state.applied());
-    let fits = move |mark: &&Mark| trimmed < mark.index && mark.index <= applied;
+    let fits = move |mark: &&RetainedCheckpoint| trimmed < mark.index && mark.index <= applied;
     holdings.marks.iter().filter(fits)
 }
 
 /// Returns the index to trim to at this log age, if it is beyond the last trim. Only entries covered by a checkpoint
 /// can be trimmed.
-fn trim_due(retention: Retention, holdings: &Holdings, age_ms: u64, state: &State) -> Option<LogIndex> {
-    let mut newest_first = marks(holdings, state).rev();
+fn trim_due(retention: Retention, holdings: &RetentionStatus, age_ms: u64, state: &State) -> Option<LogIndex> {
+    let mut newest_first = trim_candidates(holdings, state).rev();
     let mark = match retention {
         Retention::Forever => None,
         Retention::Age(span) => newest_first.find(|mark| mark.age_ms.saturating_add(span.as_ms()) <= age_ms),
@@ -262,9 +269,9 @@ fn trim_due(retention: Retention, holdings: &Holdings, age_ms: u64, state: &Stat
 
 /// Returns the log age at which age-based retention is next due in [`trim_due`]. Size-based retention becomes due only
 /// when the retained log changes, which wakes the node anyway.
-fn next_trim(retention: Retention, holdings: &Holdings, state: &State) -> Option<u64> {
+fn next_trim(retention: Retention, holdings: &RetentionStatus, state: &State) -> Option<u64> {
     let Retention::Age(span) = retention else { return None };
-    let ages = marks(holdings, state).map(|mark| mark.age_ms.saturating_add(span.as_ms()));
+    let ages = trim_candidates(holdings, state).map(|mark| mark.age_ms.saturating_add(span.as_ms()));
     ages.min()
 }
 

@@ -1,11 +1,11 @@
 //! Counts and logs rejected credentials. Only the kind and the source are recorded: even a user name may be a
 //! mistyped password.
 
-use super::pace::Pace;
-use super::{Level, Node};
-use crate::figures::Page;
+use super::pace::RateLimiter;
+use super::{LogLevel, Node};
+use crate::figures::MetricsPage;
 use crate::limits;
-use crate::talk::{Answer, Auth, Code};
+use crate::talk::{AuthMode, ErrorCode, Response};
 use crate::types::{ConnId, Network, Origin, Span};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,8 +25,8 @@ const LABELS: [&str; 5] = ["password", "invitation", "token", "cluster_token", "
 pub(super) struct Rejections {
     counts: [u64; LABELS.len()],
     /// Gains an entry only with a log line, so `all_lines` bounds its size.
-    lines_by_source: Pace<(CredentialKind, Option<Origin>)>,
-    all_lines: Pace<()>,
+    lines_by_source: RateLimiter<(CredentialKind, Option<Origin>)>,
+    all_lines: RateLimiter<()>,
     /// Rejections since the last log line.
     suppressed: u64,
 }
@@ -35,29 +35,29 @@ impl Default for Rejections {
     fn default() -> Rejections {
         Rejections {
             counts: Default::default(),
-            lines_by_source: Pace::new(Span(0)),
-            all_lines: Pace::new(limits::REJECTION_LOG_INTERVAL),
+            lines_by_source: RateLimiter::new(Span(0)),
+            all_lines: RateLimiter::new(limits::REJECTION_LOG_INTERVAL),
             suppressed: 0,
         }
     }
 }
 
 impl Rejections {
-    pub fn write_metrics(&self, page: &mut Page) {
+    pub fn write_metrics(&self, page: &mut MetricsPage) {
         let counts = LABELS.into_iter().zip(self.counts);
-        page.each("counter", "syncnet_credentials_rejected_total", "Rejected credentials.", "kind", counts);
+        page.labeled("counter", "syncnet_credentials_rejected_total", "Rejected credentials.", "kind", counts);
     }
 }
 
 impl Node {
     /// Records a credential rejection if the response reports one.
-    pub(super) fn trace_refusal(&mut self, conn: ConnId, answer: &Answer) {
-        let (Answer::Refused { code, .. } | Answer::OpenRefused { code, .. }) = answer else { return };
+    pub(super) fn track_rejection(&mut self, conn: ConnId, response: &Response) {
+        let (Response::Refused { code, .. } | Response::OpenRefused { code, .. }) = response else { return };
         let kind = match code {
-            Code::WrongPassword => CredentialKind::Password,
-            Code::BadInvitation => CredentialKind::Invitation,
-            Code::WrongSecret => CredentialKind::SessionSecret,
-            Code::LoginNeeded if matches!(answer, Answer::OpenRefused { .. }) || self.has_bad_key(conn) => {
+            ErrorCode::WrongPassword => CredentialKind::Password,
+            ErrorCode::BadInvitation => CredentialKind::Invitation,
+            ErrorCode::WrongSecret => CredentialKind::SessionSecret,
+            ErrorCode::LoginNeeded if matches!(response, Response::OpenRefused { .. }) || self.has_bad_key(conn) => {
                 CredentialKind::Token
             }
             _ => return,
@@ -67,7 +67,9 @@ impl Node {
 
     fn has_bad_key(&self, conn: ConnId) -> bool {
         // On an open cluster an unknown key is an ordinary guest's, except over HTTP.
-        let is_guest = |key| self.auth() == Auth::Open && !self.state.accounts().is_ended_token(&key, self.now.wall_ms);
+        let is_guest = |key| {
+            self.auth() == AuthMode::Open && !self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms)
+        };
         self.is_http(conn) || self.key_of(conn).is_some_and(|key| !self.is_valid_key(&key) && !is_guest(key))
     }
 
@@ -88,6 +90,9 @@ impl Node {
             Some(origin) => Network::of(origin).to_string(),
         };
         let (kind, suppressed) = (LABELS[kind as usize], std::mem::take(suppressed));
-        self.event(Level::Warn, format!("credential rejected: kind={kind} source={source} suppressed={suppressed}"));
+        self.log_event(
+            LogLevel::Warn,
+            format!("credential rejected: kind={kind} source={source} suppressed={suppressed}"),
+        );
     }
 }

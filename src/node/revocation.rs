@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Node;
-use crate::chat::accounts::Person;
+use crate::chat::accounts::Principal;
 use crate::chat::command::KeyId;
 use crate::config::Secret;
 use crate::types::{ConnId, Now, Span, Tick};
@@ -39,7 +39,7 @@ impl StreamKeys {
 impl Node {
     /// Returns whether the key belongs to an account and has not expired.
     pub(super) fn is_valid_key(&self, key: &KeyId) -> bool {
-        matches!(self.state.accounts().person(key, self.now.wall_ms), Person::Account(..))
+        matches!(self.state.accounts().principal(key, self.now.wall_ms), Principal::Account(..))
     }
 
     fn expiry_ms(&self, key: &KeyId) -> Option<u64> {
@@ -72,7 +72,7 @@ impl Node {
     pub(super) fn end_streams(&mut self, conn: ConnId, reason: &str) {
         self.access.streams.forget(conn);
         self.fanout.forget(conn);
-        self.fatal(conn, reason);
+        self.close_with_error(conn, reason);
     }
 
     /// Installs reloaded cluster secrets. If that invalidates an operator key, operators must authenticate again.
@@ -83,7 +83,7 @@ impl Node {
             return;
         }
         for conn in self.connections.ids() {
-            if self.person(conn) == Person::Operator {
+            if self.principal_of(conn) == Principal::Operator {
                 self.end_streams(conn, "the cluster secret has changed: reconnect to authenticate again");
             }
         }

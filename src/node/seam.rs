@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use super::accounts::{HashJob, Hashed};
+use super::accounts::{HashJob, HashResult};
 use crate::chat::State;
 use crate::cluster::message::{Datagram, Recovered};
 use crate::config::{Config, Secret};
 use crate::doors::Codec;
-use crate::keep::{KeepJob, Kept};
-use crate::log::{Append, ItemRef, ReadAnswer, ReadRequest};
-use crate::talk::{Answer, Ask};
-use crate::types::{AppendId, Boot, ConnId, DirectoryId, Level, LogIndex, Origin, Position, RoomId, Seq, ServerId};
+use crate::keep::{MaintenanceJob, MaintenanceReport};
+use crate::log::{Append, EventRef, ReadRequest, ReadResponse};
+use crate::talk::{Request, Response};
+use crate::types::{AppendId, Boot, ConnId, DirectoryId, LogIndex, LogLevel, Origin, Position, RoomId, Seq, ServerId};
 use crate::wire::peer::PeerMessage;
 
 /// Everything needed to create a node.
@@ -42,7 +42,7 @@ pub enum Input {
     /// A proxy session connected. It does not subscribe to rooms.
     AgentCame(ConnId, Origin),
     /// A request from a client.
-    Client(ConnId, Ask),
+    Client(ConnId, Request),
     /// A client's connection was closed.
     ClientGone(ConnId),
     /// The handshake with a peer completed.
@@ -70,13 +70,13 @@ pub enum Input {
     /// All appends up to this one are durable.
     Persisted(AppendId),
     /// A response from the log reader.
-    Read(ReadAnswer),
+    Read(ReadResponse),
     /// A report from the maintenance worker.
-    Kept(Kept),
+    Kept(MaintenanceReport),
     /// The reloaded cluster secrets. A client that knows one of them is an operator.
     Secrets(Vec<Secret>),
     /// The result of a password hash job.
-    Hashed(u64, Hashed),
+    Hashed(u64, HashResult),
     /// The deadline has passed, or an iteration starts without any other input.
     Timer,
     /// Shut down gracefully: transfer leadership, then emit [`Effect::Stopped`].
@@ -89,7 +89,7 @@ pub enum Effect {
     /// Pass this to the log writer.
     Append(Append),
     /// Add these events to the log reader's index, before any later read.
-    Index(Vec<ItemRef>),
+    Index(Vec<EventRef>),
     /// Send this request to the log reader.
     Read(ReadRequest),
     /// A checkpoint was installed: rooms restart at these last positions and message numbers, and nothing earlier is
@@ -98,7 +98,7 @@ pub enum Effect {
     /// Hide the contents of entries up to this index. Must precede any later read.
     Trim(LogIndex),
     /// Pass this job to the maintenance worker.
-    Keep(KeepJob),
+    Keep(MaintenanceJob),
     /// Run a password job on another thread, and report the result with [`Input::Hashed`]. At most `limits::HASHES_MAX`
     /// are in flight.
     Hash(u64, HashJob),
@@ -107,16 +107,16 @@ pub enum Effect {
     /// Send this datagram to all servers, or to the one that it is addressed to.
     Datagram(Datagram),
     /// Send a response to a client.
-    Reply(ConnId, Answer),
+    Reply(ConnId, Response),
     /// Respond to the query with this id with the resource usage of the process, which only the operating system knows.
     Usage(ConnId, u64),
-    /// These connections may have events to send: call [`Node::pump`](crate::node). There is one such effect per
+    /// These connections may have events to send: call [`Node::next_delivery`](crate::node). There is one such effect per
     /// iteration, because a message in a large room concerns thousands of connections.
     Deliver(Vec<ConnId>),
     /// Close the connection after its responses are sent.
     Close(ConnId),
     /// Write a line to the server log.
-    Event(Event),
+    Event(LogEvent),
     /// The node has finished shutting down.
     Stopped,
     /// The cluster's first entry differs from the configuration. The process must exit with this message.
@@ -128,9 +128,9 @@ pub enum Effect {
 
 /// A line for the server log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Event {
+pub struct LogEvent {
     /// The severity.
-    pub level: Level,
+    pub level: LogLevel,
     /// The message.
     pub text: String,
 }

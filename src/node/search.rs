@@ -3,22 +3,22 @@
 use std::sync::Arc;
 
 use super::fairness::{User, has_share};
-use super::{Effect, Node, Reading};
+use super::{Effect, Node, PendingRead};
 use crate::chat::admission::fold_room;
-use crate::limits::{SEARCH_ANSWER_BYTES, SEARCH_HITS, SEARCH_WORDS_BYTES_MAX, SEARCH_WORDS_MAX, SEARCHES_MAX};
-use crate::log::{FoundItem, ReadRequest};
-use crate::talk::{Answer, Code, Hit, Hits, Search, What};
+use crate::limits::{SEARCH_HITS, SEARCH_RESPONSE_BYTES, SEARCH_WORDS_BYTES_MAX, SEARCH_WORDS_MAX, SEARCHES_MAX};
+use crate::log::{FoundEvent, ReadRequest};
+use crate::talk::{ErrorCode, EventKind, Hit, Hits, Response, Search};
 use crate::types::{ConnId, Lamport, LogIndex, RoomId};
 use crate::wire::entry;
-use crate::wire::search::Sought;
+use crate::wire::search::PreparedQuery;
 
 /// A search in progress.
 #[derive(Clone, Debug)]
-pub(super) struct Searching {
+pub(super) struct ActiveSearch {
     /// The client's request id.
     id: u64,
     user: User,
-    sought: Arc<Sought>,
+    query: Arc<PreparedQuery>,
     hits: Vec<Hit>,
     bytes: usize,
 }
@@ -28,93 +28,93 @@ impl Node {
     pub(super) fn search(&mut self, conn: ConnId, id: u64, search: &Search, before: Option<Lamport>) {
         let bytes = search.words.iter().chain(&search.user).map(String::len).sum::<usize>();
         if search.words.len() > SEARCH_WORDS_MAX || bytes > SEARCH_WORDS_BYTES_MAX {
-            return self.refuse(conn, id, Code::TextTooLong);
+            return self.reject(conn, id, ErrorCode::TextTooLong);
         }
         let room = match search.room.as_deref().map(fold_room) {
-            None => self.may_read_any(conn).map(|()| None),
+            None => self.authorize_any_read(conn).map(|()| None),
             Some(name) => {
                 let found = self.room_named_for(conn, name.as_ref().map_or("", |name| &name.folded));
-                found.and_then(|room| room.map(|room| Some(room.id)).ok_or(Code::NoSuchRoom))
+                found.and_then(|room| room.map(|room| Some(room.id)).ok_or(ErrorCode::NoSuchRoom))
             }
         };
         let user = self.user_of(conn);
-        let own = self.searches.values().filter(|searching| searching.user == user).count();
+        let own = self.searches.values().filter(|active| active.user == user).count();
         match room {
-            Err(code) => self.refuse(conn, id, code),
+            Err(code) => self.reject(conn, id, code),
             Ok(_) if self.searches.contains_key(&conn) || !has_share(own, self.searches.len(), SEARCHES_MAX) => {
-                self.refuse(conn, id, Code::Busy);
+                self.reject(conn, id, ErrorCode::Busy);
             }
             Ok(room) => {
-                let mut sought = Sought::new(search, room, before);
+                let mut query = PreparedQuery::new(search, room, before);
                 if room.is_none() && !self.state.accounts().is_unused() {
-                    sought.restrict_to(self.readable_rooms(conn));
+                    query.restrict_to(self.readable_rooms(conn));
                 }
-                let sought = Arc::new(sought);
-                self.searches.insert(conn, Searching { id, user, sought, hits: Vec::new(), bytes: 0 });
+                let query = Arc::new(query);
+                self.searches.insert(conn, ActiveSearch { id, user, query, hits: Vec::new(), bytes: 0 });
                 self.search_before(conn, self.state.applied().next());
             }
         }
     }
 
     fn search_before(&mut self, conn: ConnId, end: LogIndex) {
-        let Some(sought) = self.searches.get(&conn).map(|searching| Arc::clone(&searching.sought)) else { return };
-        let token = self.ask(Reading::Search(conn));
-        self.effects.push_back(Effect::Read(ReadRequest::Search { token, sought, end }));
+        let Some(query) = self.searches.get(&conn).map(|active| Arc::clone(&active.query)) else { return };
+        let token = self.register_read(PendingRead::Search(conn));
+        self.effects.push_back(Effect::Read(ReadRequest::Search { token, sought: query, end }));
     }
 
     /// Handles a batch of results from the log reader. A page ends only at a readable hit or at the end of the log, so
     /// the client cannot learn how many matches it may not read.
-    pub(super) fn found(&mut self, conn: ConnId, found: &[(RoomId, FoundItem)], next: Option<LogIndex>) {
-        let Some(mut searching) = self.searches.remove(&conn) else { return };
+    pub(super) fn on_search_results(&mut self, conn: ConnId, found: &[(RoomId, FoundEvent)], next: Option<LogIndex>) {
+        let Some(mut active) = self.searches.remove(&conn) else { return };
         if self.connections.get(conn).is_none() {
             return;
         }
         for (room, found) in found {
             let Some(hit) = self.hit(conn, *room, found) else { continue };
             let bytes = length(&hit.item.what);
-            let is_full = searching.hits.len() >= SEARCH_HITS || searching.bytes + bytes > SEARCH_ANSWER_BYTES;
-            if let Some(last) = searching.hits.last().filter(|_| is_full) {
+            let is_full = active.hits.len() >= SEARCH_HITS || active.bytes + bytes > SEARCH_RESPONSE_BYTES;
+            if let Some(last) = active.hits.last().filter(|_| is_full) {
                 let more = Some(last.item.lamport);
-                return self.reply(conn, Answer::Found { id: searching.id, hits: Hits { hits: searching.hits, more } });
+                return self.reply(conn, Response::Found { id: active.id, hits: Hits { hits: active.hits, more } });
             }
-            searching.bytes += bytes;
-            searching.hits.push(hit);
+            active.bytes += bytes;
+            active.hits.push(hit);
         }
         match next {
             Some(next) => {
-                self.searches.insert(conn, searching);
+                self.searches.insert(conn, active);
                 self.search_before(conn, next);
             }
             None => {
-                let hits = Hits { hits: searching.hits, more: None };
-                self.reply(conn, Answer::Found { id: searching.id, hits });
+                let hits = Hits { hits: active.hits, more: None };
+                self.reply(conn, Response::Found { id: active.id, hits });
             }
         }
     }
 
     /// Returns a hit if the client may read it and the message was not deleted, edited or trimmed.
-    fn hit(&self, conn: ConnId, room: RoomId, found: &FoundItem) -> Option<Hit> {
+    fn hit(&self, conn: ConnId, room: RoomId, found: &FoundEvent) -> Option<Hit> {
         let room = self.room_for(conn, room).ok()??;
-        let mut commands = entry::open(&found.entry.payload).ok()?;
+        let mut commands = entry::parse_commands(&found.entry.payload).ok()?;
         let (stamp, command) = commands.nth(usize::from(found.part.0))?.ok()?;
-        let item = command.item(&stamp, (room.id, found.position, found.seq))?;
+        let event = command.event(&stamp, (room.id, found.position, found.seq))?;
         let is_shown = found.entry.index > self.state.trimmed()
-            && !self.state.is_withdrawn(&command, &item)
-            && !self.state.is_outdated(&item);
+            && !self.state.is_redacted(&command, &event)
+            && !self.state.is_outdated(&event);
         is_shown.then(|| Hit {
             room: self.state.room_name(self.account_on(conn), room).to_string(),
-            item: item.into_owned(),
+            item: event.into_owned(),
         })
     }
 
     /// Rejects a search as busy because the log is unreadable. The client will retry.
     pub(super) fn search_failed(&mut self, conn: ConnId) {
-        if let Some(searching) = self.searches.remove(&conn) {
-            self.refuse(conn, searching.id, Code::Busy);
+        if let Some(active) = self.searches.remove(&conn) {
+            self.reject(conn, active.id, ErrorCode::Busy);
         }
     }
 }
 
-fn length(what: &What<'_>) -> usize {
-    if let What::Notice(notice) = what { notice.len() } else { what.text().map_or(0, str::len) }
+fn length(kind: &EventKind<'_>) -> usize {
+    if let EventKind::Notice(notice) = kind { notice.len() } else { kind.text().map_or(0, str::len) }
 }

@@ -11,9 +11,11 @@ use crate::chat::command::Command;
 use crate::cluster::message::Recovered;
 use crate::config::{ChatConfig, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing};
 use crate::doors::Codec;
-use crate::doors::native::decode_answer;
-use crate::keep::{KeepJob, Kept, Mark};
-use crate::talk::{Act, Ask, Auth, Begin, Code, Head, Name, Numbered, Outcome, Until};
+use crate::doors::native::decode_response;
+use crate::keep::{MaintenanceJob, MaintenanceReport, RetainedCheckpoint};
+use crate::talk::{
+    AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, Request, SequencedOperation, StartAt, StopAt,
+};
 use crate::types::{Boot, ClientSeq, DirectoryId, Lamport, Origin, Position, RingPosition, RoomId, Seq, SessionId};
 use crate::wire::frame::{Split, split};
 use crate::wire::{command, entry};
@@ -40,7 +42,12 @@ pub(super) fn config(retention: Retention) -> Config {
         interface: None,
         http: Default::default(),
         tls: Default::default(),
-        log: LogConfig { segment_size: 1 << 20, checkpoint_every: 1000, digest_every: limits::DIGEST_EVERY, retention },
+        log: LogConfig {
+            segment_size: 1 << 20,
+            checkpoint_every: 1000,
+            digest_every: limits::DIGEST_INTERVAL,
+            retention,
+        },
         chat: ChatConfig {
             read_without_quorum: None,
             message_size_max: 1 << 16,
@@ -48,7 +55,7 @@ pub(super) fn config(retention: Retention) -> Config {
             session_expiry: span(60_000),
             name_release: span(60_000),
             touch_interval: span(20_000),
-            auth: Auth::Open,
+            auth: AuthMode::Open,
         },
         servers: vec![ServerConfig {
             id: me,
@@ -75,25 +82,25 @@ fn config_of_two(retention: Retention) -> Config {
 }
 
 /// A node whose appends are durable immediately, and its other effects.
-struct Alone {
+struct TestNode {
     node: Node,
     ms: u64,
     effects: Vec<Effect>,
 }
 
-impl Alone {
-    fn new(retention: Retention) -> Alone {
-        let mut alone = Alone::started(config(retention));
-        alone.run(5_000);
-        assert_eq!(alone.node.cluster().role(), ReplicaRole::Leader);
-        alone
+impl TestNode {
+    fn new(retention: Retention) -> TestNode {
+        let mut server = TestNode::started(config(retention));
+        server.run(5_000);
+        assert_eq!(server.node.cluster().role(), ReplicaRole::Leader);
+        server
     }
 
-    fn started(config: Config) -> Alone {
-        Alone::started_as(config, 0)
+    fn started(config: Config) -> TestNode {
+        TestNode::started_as(config, 0)
     }
 
-    fn started_as(config: Config, me: usize) -> Alone {
+    fn started_as(config: Config, me: usize) -> TestNode {
         let setup = Setup {
             me: config.servers[me].id,
             directory: DirectoryId(me as u64),
@@ -105,7 +112,7 @@ impl Alone {
             config: Arc::new(config),
         };
         let node = Node::new(setup, Now::default()).unwrap();
-        Alone { node, ms: 0, effects: Vec::new() }
+        TestNode { node, ms: 0, effects: Vec::new() }
     }
 
     fn hello(&mut self, conn: ConnId) {
@@ -113,11 +120,11 @@ impl Alone {
     }
 
     /// Returns the quorum status updates sent to the client since the last call.
-    fn told(&mut self, conn: ConnId) -> Vec<bool> {
+    fn quorum_updates(&mut self, conn: ConnId) -> Vec<bool> {
         let effects = std::mem::take(&mut self.effects);
         let told = effects.into_iter().filter_map(|effect| match effect {
-            Effect::Reply(to, Answer::Welcome { quorum, .. }) if to == conn => Some(quorum),
-            Effect::Reply(to, Answer::Quorum { available, .. }) if to == conn => Some(available),
+            Effect::Reply(to, Response::Welcome { quorum, .. }) if to == conn => Some(quorum),
+            Effect::Reply(to, Response::Quorum { available, .. }) if to == conn => Some(available),
             _ => None,
         });
         told.collect()
@@ -154,9 +161,9 @@ impl Alone {
         self.ms = end;
     }
 
-    fn keeps(&mut self, marks: Vec<Mark>) {
+    fn report_checkpoints(&mut self, marks: Vec<RetainedCheckpoint>) {
         let first = LogIndex(1);
-        self.step(Input::Kept(Kept::Holdings(Holdings { first, marks })));
+        self.step(Input::Kept(MaintenanceReport::Holdings(RetentionStatus { first, marks })));
     }
 
     fn trims(&mut self) -> Vec<u64> {
@@ -168,246 +175,257 @@ impl Alone {
         trims.collect()
     }
 
-    fn hear(&mut self) -> Vec<Answer> {
-        let bytes = self.node.pump(ANN).map(<[u8]>::to_vec).unwrap_or_default();
-        self.node.taken(ANN, bytes.len());
+    fn receive(&mut self) -> Vec<Response> {
+        let bytes = self.node.next_delivery(ANN).map(<[u8]>::to_vec).unwrap_or_default();
+        self.node.consume_delivery(ANN, bytes.len());
         let mut rest = &bytes[..];
-        let mut heard = Vec::new();
+        let mut received = Vec::new();
         while let Split::Complete { body, consumed } = split(rest, 1 << 20) {
-            heard.push(decode_answer(2, body).unwrap().answer().unwrap());
+            received.push(decode_response(2, body).unwrap().into_response().unwrap());
             rest = &rest[consumed..];
         }
-        heard
+        received
     }
 }
 
-fn mark(index: u64, age_ms: u64, bytes_after: u64) -> Mark {
-    Mark { index: LogIndex(index), age_ms, bytes_after }
+fn mark(index: u64, age_ms: u64, bytes_after: u64) -> RetainedCheckpoint {
+    RetainedCheckpoint { index: LogIndex(index), age_ms, bytes_after }
 }
 
 #[test]
 fn size_retention_proposes_one_trim() {
-    let mut alone = Alone::new(Retention::Size(4 << 20));
-    assert!(alone.trims().is_empty());
-    alone.keeps(vec![mark(1, 0, 6 << 20), mark(2, 0, 5 << 20), mark(3, 0, 3 << 20)]);
-    assert_eq!(alone.trims(), [2]);
-    assert_eq!(alone.node.state().trimmed(), LogIndex(2));
-    let applied = alone.node.state().applied();
-    alone.keeps(vec![mark(2, 0, 5 << 20), mark(3, 0, 3 << 20)]);
-    alone.run(5_000);
-    assert!(alone.trims().is_empty());
-    assert_eq!(alone.node.state().applied(), applied, "no redundant trim is proposed");
+    let mut server = TestNode::new(Retention::Size(4 << 20));
+    assert!(server.trims().is_empty());
+    server.report_checkpoints(vec![mark(1, 0, 6 << 20), mark(2, 0, 5 << 20), mark(3, 0, 3 << 20)]);
+    assert_eq!(server.trims(), [2]);
+    assert_eq!(server.node.state().trimmed(), LogIndex(2));
+    let applied = server.node.state().applied();
+    server.report_checkpoints(vec![mark(2, 0, 5 << 20), mark(3, 0, 3 << 20)]);
+    server.run(5_000);
+    assert!(server.trims().is_empty());
+    assert_eq!(server.node.state().applied(), applied, "no redundant trim is proposed");
 }
 
 #[test]
 fn only_checkpoint_of_a_trimmed_log_triggers_another_at_the_next_entry() {
-    let mut alone = Alone::new(Retention::Size(4 << 20));
-    let makes = |alone: &mut Alone| -> usize {
-        let effects = std::mem::take(&mut alone.effects);
-        let make = |effect: &&Effect| matches!(effect, Effect::Keep(KeepJob::Make { .. }));
-        effects.iter().filter(make).count()
+    let mut server = TestNode::new(Retention::Size(4 << 20));
+    let checkpoint_jobs = |server: &mut TestNode| -> usize {
+        let effects = std::mem::take(&mut server.effects);
+        let is_checkpoint_job = |effect: &&Effect| matches!(effect, Effect::Keep(MaintenanceJob::Make { .. }));
+        effects.iter().filter(is_checkpoint_job).count()
     };
     // Each of these makes the node propose an entry, because the checkpoint qualifies for a trim.
-    let held = |first: u64, index: u64| {
+    let report = |first: u64, index: u64| {
         let (first, marks) = (LogIndex(first), vec![mark(index, 0, 5 << 20)]);
-        Input::Kept(Kept::Holdings(Holdings { first, marks }))
+        Input::Kept(MaintenanceReport::Holdings(RetentionStatus { first, marks }))
     };
-    makes(&mut alone);
-    alone.step(held(1, 1));
-    assert_eq!(makes(&mut alone), 0, "the state can be rebuilt from entry 1");
-    alone.step(held(2, 2));
-    assert_eq!(makes(&mut alone), 1);
+    checkpoint_jobs(&mut server);
+    server.step(report(1, 1));
+    assert_eq!(checkpoint_jobs(&mut server), 0, "the state can be rebuilt from entry 1");
+    server.step(report(2, 2));
+    assert_eq!(checkpoint_jobs(&mut server), 1);
 }
 
 #[test]
 fn age_retention_trims_when_the_log_is_old_enough() {
-    let mut alone = Alone::new(Retention::Age(Span::from_ms(60_000)));
-    let age_ms = alone.node.state().clock().age_ms;
-    alone.keeps(vec![mark(2, age_ms, 1)]);
-    alone.run(50_000);
-    assert!(alone.trims().is_empty());
-    alone.run(15_000);
-    assert_eq!(alone.trims(), [2]);
+    let mut server = TestNode::new(Retention::Age(Span::from_ms(60_000)));
+    let age_ms = server.node.state().clock().age_ms;
+    server.report_checkpoints(vec![mark(2, age_ms, 1)]);
+    server.run(50_000);
+    assert!(server.trims().is_empty());
+    server.run(15_000);
+    assert_eq!(server.trims(), [2]);
 }
 
 #[test]
 fn subscriber_receives_a_gap_for_trimmed_events() {
-    let mut alone = Alone::new(Retention::Size(4 << 20));
-    alone.hello(ANN);
+    let mut server = TestNode::new(Retention::Size(4 << 20));
+    server.hello(ANN);
     let room = RoomId::LOBBY;
-    alone.effects.clear();
-    alone
-        .step(Input::Client(ANN, Ask::Subscribe { id: 1, room, from: Begin::AfterSeq(Seq(0)), until: Until::Forever }));
+    server.effects.clear();
+    server.step(Input::Client(
+        ANN,
+        Request::Subscribe { id: 1, room, from: StartAt::AfterSeq(Seq(0)), until: StopAt::Forever },
+    ));
     // This log's lobby is empty. The log reader simulates a longer one whose start was trimmed.
-    assert!(alone.hear().is_empty());
-    alone.node.fanout.reset([(room, Position(80))]);
-    assert!(alone.hear().is_empty());
-    alone.step(Input::Timer);
-    let asked = alone.effects.iter().find_map(|effect| match effect {
+    assert!(server.receive().is_empty());
+    server.node.fanout.reset([(room, Position(80))]);
+    assert!(server.receive().is_empty());
+    server.step(Input::Timer);
+    let read_token = server.effects.iter().find_map(|effect| match effect {
         Effect::Read(ReadRequest::Items { token, .. }) => Some(*token),
         _ => None,
     });
-    alone.step(Input::Read(ReadAnswer::Items {
-        token: asked.expect("a read request"),
+    server.step(Input::Read(ReadResponse::Items {
+        token: read_token.expect("a read request"),
         room,
         start: Position(81),
         before: Seq(70),
         items: Vec::new(),
     }));
-    let gap = Answer::Gap { room, positions: (Position(1), Position(80)), seqs: (Seq(1), Seq(70)) };
-    assert_eq!(alone.hear(), [gap]);
-    assert!(alone.hear().is_empty());
+    let gap = Response::Gap { room, positions: (Position(1), Position(80)), seqs: (Seq(1), Seq(70)) };
+    assert_eq!(server.receive(), [gap]);
+    assert!(server.receive().is_empty());
 }
 
 #[test]
 fn connection_at_the_subscription_limit_can_resubscribe() {
-    let mut alone = Alone::new(Retention::Forever);
-    alone.hello(ANN);
+    let mut server = TestNode::new(Retention::Forever);
+    server.hello(ANN);
     let subscribe =
-        |id| Ask::Subscribe { id, room: RoomId::LOBBY, from: Begin::AfterSeq(Seq(0)), until: Until::Forever };
-    let refused = |alone: &mut Alone| {
-        let effects = std::mem::take(&mut alone.effects);
-        let is_refused = |effect: &Effect| matches!(effect, Effect::Reply(ANN, Answer::Refused { .. }));
-        effects.iter().any(is_refused)
+        |id| Request::Subscribe { id, room: RoomId::LOBBY, from: StartAt::AfterSeq(Seq(0)), until: StopAt::Forever };
+    let rejected = |server: &mut TestNode| {
+        let effects = std::mem::take(&mut server.effects);
+        let is_rejection = |effect: &Effect| matches!(effect, Effect::Reply(ANN, Response::Refused { .. }));
+        effects.iter().any(is_rejection)
     };
     let others = limits::SUBSCRIPTIONS_PER_CONNECTION_MAX as u64;
-    let follow = |alone: &mut Alone, n| {
+    let follow = |server: &mut TestNode, n| {
         let (room, from) = (RoomId(1000 + n), ReadFrom::Position(Position(1)));
-        alone.node.fanout.subscribe(ANN, (room, Codec::Native(2)), from, None, ("ops".into(), Position(0)));
+        server.node.fanout.subscribe(ANN, (room, Codec::Native(2)), from, None, ("ops".into(), Position(0)));
     };
-    (1..others).for_each(|n| follow(&mut alone, n));
+    (1..others).for_each(|n| follow(&mut server, n));
     for id in 0..2 {
-        alone.step(Input::Client(ANN, subscribe(id)));
-        assert!(!refused(&mut alone));
+        server.step(Input::Client(ANN, subscribe(id)));
+        assert!(!rejected(&mut server));
     }
-    alone.node.fanout.unsubscribe(ANN, RoomId::LOBBY);
-    follow(&mut alone, others);
-    alone.step(Input::Client(ANN, subscribe(2)));
-    assert!(refused(&mut alone), "an additional room exceeds the limit");
+    server.node.fanout.unsubscribe(ANN, RoomId::LOBBY);
+    follow(&mut server, others);
+    server.step(Input::Client(ANN, subscribe(2)));
+    assert!(rejected(&mut server), "an additional room exceeds the limit");
 }
 
 #[test]
 fn quorum_loss_is_not_reported_during_the_startup_grace_period() {
-    let mut alone = Alone::started(config(Retention::Forever));
-    alone.hello(ANN);
-    alone.run(5_000);
-    let told = alone.told(ANN);
-    assert!(told.len() > 1 && told.iter().all(|&quorum| quorum), "{told:?}");
+    let mut server = TestNode::started(config(Retention::Forever));
+    server.hello(ANN);
+    server.run(5_000);
+    let updates = server.quorum_updates(ANN);
+    assert!(updates.len() > 1 && updates.iter().all(|&quorum| quorum), "{updates:?}");
 
-    let mut waits = Alone::started(config_of_two(Retention::Forever));
+    let mut follower = TestNode::started(config_of_two(Retention::Forever));
     let notice = limits::NO_QUORUM_NOTICE.as_ms();
-    waits.hello(ANN);
-    waits.run(notice - 1);
-    assert_eq!(waits.told(ANN), [true]);
-    waits.run(1);
-    assert_eq!(waits.told(ANN), [false]);
-    waits.hello(ConnId(2));
-    assert_eq!(waits.told(ConnId(2)), [false]);
+    follower.hello(ANN);
+    follower.run(notice - 1);
+    assert_eq!(follower.quorum_updates(ANN), [true]);
+    follower.run(1);
+    assert_eq!(follower.quorum_updates(ANN), [false]);
+    follower.hello(ConnId(2));
+    assert_eq!(follower.quorum_updates(ConnId(2)), [false]);
 }
 
 #[test]
 fn repeated_attach_requests_occupy_one_slot() {
-    let mut waits = Alone::started(config_of_two(Retention::Forever));
-    waits.hello(ANN);
-    waits.run(limits::NO_QUORUM_NOTICE.as_ms());
-    let attach = |n| Ask::Attach { session: SessionId(n), secret: [7; 16] };
-    waits.step(Input::Client(ANN, attach(9)));
-    let once = waits.node.questions.clone();
+    let mut follower = TestNode::started(config_of_two(Retention::Forever));
+    follower.hello(ANN);
+    follower.run(limits::NO_QUORUM_NOTICE.as_ms());
+    let attach = |n| Request::Attach { session: SessionId(n), secret: [7; 16] };
+    follower.step(Input::Client(ANN, attach(9)));
+    let once = follower.node.queries.clone();
     for n in 1..1000 {
-        waits.step(Input::Client(ANN, attach(n)));
+        follower.step(Input::Client(ANN, attach(n)));
     }
-    waits.step(Input::Client(ANN, attach(9)));
-    assert_eq!(waits.node.questions, once);
+    follower.step(Input::Client(ANN, attach(9)));
+    assert_eq!(follower.node.queries, once);
 }
 
 #[test]
 fn pipelined_opens_create_only_one_session() {
-    let mut alone = Alone::new(Retention::Forever);
-    alone.hello(ANN);
-    alone.effects.clear();
+    let mut server = TestNode::new(Retention::Forever);
+    server.hello(ANN);
+    server.effects.clear();
     for n in 1..=3 {
-        let open =
-            Ask::Open { name: "ann".to_string(), key: [1; 32], secret: [n; 16], lamport: Lamport(0), is_guess: false };
-        alone.node.step(alone.now(), Input::Client(ANN, open));
+        let open = Request::Open {
+            name: "ann".to_string(),
+            key: [1; 32],
+            secret: [n; 16],
+            lamport: Lamport(0),
+            is_guess: false,
+        };
+        server.node.step(server.now(), Input::Client(ANN, open));
     }
-    alone.run(1_000);
-    let told = |found: fn(&Answer) -> bool| {
-        let told = |effect: &&Effect| matches!(effect, Effect::Reply(ANN, response) if found(response));
-        alone.effects.iter().filter(told).count()
+    server.run(1_000);
+    let count_replies = |found: fn(&Response) -> bool| {
+        let count_replies = |effect: &&Effect| matches!(effect, Effect::Reply(ANN, response) if found(response));
+        server.effects.iter().filter(count_replies).count()
     };
-    assert_eq!(told(|response| matches!(response, Answer::Opened { .. })), 1);
-    let refused = |response: &Answer| matches!(response, Answer::OpenRefused { code: Code::Busy, .. });
-    assert_eq!(told(refused), 2);
+    assert_eq!(count_replies(|response| matches!(response, Response::Opened { .. })), 1);
+    let rejected = |response: &Response| matches!(response, Response::OpenRefused { code: ErrorCode::Busy, .. });
+    assert_eq!(count_replies(rejected), 2);
 }
 
 #[test]
 fn renames_are_rate_limited() {
-    let mut alone = Alone::new(Retention::Forever);
-    alone.hello(ANN);
+    let mut server = TestNode::new(Retention::Forever);
+    server.hello(ANN);
     let open =
-        Ask::Open { name: "ann".to_string(), key: [1; 32], secret: [1; 16], lamport: Lamport(0), is_guess: false };
-    alone.step(Input::Client(ANN, open));
-    let opened = alone.effects.iter().find_map(|effect| match effect {
-        Effect::Reply(_, Answer::Opened { session, .. }) => Some(*session),
+        Request::Open { name: "ann".to_string(), key: [1; 32], secret: [1; 16], lamport: Lamport(0), is_guess: false };
+    server.step(Input::Client(ANN, open));
+    let opened = server.effects.iter().find_map(|effect| match effect {
+        Effect::Reply(_, Response::Opened { session, .. }) => Some(*session),
         _ => None,
     });
     let (session, mut seq) = (opened.unwrap(), ClientSeq(0));
-    let mut refused = |alone: &mut Alone, act: &Act<'static>| {
+    let mut rejected = |server: &mut TestNode, operation: &Operation<'static>| {
         seq = seq.next();
         let unacknowledged = seq;
-        let head = Head { session, seq, unacknowledged, lamport: Lamport(0) };
-        alone.step(Input::Client(ANN, Ask::Act(Numbered { head, user: "ann".into(), act: act.clone() })));
-        match alone.node.state().outcome(session, seq).unwrap() {
+        let head = OperationHeader { session, seq, unacknowledged, lamport: Lamport(0) };
+        server.step(Input::Client(
+            ANN,
+            Request::Act(SequencedOperation { head, user: "ann".into(), act: operation.clone() }),
+        ));
+        match server.node.state().outcome(session, seq).unwrap() {
             Outcome::Refused(code) => Some(*code),
             _ => None,
         }
     };
-    let join = Act::Join { room: "lobby".into() };
-    assert_eq!(refused(&mut alone, &join), None);
-    let rename = Act::Rename { name: "ann".into() };
-    let most = limits::RENAMES_AHEAD_OF_ONE.0 / limits::RENAME_ITEM_TIME.0 + 1;
-    for _ in 0..most {
-        assert_eq!(refused(&mut alone, &rename), None);
+    let join = Operation::Join { room: "lobby".into() };
+    assert_eq!(rejected(&mut server, &join), None);
+    let rename = Operation::Rename { name: "ann".into() };
+    let limit = limits::RENAME_BURST_PER_CLIENT.0 / limits::RENAME_EVENT_COST.0 + 1;
+    for _ in 0..limit {
+        assert_eq!(rejected(&mut server, &rename), None);
     }
-    assert_eq!(refused(&mut alone, &rename), Some(Code::Busy));
-    alone.run(2 * limits::RENAME_ITEM_TIME.as_ms());
-    assert_eq!(refused(&mut alone, &rename), None, "the budget has refilled");
+    assert_eq!(rejected(&mut server, &rename), Some(ErrorCode::Busy));
+    server.run(2 * limits::RENAME_EVENT_COST.as_ms());
+    assert_eq!(rejected(&mut server, &rename), None, "the budget has refilled");
 }
 
 #[test]
 fn commands_are_batched_but_creations_get_their_own_entry() {
-    let mut alone = Alone::new(Retention::Forever);
-    let head = |lamport| Head { session: SessionId(9), lamport: Lamport(lamport), ..Head::default() };
+    let mut server = TestNode::new(Retention::Forever);
+    let head =
+        |lamport| OperationHeader { session: SessionId(9), lamport: Lamport(lamport), ..OperationHeader::default() };
     let post = |lamport: u64| {
-        Command::Act(Numbered {
+        Command::Act(SequencedOperation {
             head: head(lamport),
             user: "ann".into(),
-            act: Act::Post { room: RoomId::LOBBY, text: "hi".into(), dedup: None },
+            act: Operation::Post { room: RoomId::LOBBY, text: "hi".into(), dedup: None },
         })
     };
     let (room, user) = (Name::new("ops", "ops"), "ann");
-    let create = Command::Act(Numbered {
+    let create = Command::Act(SequencedOperation {
         head: head(0),
         user: user.into(),
-        act: Act::Create { room: room.clone(), or_find: false },
+        act: Operation::Create { room: room.clone(), or_find: false },
     });
-    let join = Command::Act(Numbered { head: head(0), user: user.into(), act: Act::Join { room } });
+    let join = Command::Act(SequencedOperation { head: head(0), user: user.into(), act: Operation::Join { room } });
     let mut commands = vec![post(0); limits::ENTRY_COMMANDS_MAX + 6];
     // The second to last comes from a client that has seen a later Lamport time than this server.
     commands.extend([create, post(0), join, post(5_000), post(0)]);
     let forward = PeerMessage::Forward {
         group: GroupId::ROOT,
-        term: alone.node.cluster().term(),
+        term: server.node.cluster().term(),
         commands: commands.iter().map(command::encode).collect(),
     };
-    let applied = alone.node.state().applied();
-    alone.step(Input::Peer(ServerId::new("server2").unwrap(), forward));
+    let applied = server.node.state().applied();
+    server.step(Input::Peer(ServerId::new("server2").unwrap(), forward));
     let (mut last, mut sizes) = (Lamport(0), Vec::new());
     let mut sent = commands.iter();
-    for index in applied.0 + 1..=alone.node.state().applied().0 {
-        let entry = alone.node.cluster().entry(LogIndex(index)).unwrap();
+    for index in applied.0 + 1..=server.node.state().applied().0 {
+        let entry = server.node.cluster().entry(LogIndex(index)).unwrap();
         let mut size = 0;
-        for (stamp, command) in entry::open(&entry.payload).unwrap().map(Result::unwrap) {
+        for (stamp, command) in entry::parse_commands(&entry.payload).unwrap().map(Result::unwrap) {
             assert_eq!(Some(&command), sent.next());
             assert!(stamp.lamport > last && stamp.lamport > command.head().unwrap().lamport);
             (last, size) = (stamp.lamport, size + 1);
@@ -419,24 +437,24 @@ fn commands_are_batched_but_creations_get_their_own_entry() {
 
 #[test]
 fn failed_read_is_retried_only_while_its_subscriber_is_connected() {
-    let mut alone = Alone::new(Retention::Forever);
+    let mut server = TestNode::new(Retention::Forever);
     let room = RoomId::LOBBY;
     for conn in [ANN, ConnId(2)] {
-        alone.hello(conn);
-        let (id, from, until) = (1, Begin::AfterSeq(Seq(0)), Until::Forever);
-        alone.step(Input::Client(conn, Ask::Subscribe { id, room, from, until }));
+        server.hello(conn);
+        let (id, from, until) = (1, StartAt::AfterSeq(Seq(0)), StopAt::Forever);
+        server.step(Input::Client(conn, Request::Subscribe { id, room, from, until }));
     }
-    alone.node.fanout.reset([(room, Position(80))]);
-    assert!(alone.hear().is_empty());
-    alone.step(Input::Timer);
+    server.node.fanout.reset([(room, Position(80))]);
+    assert!(server.receive().is_empty());
+    server.step(Input::Timer);
     // Fails every read for `ms`, and returns the number of reads.
-    let ask = |alone: &mut Alone, ms: u64| {
-        let mut asked = 0;
+    let fail_reads = |server: &mut TestNode, ms: u64| {
+        let mut reads = 0;
         for _ in 0..ms / 10 {
-            for effect in std::mem::take(&mut alone.effects) {
+            for effect in std::mem::take(&mut server.effects) {
                 if let Effect::Read(ReadRequest::Items { token, .. }) = effect {
-                    asked += 1;
-                    alone.step(Input::Read(ReadAnswer::Damaged {
+                    reads += 1;
+                    server.step(Input::Read(ReadResponse::Damaged {
                         token,
                         group: GroupId::ROOT,
                         holes: Vec::new(),
@@ -444,18 +462,18 @@ fn failed_read_is_retried_only_while_its_subscriber_is_connected() {
                     }));
                 }
             }
-            alone.run(10);
+            server.run(10);
         }
-        asked
+        reads
     };
-    assert!(ask(&mut alone, 1_000) > 5);
-    alone.step(Input::ClientGone(ANN));
-    ask(&mut alone, 200);
-    assert_eq!(ask(&mut alone, 1_000), 0, "the other subscriber has not requested the read yet");
+    assert!(fail_reads(&mut server, 1_000) > 5);
+    server.step(Input::ClientGone(ANN));
+    fail_reads(&mut server, 200);
+    assert_eq!(fail_reads(&mut server, 1_000), 0, "the other subscriber has not requested the read yet");
     // A subscriber that reaches the same position later starts its own read.
-    alone.node.pump(ConnId(2));
-    alone.step(Input::Timer);
-    assert!(ask(&mut alone, 1_000) > 5);
+    server.node.next_delivery(ConnId(2));
+    server.step(Input::Timer);
+    assert!(fail_reads(&mut server, 1_000) > 5);
 }
 
 #[test]
@@ -463,7 +481,7 @@ fn retention_removes_entries_without_datagrams() {
     let mut config = config_of_two(Retention::Size(4 << 20));
     config.log.digest_every = 1;
     let ids = [config.servers[0].id, config.servers[1].id];
-    let mut both = [0, 1].map(|me| Alone::started_as(config.clone(), me));
+    let mut both = [0, 1].map(|me| TestNode::started_as(config.clone(), me));
     for (at, other) in [(0, 1), (1, 0)] {
         both[at].step(Input::LinkUp {
             server: ids[other],
@@ -476,13 +494,13 @@ fn retention_removes_entries_without_datagrams() {
     for ms in 0..10_000 {
         for (at, other) in [(0, 1), (1, 0)] {
             if ms == 5_000 {
-                both[at].keeps(vec![mark(2, 0, 5 << 20)]);
+                both[at].report_checkpoints(vec![mark(2, 0, 5 << 20)]);
             }
             both[at].run(1);
             for effect in std::mem::take(&mut both[at].effects) {
                 match effect {
                     Effect::Peer(_, message) => both[other].step(Input::Peer(ids[at], message)),
-                    Effect::Keep(KeepJob::Trim { .. }) => trims[at] += 1,
+                    Effect::Keep(MaintenanceJob::Trim { .. }) => trims[at] += 1,
                     _ => {}
                 }
             }

@@ -12,20 +12,20 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::REFUSED;
-use super::asking::{Asker, Failed};
-use super::json::text;
-use super::render::{clean, columns};
+use super::EXIT_REJECTED;
+use super::asking::{Failure, Requester};
+use super::json::to_json;
+use super::render::{columns, sanitize};
 use super::time::{now_ms, rfc3339};
-use crate::agent::calls::{Event, Options, Question, user_name};
-use crate::cli::accounts::{Admin, Own, Password};
+use crate::agent::calls::{Event, Options, Query, user_name};
+use crate::cli::accounts::{AccountCommand, AdminCommand, PasswordSource};
 use crate::client::key;
 use crate::limits;
 use crate::talk::{
-    AccountAsk, AccountChange, AccountInfo, AccountTold, AdminAsk, BanInfo, Hidden, InvitationInfo, KeyInfo, KeyOffer,
-    KeySecret, Reach,
+    AccountChange, AccountInfo, AccountRequest, AccountResponse, AdminRequest, BanInfo, InvitationInfo, KeyInfo,
+    KeySecret, KeySpec, SecretString, TokenScope,
 };
-use crate::tls::trust::Trust;
+use crate::tls::trust::TlsConnector;
 
 const DAY_MS: u64 = 24 * 3_600_000;
 
@@ -33,10 +33,15 @@ const DAY_MS: u64 = 24 * 3_600_000;
 ///
 /// # Errors
 /// Returns the exit code and message if the request is rejected or times out.
-pub fn ask(options: Options, trust: Trust, ask: AccountAsk, timeout: Option<Duration>) -> Result<AccountTold, Failed> {
-    match Asker::start(options, trust, timeout)?.ask(Question::Account(ask))? {
-        Event::Account { told, .. } => Ok(told),
-        _ => Err((REFUSED, "unexpected response from the server".to_string())),
+pub fn send_request(
+    options: Options,
+    trust: TlsConnector,
+    request: AccountRequest,
+    timeout: Option<Duration>,
+) -> Result<AccountResponse, Failure> {
+    match Requester::start(options, trust, timeout)?.query(Query::Account(request))? {
+        Event::Account { told: response, .. } => Ok(response),
+        _ => Err((EXIT_REJECTED, "unexpected response from the server".to_string())),
     }
 }
 
@@ -45,34 +50,43 @@ pub fn ask(options: Options, trust: Trust, ask: AccountAsk, timeout: Option<Dura
 ///
 /// # Errors
 /// Returns the exit code and message if the token is invalid or cannot be checked.
-pub fn check_token(options: &Options, trust: &Trust, timeout: Option<Duration>) -> Result<(), Failed> {
+pub fn check_token(options: &Options, trust: &TlsConnector, timeout: Option<Duration>) -> Result<(), Failure> {
     let options = Options { name: String::new(), is_guess: true, shows_key: true, ..options.clone() };
-    for rest in limits::CLIENT_TOKEN_RETRIES.map(Some).into_iter().chain([None]) {
-        match (ask(options.clone(), trust.clone(), AccountAsk::Whoami, timeout), rest) {
-            (Err((super::NAME, _)), Some(rest)) => std::thread::sleep(Duration::from_micros(rest.0)),
-            (Err((super::NAME, _)), None) => break,
+    for delay in limits::CLIENT_TOKEN_RETRIES.map(Some).into_iter().chain([None]) {
+        match (send_request(options.clone(), trust.clone(), AccountRequest::Whoami, timeout), delay) {
+            (Err((super::EXIT_AUTH, _)), Some(delay)) => std::thread::sleep(Duration::from_micros(delay.0)),
+            (Err((super::EXIT_AUTH, _)), None) => break,
             (other, _) => return other.map(|_| ()),
         }
     }
     let text = "SYNCNET_TOKEN is not valid: it was revoked or has expired, or its account is suspended";
-    Err((super::NAME, text.to_string()))
+    Err((super::EXIT_AUTH, text.to_string()))
 }
 
 /// Fetches all accounts, page by page.
 ///
 /// # Errors
 /// Returns the exit code and message of the first request that fails.
-pub fn all(options: &Options, trust: &Trust, timeout: Option<Duration>) -> Result<AccountTold, Failed> {
-    let mut found = Vec::new();
+pub fn list_accounts(
+    options: &Options,
+    trust: &TlsConnector,
+    timeout: Option<Duration>,
+) -> Result<AccountResponse, Failure> {
+    let mut accounts = Vec::new();
     loop {
         let after =
-            found.last().map_or_else(String::new, |last: &AccountInfo| user_name(&last.name).folded.to_string());
-        match ask(options.clone(), trust.clone(), AccountAsk::Administer(AdminAsk::Accounts { after }), timeout)? {
-            AccountTold::Accounts(page, more) => {
+            accounts.last().map_or_else(String::new, |last: &AccountInfo| user_name(&last.name).folded.to_string());
+        match send_request(
+            options.clone(),
+            trust.clone(),
+            AccountRequest::Administer(AdminRequest::Accounts { after }),
+            timeout,
+        )? {
+            AccountResponse::Accounts(page, more) => {
                 let is_last = !more || page.is_empty();
-                found.extend(page);
+                accounts.extend(page);
                 if is_last {
-                    return Ok(AccountTold::Accounts(found, false));
+                    return Ok(AccountResponse::Accounts(accounts, false));
                 }
             }
             other => return Ok(other),
@@ -84,46 +98,54 @@ pub fn all(options: &Options, trust: &Trust, timeout: Option<Duration>) -> Resul
 ///
 /// # Errors
 /// Fails if the name is missing or the password cannot be read.
-pub fn own(own: Own, key: KeySecret, user: Option<&str>, machine: &str) -> Result<(AccountAsk, String), Failed> {
-    Ok(match own {
-        Own::Login { name, is_new, invitation, label, password } => {
+pub fn account_request(
+    command: AccountCommand,
+    key: KeySecret,
+    user: Option<&str>,
+    machine: &str,
+) -> Result<(AccountRequest, String), Failure> {
+    Ok(match command {
+        AccountCommand::Login { name, is_new, invitation, label, password } => {
             let name = name.or_else(|| user.map(str::to_string));
-            let name = name.ok_or((super::MISUSED, "no account name given: run `syncnet login NAME`".to_string()))?;
+            let name =
+                name.ok_or((super::EXIT_USAGE, "no account name given: run `syncnet login NAME`".to_string()))?;
             let label =
                 label.unwrap_or_else(|| if machine.is_empty() { "login".to_string() } else { machine.to_string() });
-            let key = KeyOffer { secret: key, label, ..KeyOffer::default() };
-            let password = secret(password.as_deref(), &format!("Password for {}: ", clean(&name)), is_new)?;
+            let key = KeySpec { secret: key, label, ..KeySpec::default() };
+            let password = read_password(password.as_deref(), &format!("Password for {}: ", sanitize(&name)), is_new)?;
             if is_new {
-                let said = format!("created account {} and logged in on this machine", clean(&name));
-                (AccountAsk::Register { name, password, key, invitation: Hidden(invitation) }, said)
+                let summary = format!("created account {} and logged in on this machine", sanitize(&name));
+                (AccountRequest::Register { name, password, key, invitation: SecretString(invitation) }, summary)
             } else {
-                let said = format!("logged in as {} on this machine", clean(&name));
-                (AccountAsk::Login { name, password, key }, said)
+                let summary = format!("logged in as {} on this machine", sanitize(&name));
+                (AccountRequest::Login { name, password, key }, summary)
             }
         }
-        Own::Logout => (AccountAsk::Logout, "logged out".to_string()),
-        Own::Password { password } => {
+        AccountCommand::Logout => (AccountRequest::Logout, "logged out".to_string()),
+        AccountCommand::Password { password } => {
             let [old, new] = match password {
                 Some(file) => {
-                    let text = read(&file)?;
-                    let mut lines = text.lines().map(|line| Hidden(line.to_string()));
+                    let text = read_password_file(&file)?;
+                    let mut lines = text.lines().map(|line| SecretString(line.to_string()));
                     [lines.next().unwrap_or_default(), lines.next().unwrap_or_default()]
                 }
                 // `SYNCNET_PASSWORD` can only supply the current password.
-                None => [secret(None, "Old password: ", false)?, typed("New password: ", true)?],
+                None => [read_password(None, "Old password: ", false)?, prompt_password("New password: ", true)?],
             };
-            let said = "password changed; existing logins and tokens stay valid: \
+            let summary = "password changed; existing logins and tokens stay valid: \
                         see `syncnet token list` and `syncnet token revoke`";
-            (AccountAsk::Password { old, new }, said.to_string())
+            (AccountRequest::Password { old, new }, summary.to_string())
         }
-        Own::NewToken { label, scope, rooms, days } => {
+        AccountCommand::NewToken { label, scope, rooms, days } => {
             let secret = KeySecret(key::random());
-            let reach = Reach { scope, rooms: rooms.iter().map(|room| room.as_str().into()).collect() };
+            let token_scope = TokenScope { scope, rooms: rooms.iter().map(|room| room.as_str().into()).collect() };
             let expires_ms = days.map_or(0, |days| now_ms() + days * DAY_MS);
-            (AccountAsk::AddKey(KeyOffer { secret, label, reach, expires_ms }), secret.token())
+            (AccountRequest::AddKey(KeySpec { secret, label, reach: token_scope, expires_ms }), secret.token())
         }
-        Own::Tokens => (AccountAsk::Keys { name: String::new() }, String::new()),
-        Own::Revoke { which } => (AccountAsk::RemoveKey { name: String::new(), which }, "revoked".to_string()),
+        AccountCommand::Tokens => (AccountRequest::Keys { name: String::new() }, String::new()),
+        AccountCommand::Revoke { which } => {
+            (AccountRequest::RemoveKey { name: String::new(), which }, "revoked".to_string())
+        }
     })
 }
 
@@ -132,129 +154,130 @@ pub fn own(own: Own, key: KeySecret, user: Option<&str>, machine: &str) -> Resul
 ///
 /// # Errors
 /// Fails if the password cannot be read.
-pub fn admin(admin: Admin) -> Result<Option<(AccountAsk, String)>, Failed> {
-    let given = |password: Password, name: &str| match password {
-        Password::Asked => secret(None, &format!("Password for {}: ", clean(name)), true),
-        Password::File(file) => secret(Some(&file), "", false),
+pub fn admin_request(command: AdminCommand) -> Result<Option<(AccountRequest, String)>, Failure> {
+    let get_password = |password: PasswordSource, name: &str| match password {
+        PasswordSource::Asked => read_password(None, &format!("Password for {}: ", sanitize(name)), true),
+        PasswordSource::File(file) => read_password(Some(&file), "", false),
     };
-    let change = |name: String, change, said: &str| {
-        let said = format!("{} {said}", clean(&name));
-        (AdminAsk::Change { name, change }, said)
+    let change = |name: String, change, summary: &str| {
+        let summary = format!("{} {summary}", sanitize(&name));
+        (AdminRequest::Change { name, change }, summary)
     };
-    let reset = |password: &Hidden| if password.0.is_empty() { "has no password" } else { "has a new password" };
-    let until = |days: Option<u64>| days.map_or(0, |days| now_ms() + days * DAY_MS);
-    let (ask, said) = match admin {
-        Admin::Users => (AdminAsk::Accounts { after: String::new() }, String::new()),
-        Admin::Add { name, rank, password } => {
-            let said = format!("account {} is ready ({})", clean(&name), rank.name());
-            let password = given(password, &name)?;
-            (AdminAsk::Add { name, password, rank }, said)
+    let reset = |password: &SecretString| if password.0.is_empty() { "has no password" } else { "has a new password" };
+    let expiry = |days: Option<u64>| days.map_or(0, |days| now_ms() + days * DAY_MS);
+    let (request, summary) = match command {
+        AdminCommand::Users => (AdminRequest::Accounts { after: String::new() }, String::new()),
+        AdminCommand::Add { name, rank, password } => {
+            let summary = format!("account {} is ready ({})", sanitize(&name), rank.name());
+            let password = get_password(password, &name)?;
+            (AdminRequest::Add { name, password, rank }, summary)
         }
-        Admin::Suspend { name, is_suspended } => {
-            let said = if is_suspended { "is suspended" } else { "is no longer suspended" };
-            change(name, AccountChange::Suspended(is_suspended), said)
+        AdminCommand::Suspend { name, is_suspended } => {
+            let summary = if is_suspended { "is suspended" } else { "is no longer suspended" };
+            change(name, AccountChange::Suspended(is_suspended), summary)
         }
-        Admin::Rank { name, rank } => {
+        AdminCommand::Rank { name, rank } => {
             change(name, AccountChange::Rank(rank), &format!("now has the role {}", rank.name()))
         }
-        Admin::Password { name, password } => {
-            let password = given(password, &name)?;
-            let said =
+        AdminCommand::Password { name, password } => {
+            let password = get_password(password, &name)?;
+            let summary =
                 format!("{}; existing logins and tokens stay valid (--revoke-keys revokes them)", reset(&password));
-            change(name, AccountChange::Password(password), &said)
+            change(name, AccountChange::Password(password), &summary)
         }
-        Admin::PasswordAndRevoke { name, password } => {
-            let password = given(password, &name)?;
-            let said = format!(
+        AdminCommand::PasswordAndRevoke { name, password } => {
+            let password = get_password(password, &name)?;
+            let summary = format!(
                 "{}; all logins and tokens are revoked. \
                         Delete key files that may have leaked before logging in again",
                 reset(&password)
             );
-            change(name, AccountChange::PasswordAndRevoke(password), &said)
+            change(name, AccountChange::PasswordAndRevoke(password), &summary)
         }
-        Admin::Delete { name } => change(name, AccountChange::Deleted, "was deleted"),
-        Admin::Invite { uses, days } => {
-            let code = code();
-            (AdminAsk::Invite { code: Hidden(code.clone()), uses, expires_ms: until(Some(days)) }, code)
+        AdminCommand::Delete { name } => change(name, AccountChange::Deleted, "was deleted"),
+        AdminCommand::Invite { uses, days } => {
+            let code = invitation_code();
+            (AdminRequest::Invite { code: SecretString(code.clone()), uses, expires_ms: expiry(Some(days)) }, code)
         }
-        Admin::Invitations => (AdminAsk::Invitations, String::new()),
-        Admin::Uninvite { which } => (AdminAsk::Uninvite { which }, "revoked".to_string()),
-        Admin::Ban { network, days } => {
-            (AdminAsk::Ban { network, expires_ms: until(days) }, format!("banned {network}"))
+        AdminCommand::Invitations => (AdminRequest::Invitations, String::new()),
+        AdminCommand::Uninvite { which } => (AdminRequest::Uninvite { which }, "revoked".to_string()),
+        AdminCommand::Ban { network, days } => {
+            (AdminRequest::Ban { network, expires_ms: expiry(days) }, format!("banned {network}"))
         }
-        Admin::Bans => (AdminAsk::Bans, String::new()),
-        Admin::Unban { network } => (AdminAsk::Unban { network }, format!("lifted the ban on {network}")),
-        Admin::Keys { name } => return Ok(Some((AccountAsk::Keys { name }, String::new()))),
-        Admin::Revoke { name, which } => {
-            return Ok(Some((AccountAsk::RemoveKey { name, which }, "revoked".to_string())));
+        AdminCommand::Bans => (AdminRequest::Bans, String::new()),
+        AdminCommand::Unban { network } => (AdminRequest::Unban { network }, format!("lifted the ban on {network}")),
+        AdminCommand::Keys { name } => return Ok(Some((AccountRequest::Keys { name }, String::new()))),
+        AdminCommand::Revoke { name, which } => {
+            return Ok(Some((AccountRequest::RemoveKey { name, which }, "revoked".to_string())));
         }
-        Admin::Audit { .. } | Admin::AllKeys => return Ok(None),
+        AdminCommand::Audit { .. } | AdminCommand::AllKeys => return Ok(None),
     };
-    Ok(Some((AccountAsk::Administer(ask), said)))
+    Ok(Some((AccountRequest::Administer(request), summary)))
 }
 
 /// Reads a password from a file, the environment or a prompt, in that order of preference.
-fn secret(file: Option<&Path>, prompt: &str, is_new: bool) -> Result<Hidden, Failed> {
+fn read_password(file: Option<&Path>, prompt: &str, is_new: bool) -> Result<SecretString, Failure> {
     if let Some(file) = file {
-        let text = read(file)?;
-        return Ok(Hidden(text.lines().next().unwrap_or_default().to_string()));
+        let text = read_password_file(file)?;
+        return Ok(SecretString(text.lines().next().unwrap_or_default().to_string()));
     }
     if let Ok(password) = std::env::var("SYNCNET_PASSWORD")
         && !password.is_empty()
     {
-        return Ok(Hidden(password));
+        return Ok(SecretString(password));
     }
-    typed(prompt, is_new)
+    prompt_password(prompt, is_new)
 }
 
 /// Prompts for a password, twice if it is a new one.
-fn typed(prompt: &str, is_new: bool) -> Result<Hidden, Failed> {
-    let type_it = |prompt: &str| {
+fn prompt_password(prompt: &str, is_new: bool) -> Result<SecretString, Failure> {
+    let read_input = |prompt: &str| {
         rpassword::prompt_password(prompt).map_err(|error| {
             let text = format!("cannot prompt for a password ({error}): use --password-file or set SYNCNET_PASSWORD");
-            (super::MISUSED, text)
+            (super::EXIT_USAGE, text)
         })
     };
-    let password = type_it(prompt)?;
-    if is_new && type_it("Confirm password: ")? != password {
-        return Err((super::MISUSED, "the passwords do not match; try again".to_string()));
+    let password = read_input(prompt)?;
+    if is_new && read_input("Confirm password: ")? != password {
+        return Err((super::EXIT_USAGE, "the passwords do not match; try again".to_string()));
     }
-    Ok(Hidden(password))
+    Ok(SecretString(password))
 }
 
 /// Reads a password file, accepting the encodings that common editors produce.
-fn read(file: &Path) -> Result<String, Failed> {
-    let failed = |error: io::Error| (super::MISUSED, format!("{}: cannot read the password: {error}", file.display()));
+fn read_password_file(file: &Path) -> Result<String, Failure> {
+    let to_failure =
+        |error: io::Error| (super::EXIT_USAGE, format!("{}: cannot read the password: {error}", file.display()));
     let mut bytes = Vec::new();
     if file == Path::new("-") {
-        io::stdin().lock().take(4096).read_to_end(&mut bytes).map_err(failed)?;
+        io::stdin().lock().take(4096).read_to_end(&mut bytes).map_err(to_failure)?;
     } else {
-        std::fs::File::open(file).and_then(|file| file.take(4096).read_to_end(&mut bytes)).map_err(failed)?;
+        std::fs::File::open(file).and_then(|file| file.take(4096).read_to_end(&mut bytes)).map_err(to_failure)?;
     }
-    let text = crate::config::text_of(bytes, file).map_err(|error| (super::MISUSED, error.to_string()))?;
+    let text = crate::config::decode_utf8(bytes, file).map_err(|error| (super::EXIT_USAGE, error.to_string()))?;
     // Some editors start every file with a byte-order mark.
     Ok(text.strip_prefix('\u{FEFF}').unwrap_or(&text).to_string())
 }
 
 /// Generates an invitation code: 16 letters and digits without look-alikes, 80 bits in total.
-fn code() -> String {
+fn invitation_code() -> String {
     const LETTERS: &[u8; 32] = b"ABCDEFGHJKLMNPQRSTUVWXYZ23456789";
     let letters: Vec<char> =
         key::random().iter().take(16).map(|byte| char::from(LETTERS[usize::from(byte % 32)])).collect();
     letters.chunks(4).map(String::from_iter).collect::<Vec<_>>().join("-")
 }
 
-/// Formats a response, one line per entry. `said` is the text for a response that only confirms success.
+/// Formats a response, one line per entry. `summary` is the text for a response that only confirms success.
 #[must_use]
-pub fn show(told: &AccountTold, said: &str, json: bool) -> Vec<String> {
-    match told {
-        AccountTold::Done if json => vec![text(&Done { done: said })],
-        AccountTold::Done => vec![said.to_string()],
-        AccountTold::Account(info) => accounts(std::slice::from_ref(info), json),
-        AccountTold::Accounts(infos, _) => accounts(infos, json),
-        AccountTold::Keys(infos) => keys(infos, json),
-        AccountTold::Invitations(infos) => invitations(infos, json),
-        AccountTold::Bans(infos) => bans(infos, json),
+pub fn format_response(response: &AccountResponse, summary: &str, json: bool) -> Vec<String> {
+    match response {
+        AccountResponse::Done if json => vec![to_json(&Done { done: summary })],
+        AccountResponse::Done => vec![summary.to_string()],
+        AccountResponse::Account(info) => accounts(std::slice::from_ref(info), json),
+        AccountResponse::Accounts(infos, _) => accounts(infos, json),
+        AccountResponse::Keys(infos) => keys(infos, json),
+        AccountResponse::Invitations(infos) => invitations(infos, json),
+        AccountResponse::Bans(infos) => bans(infos, json),
     }
 }
 
@@ -284,7 +307,7 @@ fn accounts(infos: &[AccountInfo], json: bool) -> Vec<String> {
     if json {
         let account = |info: &AccountInfo| {
             let AccountInfo { name, rank, is_suspended: suspended, has_password: password, keys, since_ms } = info;
-            text(&Account {
+            to_json(&Account {
                 name,
                 rank: rank.name(),
                 suspended: *suspended,
@@ -298,7 +321,7 @@ fn accounts(infos: &[AccountInfo], json: bool) -> Vec<String> {
     let row = |info: &AccountInfo| {
         let state = if info.is_suspended { "suspended" } else { info.rank.name() };
         let password = if info.has_password { "yes" } else { "no" };
-        [clean(&info.name), state.to_string(), password.to_string(), info.keys.to_string(), day(info.since_ms)]
+        [sanitize(&info.name), state.to_string(), password.to_string(), info.keys.to_string(), day(info.since_ms)]
     };
     table(["NAME", "STATE", "PASSWORD", "KEYS", "SINCE"], infos.iter().map(row))
 }
@@ -317,7 +340,7 @@ fn keys_of_accounts(keys: &[(String, KeyInfo)], json: bool) -> Vec<String> {
     }
     let row = |(account, info): &(String, KeyInfo)| {
         let [id, label, scope, rooms, used, expires] = key_row(info);
-        [clean(account), id, rfc3339(info.since_ms), label, scope, rooms, used, expires]
+        [sanitize(account), id, rfc3339(info.since_ms), label, scope, rooms, used, expires]
     };
     table(["ACCOUNT", "ID", "CREATED", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], keys.iter().map(row))
 }
@@ -336,7 +359,7 @@ fn key_json(account: Option<&str>, info: &KeyInfo) -> String {
         expires: Option<String>,
         own: bool,
     }
-    text(&Key {
+    to_json(&Key {
         account,
         id: &info.id,
         label: &info.label,
@@ -351,12 +374,12 @@ fn key_json(account: Option<&str>, info: &KeyInfo) -> String {
 
 fn key_row(info: &KeyInfo) -> [String; 6] {
     let rooms = if info.reach.rooms.is_empty() { "all".to_string() } else { info.reach.rooms.join(",") };
-    let own = if info.is_own { " (this one)" } else { "" };
+    let suffix = if info.is_own { " (this one)" } else { "" };
     [
         info.id.clone(),
-        clean(&info.label) + own,
+        sanitize(&info.label) + suffix,
         info.reach.scope.name().to_string(),
-        clean(&rooms),
+        sanitize(&rooms),
         day(info.used_ms),
         day(info.expires_ms),
     ]
@@ -370,8 +393,9 @@ fn invitations(infos: &[InvitationInfo], json: bool) -> Vec<String> {
         expires: Option<String>,
     }
     if json {
-        let invitation =
-            |info: &InvitationInfo| text(&Invitation { id: &info.id, uses: info.uses, expires: time(info.expires_ms) });
+        let invitation = |info: &InvitationInfo| {
+            to_json(&Invitation { id: &info.id, uses: info.uses, expires: time(info.expires_ms) })
+        };
         return infos.iter().map(invitation).collect();
     }
     let row = |info: &InvitationInfo| [info.id.clone(), info.uses.to_string(), day(info.expires_ms)];
@@ -387,7 +411,11 @@ fn bans(infos: &[BanInfo], json: bool) -> Vec<String> {
     }
     if json {
         let ban = |info: &BanInfo| {
-            text(&Ban { network: info.network.to_string(), since: time(info.since_ms), expires: time(info.expires_ms) })
+            to_json(&Ban {
+                network: info.network.to_string(),
+                since: time(info.since_ms),
+                expires: time(info.expires_ms),
+            })
         };
         return infos.iter().map(ban).collect();
     }
@@ -395,7 +423,7 @@ fn bans(infos: &[BanInfo], json: bool) -> Vec<String> {
     table(["NETWORK", "SINCE", "EXPIRES"], infos.iter().map(row))
 }
 
-fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; N]>) -> Vec<String> {
-    let rows: Vec<[String; N]> = std::iter::once(head.map(str::to_string)).chain(rows).collect();
+fn table<const N: usize>(header: [&str; N], rows: impl Iterator<Item = [String; N]>) -> Vec<String> {
+    let rows: Vec<[String; N]> = std::iter::once(header.map(str::to_string)).chain(rows).collect();
     columns(&rows).0
 }

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::time::rfc3339;
-use crate::talk::{Amendment, Item, Notice, Standing, What};
+use crate::talk::{Amendment, EventKind, Notice, RoomEvent, RoomRole};
 use crate::types::{Lamport, Seq};
 
 /// Formats an acknowledged line of `send`.
@@ -16,27 +16,27 @@ pub fn sent(line: u64, room: &str, seq: Seq, lamport: Lamport) -> String {
         seq: Seq,
         lamport: Lamport,
     }
-    text(&Sent { line, room, seq, lamport })
+    to_json(&Sent { line, room, seq, lamport })
 }
 
 /// Formats a rejected line of `send`.
 #[must_use]
-pub fn refused(line: u64, room: &str, error: &str, message: &str) -> String {
+pub fn rejected(line: u64, room: &str, error: &str, message: &str) -> String {
     #[derive(Serialize)]
-    struct Refused<'a> {
+    struct RejectedLine<'a> {
         line: u64,
         room: &'a str,
         error: &'a str,
         message: &'a str,
     }
-    text(&Refused { line, room, error, message })
+    to_json(&RejectedLine { line, room, error, message })
 }
 
 /// Formats a room event for `tail`.
 #[must_use]
-pub fn item(room: &str, item: &Item) -> String {
+pub fn room_event(room: &str, item: &RoomEvent) -> String {
     #[derive(Serialize)]
-    struct Message<'a> {
+    struct MessageJson<'a> {
         room: &'a str,
         seq: Seq,
         lamport: Lamport,
@@ -44,11 +44,11 @@ pub fn item(room: &str, item: &Item) -> String {
         user: &'a str,
         text: &'a str,
         #[serde(flatten)]
-        more: Option<More<'a>>,
+        more: Option<NoticeFields<'a>>,
     }
     /// Additional fields of a notice.
     #[derive(Serialize)]
-    struct More<'a> {
+    struct NoticeFields<'a> {
         priority: u8,
         #[serde(skip_serializing_if = "str::is_empty")]
         title: &'a str,
@@ -61,7 +61,7 @@ pub fn item(room: &str, item: &Item) -> String {
     }
     /// Fields that are `None` are omitted.
     #[derive(Default, Serialize)]
-    struct Event<'a> {
+    struct EventJson<'a> {
         room: &'a str,
         event: &'a str,
         user: &'a str,
@@ -81,37 +81,37 @@ pub fn item(room: &str, item: &Item) -> String {
     }
     let time = rfc3339(item.time_ms);
     let (seq, lamport, user) = (item.seq, item.lamport, &*item.user);
-    let made = |event| Event { room, event, user, time: time.clone(), ..Event::default() };
-    text(&match &item.what {
-        What::Message(said) => {
-            return text(&Message { room, seq, lamport, time, user, text: said, more: None });
+    let named = |event| EventJson { room, event, user, time: time.clone(), ..EventJson::default() };
+    to_json(&match &item.what {
+        EventKind::Message(body) => {
+            return to_json(&MessageJson { room, seq, lamport, time, user, text: body, more: None });
         }
-        What::Notice(notice) => {
-            let Notice { title, text: said, link, tags, key, priority } = &**notice;
-            let more = Some(More { priority: *priority, title, link, tags, key });
-            return text(&Message { room, seq, lamport, time, user, text: said, more });
+        EventKind::Notice(notice) => {
+            let Notice { title, text: body, link, tags, key, priority } = &**notice;
+            let more = Some(NoticeFields { priority: *priority, title, link, tags, key });
+            return to_json(&MessageJson { room, seq, lamport, time, user, text: body, more });
         }
-        What::Created => made("create"),
-        What::Joined => made("join"),
-        What::Left => made("leave"),
-        What::Topic(topic) => Event { topic: Some(topic), ..made("topic") },
-        What::Renamed(name) => Event { name: Some(name), ..made("rename") },
-        What::Placed(name, standing) => {
-            let standing = Some(standing.map_or("none", Standing::name));
-            Event { name: Some(name), standing, ..made("place") }
+        EventKind::Created => named("create"),
+        EventKind::Joined => named("join"),
+        EventKind::Left => named("leave"),
+        EventKind::Topic(topic) => EventJson { topic: Some(topic), ..named("topic") },
+        EventKind::Renamed(name) => EventJson { name: Some(name), ..named("rename") },
+        EventKind::Placed(name, standing) => {
+            let standing = Some(standing.map_or("none", RoomRole::name));
+            EventJson { name: Some(name), standing, ..named("place") }
         }
-        What::Titled(name) => Event { name: Some(name), ..made("title") },
-        What::Archived(is_archived) => made(if *is_archived { "archive" } else { "reopen" }),
-        What::Amended(of, amendment) => {
+        EventKind::Titled(name) => EventJson { name: Some(name), ..named("title") },
+        EventKind::Archived(is_archived) => named(if *is_archived { "archive" } else { "reopen" }),
+        EventKind::Amended(of, amendment) => {
             let of = Some(*of);
             match &**amendment {
-                Amendment::Text(text) => Event { of, text: Some(text), ..made("edit") },
-                Amendment::Deleted => Event { of, ..made("delete") },
-                Amendment::Reaction(sign, true) => Event { of, sign: Some(sign), ..made("react") },
-                Amendment::Reaction(sign, false) => Event { of, sign: Some(sign), ..made("unreact") },
-                Amendment::Taken => Event { of, ..made("take") },
-                Amendment::Settled => Event { of, ..made("settle") },
-                Amendment::Reminder { text, .. } => Event { of, text: Some(text), ..made("remind") },
+                Amendment::Text(text) => EventJson { of, text: Some(text), ..named("edit") },
+                Amendment::Deleted => EventJson { of, ..named("delete") },
+                Amendment::Reaction(sign, true) => EventJson { of, sign: Some(sign), ..named("react") },
+                Amendment::Reaction(sign, false) => EventJson { of, sign: Some(sign), ..named("unreact") },
+                Amendment::Taken => EventJson { of, ..named("take") },
+                Amendment::Settled => EventJson { of, ..named("settle") },
+                Amendment::Reminder { text, .. } => EventJson { of, text: Some(text), ..named("remind") },
             }
         }
     })
@@ -130,11 +130,11 @@ pub fn gap(room: &str, from: Seq, to: Seq) -> String {
         room: &'a str,
         gap: Range,
     }
-    text(&Gap { room, gap: Range { from, to } })
+    to_json(&Gap { room, gap: Range { from, to } })
 }
 
 /// Serializes `value` as JSON.
-pub(super) fn text<T: Serialize>(value: &T) -> String {
+pub(super) fn to_json<T: Serialize>(value: &T) -> String {
     // Serializing numbers, strings and lists cannot fail.
     serde_json::to_string(value).unwrap_or_default()
 }
@@ -144,8 +144,8 @@ mod tests {
     use super::*;
     use crate::types::{ClientSeq, Position, RoomId, SessionId};
 
-    fn made(what: What) -> Item {
-        Item {
+    fn sample_event(what: EventKind) -> RoomEvent {
+        RoomEvent {
             room: RoomId(1),
             position: Position(3),
             seq: Seq(12),
@@ -162,24 +162,24 @@ mod tests {
     fn json_output_is_stable() {
         assert_eq!(sent(1, "ops", Seq(12), Lamport(40)), r#"{"line":1,"room":"ops","seq":12,"lamport":40}"#);
         assert_eq!(
-            refused(2, "ops", "text_too_long", "too long"),
+            rejected(2, "ops", "text_too_long", "too long"),
             r#"{"line":2,"room":"ops","error":"text_too_long","message":"too long"}"#
         );
         assert_eq!(
-            item("ops", &made(What::Message("a \"b\"\n\u{1b}".into()))),
+            room_event("ops", &sample_event(EventKind::Message("a \"b\"\n\u{1b}".into()))),
             r#"{"room":"ops","seq":12,"lamport":40,"time":"2026-11-20T13:00:00.123Z","user":"ann","text":"a \"b\"\n\u001b"}"#
         );
         let notice = Notice { text: "3 of 5".into(), key: "deploy".into(), ..Notice::default() };
         assert_eq!(
-            item("ops", &made(What::Notice(notice.into()))),
+            room_event("ops", &sample_event(EventKind::Notice(notice.into()))),
             r#"{"room":"ops","seq":12,"lamport":40,"time":"2026-11-20T13:00:00.123Z","user":"ann","text":"3 of 5","priority":3,"key":"deploy"}"#
         );
         assert_eq!(
-            item("ops", &made(What::Joined)),
+            room_event("ops", &sample_event(EventKind::Joined)),
             r#"{"room":"ops","event":"join","user":"ann","time":"2026-11-20T13:00:00.123Z"}"#
         );
         assert_eq!(
-            item("ops", &made(What::Topic("x".into()))),
+            room_event("ops", &sample_event(EventKind::Topic("x".into()))),
             r#"{"room":"ops","event":"topic","user":"ann","time":"2026-11-20T13:00:00.123Z","topic":"x"}"#
         );
         assert_eq!(gap("ops", Seq(1), Seq(500)), r#"{"room":"ops","gap":{"from":1,"to":500}}"#);

@@ -5,49 +5,53 @@ use std::io::{self, Read};
 use crossbeam_channel::{Receiver, Sender, bounded};
 
 use crate::limits;
-use crate::plain::{Plain, Unfit};
+use crate::plain::{InvalidText, PlainText};
 
 /// A line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct InputLine {
     /// Line number, starting at 1 and counting blank lines.
     pub number: u64,
     /// The text, or the reason it cannot be sent.
-    pub text: Result<Plain, Unfit>,
+    pub text: Result<PlainText, InvalidText>,
 }
 
 /// Splits bytes into lines. An oversized line uses no more memory than the longest valid one.
 #[derive(Clone, Debug, Default)]
-pub struct Splitter {
+pub struct LineSplitter {
     line: Vec<u8>,
     too_long: bool,
     number: u64,
 }
 
-impl Splitter {
-    /// Consumes `bytes` and calls `give` for each complete, non-blank line. Stops and returns false if `give` returns
+impl LineSplitter {
+    /// Consumes `bytes` and calls `emit` for each complete, non-blank line. Stops and returns false if `emit` returns
     /// false.
-    pub fn feed(&mut self, mut bytes: &[u8], give: &mut impl FnMut(u64, Result<Plain, Unfit>) -> bool) -> bool {
+    pub fn feed(
+        &mut self,
+        mut bytes: &[u8],
+        emit: &mut impl FnMut(u64, Result<PlainText, InvalidText>) -> bool,
+    ) -> bool {
         while let Some(end) = bytes.iter().position(|&byte| byte == b'\n') {
             let (line, rest) = bytes.split_at(end);
-            self.keep(line);
-            if !self.cut(give) {
+            self.append(line);
+            if !self.end_line(emit) {
                 return false;
             }
             bytes = rest.get(1..).unwrap_or_default();
         }
-        self.keep(bytes);
+        self.append(bytes);
         true
     }
 
     /// Flushes the last line, which may lack a newline.
-    pub fn finish(&mut self, give: &mut impl FnMut(u64, Result<Plain, Unfit>) -> bool) {
+    pub fn finish(&mut self, emit: &mut impl FnMut(u64, Result<PlainText, InvalidText>) -> bool) {
         if self.too_long || !self.line.is_empty() {
-            self.cut(give);
+            self.end_line(emit);
         }
     }
 
-    fn keep(&mut self, bytes: &[u8]) {
+    fn append(&mut self, bytes: &[u8]) {
         // Allow one extra byte for the carriage return of a CRLF.
         if self.too_long || self.line.len() + bytes.len() > limits::MESSAGE_BYTES_CEILING + 1 {
             self.too_long = true;
@@ -57,14 +61,14 @@ impl Splitter {
         }
     }
 
-    fn cut(&mut self, give: &mut impl FnMut(u64, Result<Plain, Unfit>) -> bool) -> bool {
+    fn end_line(&mut self, emit: &mut impl FnMut(u64, Result<PlainText, InvalidText>) -> bool) -> bool {
         self.number += 1;
         let line = std::mem::take(&mut self.line);
         if std::mem::take(&mut self.too_long) {
-            return give(self.number, Err(Unfit::TooLong));
+            return emit(self.number, Err(InvalidText::TooLong));
         }
-        let text = Plain::read(line);
-        text.as_ref().is_ok_and(Plain::is_blank) || give(self.number, text)
+        let text = PlainText::read(line);
+        text.as_ref().is_ok_and(PlainText::is_blank) || emit(self.number, text)
     }
 }
 
@@ -72,21 +76,21 @@ impl Splitter {
 ///
 /// # Errors
 /// Fails if the thread cannot be spawned.
-pub fn stdin() -> io::Result<Receiver<io::Result<Line>>> {
+pub fn stdin() -> io::Result<Receiver<io::Result<InputLine>>> {
     let (lines, received) = bounded(limits::CLIENT_LINES_AHEAD_MAX);
     std::thread::Builder::new().name("syncnet-stdin".to_string()).spawn(move || read(io::stdin().lock(), &lines))?;
     Ok(received)
 }
 
-fn read(mut from: impl Read, lines: &Sender<io::Result<Line>>) {
-    let mut splitter = Splitter::default();
+fn read(mut reader: impl Read, lines: &Sender<io::Result<InputLine>>) {
+    let mut splitter = LineSplitter::default();
     let mut buffer = vec![0; 64 * 1024];
-    let mut give = |number, text| lines.send(Ok(Line { number, text })).is_ok();
+    let mut emit = |number, text| lines.send(Ok(InputLine { number, text })).is_ok();
     loop {
-        match from.read(&mut buffer) {
-            Ok(0) => return splitter.finish(&mut give),
+        match reader.read(&mut buffer) {
+            Ok(0) => return splitter.finish(&mut emit),
             Ok(count) => {
-                if !splitter.feed(buffer.get(..count).unwrap_or_default(), &mut give) {
+                if !splitter.feed(buffer.get(..count).unwrap_or_default(), &mut emit) {
                     return;
                 }
             }
@@ -104,25 +108,25 @@ fn read(mut from: impl Read, lines: &Sender<io::Result<Line>>) {
 mod tests {
     use super::*;
 
-    fn split(parts: &[&[u8]]) -> Vec<(u64, Result<Plain, Unfit>)> {
-        let mut splitter = Splitter::default();
+    fn split(parts: &[&[u8]]) -> Vec<(u64, Result<PlainText, InvalidText>)> {
+        let mut splitter = LineSplitter::default();
         let mut lines = Vec::new();
-        let mut give = |number, text| {
+        let mut emit = |number, text| {
             lines.push((number, text));
             true
         };
         for part in parts {
-            splitter.feed(part, &mut give);
+            splitter.feed(part, &mut emit);
         }
-        splitter.finish(&mut give);
+        splitter.finish(&mut emit);
         lines
     }
 
-    fn plain(text: &str) -> Plain {
-        Plain { text: text.to_string(), had_sequences: false }
+    fn plain(text: &str) -> PlainText {
+        PlainText { text: text.to_string(), had_sequences: false }
     }
 
-    fn ok(number: u64, text: &str) -> (u64, Result<Plain, Unfit>) {
+    fn ok(number: u64, text: &str) -> (u64, Result<PlainText, InvalidText>) {
         (number, Ok(plain(text)))
     }
 
@@ -146,7 +150,7 @@ mod tests {
     fn invalid_or_oversized_line_does_not_affect_the_next() {
         let long = vec![b'x'; limits::MESSAGE_BYTES_CEILING * 3];
         let lines = split(&[b"\xff\n", &long, b"\nnext\n"]);
-        assert_eq!(lines, [(1, Err(Unfit::NotUtf8)), (2, Err(Unfit::TooLong)), ok(3, "next")]);
+        assert_eq!(lines, [(1, Err(InvalidText::NotUtf8)), (2, Err(InvalidText::TooLong)), ok(3, "next")]);
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
 
-use crate::talk::{Amendment, Item, Notice, What};
+use crate::talk::{Amendment, EventKind, Notice, RoomEvent};
 
 /// Formats a Unix time in milliseconds as `13:00:00` in UTC.
 #[must_use]
@@ -16,25 +16,25 @@ pub fn time_of_day(ms: u64) -> String {
 /// Sanitizes untrusted text to one line, replacing characters that could move the cursor, change colors or change the
 /// text direction.
 #[must_use]
-pub fn clean(text: &str) -> String {
-    let clean = |c: char| match c {
+pub fn sanitize(text: &str) -> String {
+    let replace = |c: char| match c {
         '\t' | '\n' | '\u{2028}' | '\u{2029}' => ' ',
-        c if harmful(c) => '\u{FFFD}',
+        c if is_unsafe_char(c) => '\u{FFFD}',
         c => c,
     };
-    text.chars().map(clean).collect()
+    text.chars().map(replace).collect()
 }
 
 /// Returns a sanitized excerpt from the start of `text`.
 #[must_use]
-pub fn beginning(text: &str) -> String {
-    match text.char_indices().nth(BEGINNING_CHARS) {
-        Some((end, _)) => clean(text.get(..end).unwrap_or_default()) + "…",
-        None => clean(text),
+pub fn excerpt(text: &str) -> String {
+    match text.char_indices().nth(EXCERPT_CHARS) {
+        Some((end, _)) => sanitize(text.get(..end).unwrap_or_default()) + "…",
+        None => sanitize(text),
     }
 }
 
-const BEGINNING_CHARS: usize = 40;
+const EXCERPT_CHARS: usize = 40;
 
 /// Pads `text` to at least `columns` terminal columns, accounting for wide characters.
 #[must_use]
@@ -44,14 +44,14 @@ pub fn padded(text: &str, columns: usize) -> String {
 
 /// Sanitizes untrusted multi-line text. Continuation lines are indented so that they cannot imitate other output.
 #[must_use]
-pub fn clean_lines(text: &str) -> String {
-    let lines: Vec<String> = text.trim_end_matches('\n').split('\n').map(clean).collect();
+pub fn sanitize_lines(text: &str) -> String {
+    let lines: Vec<String> = text.trim_end_matches('\n').split('\n').map(sanitize).collect();
     lines.join(CONTINUATION)
 }
 
 const CONTINUATION: &str = "\n         | ";
 
-fn harmful(c: char) -> bool {
+fn is_unsafe_char(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{061C}' | '\u{200E}' | '\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}' | '\u{FEFF}')
 }
@@ -66,113 +66,116 @@ pub struct Style {
 impl Style {
     /// Enables color only on a terminal, and only if `NO_COLOR` is unset or empty.
     #[must_use]
-    pub fn new(terminal: bool, no_colour: Option<&std::ffi::OsStr>) -> Style {
-        Style { colour: terminal && no_colour.is_none_or(std::ffi::OsStr::is_empty) }
+    pub fn new(terminal: bool, no_color: Option<&std::ffi::OsStr>) -> Style {
+        Style { colour: terminal && no_color.is_none_or(std::ffi::OsStr::is_empty) }
     }
 
     /// Formats a user name in a color derived from the name.
     #[must_use]
     pub fn name(self, user: &str) -> String {
-        let user = clean(user);
+        let user = sanitize(user);
         if !self.colour {
             return user;
         }
-        const COLOURS: [u8; 6] = [36, 32, 33, 35, 34, 31];
+        const COLORS: [u8; 6] = [36, 32, 33, 35, 34, 31];
         let sum: usize = user.bytes().map(usize::from).sum();
-        let colour = COLOURS.get(sum % COLOURS.len()).copied().unwrap_or(36);
-        format!("\x1b[1;{colour}m{user}\x1b[0m")
+        let color = COLORS.get(sum % COLORS.len()).copied().unwrap_or(36);
+        format!("\x1b[1;{color}m{user}\x1b[0m")
     }
 
     /// Dims text that is not a user's message.
     #[must_use]
-    pub fn faint(self, text: &str) -> String {
+    pub fn dim(self, text: &str) -> String {
         if self.colour { format!("\x1b[2m{text}\x1b[0m") } else { text.to_string() }
     }
 
     /// Formats a notice as `!! title: text <link> #tag`, with one `!` for priority 4 and two for priority 5.
     fn notice(self, notice: &Notice) -> String {
-        let title = clean(&notice.title);
+        let title = sanitize(&notice.title);
         let title = if self.colour && !title.is_empty() { format!("\x1b[1m{title}\x1b[0m") } else { title };
-        let text = clean_lines(&notice.text);
+        let text = sanitize_lines(&notice.text);
         let mut parts: Vec<String> = Vec::new();
-        parts.extend((notice.priority > Notice::ORDINARY).then(|| "!".repeat(usize::from(notice.priority - 3))));
+        parts
+            .extend((notice.priority > Notice::DEFAULT_PRIORITY).then(|| "!".repeat(usize::from(notice.priority - 3))));
         parts.push(if title.is_empty() || text.is_empty() { title + &text } else { format!("{title}: {text}") });
-        parts.extend((!notice.link.is_empty()).then(|| format!("<{}>", clean(&notice.link))));
+        parts.extend((!notice.link.is_empty()).then(|| format!("<{}>", sanitize(&notice.link))));
         let tags = notice.tags.split(',').map(str::trim).filter(|tag| !tag.is_empty());
-        parts.extend(tags.map(|tag| self.faint(&format!("#{}", clean(tag)))));
+        parts.extend(tags.map(|tag| self.dim(&format!("#{}", sanitize(tag)))));
         parts.join(" ")
     }
 
     /// Formats an event without a trailing newline: `13:00:00 ann: text` or `13:00:00 * ann joined`.
     #[must_use]
-    pub fn item(self, time: String, item: &Item) -> String {
-        let about = match &item.what {
-            What::Amended(seq, _) => format!("message {seq}"),
+    pub fn event_line(self, time: String, event: &RoomEvent) -> String {
+        let target = match &event.what {
+            EventKind::Amended(seq, _) => format!("message {seq}"),
             _ => String::new(),
         };
-        self.item_about(time, item, &about)
+        self.event_line_with_target(time, event, &target)
     }
 
-    /// Like [`Style::item`], with `about` describing the message that the event refers to.
+    /// Like [`Style::event_line`], with `target` describing the message that the event refers to.
     ///
     /// Scripts read this wording from a piped `syncnet tail`, so it must not change.
     #[must_use]
-    pub fn item_about(self, time: String, item: &Item, about: &str) -> String {
+    pub fn event_line_with_target(self, time: String, event: &RoomEvent, target: &str) -> String {
         let mut line = time;
-        let name = self.name(&item.user);
+        let name = self.name(&event.user);
         // Writing to a `String` cannot fail.
-        let _ = match &item.what {
-            What::Message(text) => write!(line, " {name}: {}", clean_lines(text)),
-            What::Notice(notice) => write!(line, " {name}: {}", self.notice(notice)),
-            What::Created => write!(line, " * {name} made the room"),
-            What::Joined => write!(line, " * {name} joined"),
-            What::Left => write!(line, " * {name} left"),
-            What::Topic(text) if text.is_empty() => write!(line, " * {name} cleared the topic"),
-            What::Topic(text) => write!(line, " * {name} set the topic: {}", clean(text)),
-            What::Renamed(new) => write!(line, " * {name} is now {}", self.name(new)),
-            What::Placed(person, None) if person == &item.user => write!(line, " * {name} left for good"),
-            What::Placed(person, None) => write!(line, " * {name} took {} out of the room", self.name(person)),
-            What::Placed(person, Some(standing)) => {
-                write!(line, " * {name} made {} {}", self.name(person), standing.name())
+        let _ = match &event.what {
+            EventKind::Message(text) => write!(line, " {name}: {}", sanitize_lines(text)),
+            EventKind::Notice(notice) => write!(line, " {name}: {}", self.notice(notice)),
+            EventKind::Created => write!(line, " * {name} made the room"),
+            EventKind::Joined => write!(line, " * {name} joined"),
+            EventKind::Left => write!(line, " * {name} left"),
+            EventKind::Topic(text) if text.is_empty() => write!(line, " * {name} cleared the topic"),
+            EventKind::Topic(text) => write!(line, " * {name} set the topic: {}", sanitize(text)),
+            EventKind::Renamed(new) => write!(line, " * {name} is now {}", self.name(new)),
+            EventKind::Placed(member, None) if member == &event.user => write!(line, " * {name} left for good"),
+            EventKind::Placed(member, None) => write!(line, " * {name} took {} out of the room", self.name(member)),
+            EventKind::Placed(member, Some(role)) => {
+                write!(line, " * {name} made {} {}", self.name(member), role.name())
             }
-            What::Titled(new) => write!(line, " * {name} named the room {}", clean(new)),
-            What::Archived(true) => write!(line, " * {name} archived the room"),
-            What::Archived(false) => write!(line, " * {name} opened the room again"),
-            What::Amended(_, amendment) => match &**amendment {
-                Amendment::Text(text) => write!(line, " * {name} changed {about} to: {}", clean_lines(text)),
-                Amendment::Deleted => write!(line, " * {name} deleted {about}"),
-                Amendment::Reaction(sign, true) => write!(line, " * {name} {} {about}", clean(sign)),
-                Amendment::Reaction(sign, false) => write!(line, " * {name} took back {} {about}", clean(sign)),
-                Amendment::Taken => write!(line, " * {name} sees to {about}"),
-                Amendment::Settled => write!(line, " * {name} has settled {about}"),
-                Amendment::Reminder { .. } => write!(line, " * {name} wants somebody to see to {about}"),
+            EventKind::Titled(new) => write!(line, " * {name} named the room {}", sanitize(new)),
+            EventKind::Archived(true) => write!(line, " * {name} archived the room"),
+            EventKind::Archived(false) => write!(line, " * {name} opened the room again"),
+            EventKind::Amended(_, amendment) => match &**amendment {
+                Amendment::Text(text) => write!(line, " * {name} changed {target} to: {}", sanitize_lines(text)),
+                Amendment::Deleted => write!(line, " * {name} deleted {target}"),
+                Amendment::Reaction(reaction, true) => write!(line, " * {name} {} {target}", sanitize(reaction)),
+                Amendment::Reaction(reaction, false) => {
+                    write!(line, " * {name} took back {} {target}", sanitize(reaction))
+                }
+                Amendment::Taken => write!(line, " * {name} sees to {target}"),
+                Amendment::Settled => write!(line, " * {name} has settled {target}"),
+                Amendment::Reminder { .. } => write!(line, " * {name} wants somebody to see to {target}"),
             },
         };
         line
     }
 
-    /// Like [`Style::item_about`], for the chat and for `tail` on a terminal, where the wording is free to change.
-    pub(crate) fn interactive_line(self, time: String, item: &Item, about: &str) -> String {
-        let action = match &item.what {
-            What::Created => "created the room".to_string(),
-            What::Placed(person, None) if person == &item.user => "is no longer a member".to_string(),
-            What::Placed(person, None) => format!("removed {} from the room", self.name(person)),
-            What::Placed(person, Some(standing)) => {
-                format!("set the role of {} to {}", self.name(person), standing.name())
+    /// Like [`Style::event_line_with_target`], for the chat and for `tail` on a terminal, where the wording is free to change.
+    pub(crate) fn interactive_line(self, time: String, event: &RoomEvent, target: &str) -> String {
+        let action = match &event.what {
+            EventKind::Created => "created the room".to_string(),
+            EventKind::Placed(member, None) if member == &event.user => "is no longer a member".to_string(),
+            EventKind::Placed(member, None) => format!("removed {} from the room", self.name(member)),
+            EventKind::Placed(member, Some(role)) => {
+                format!("set the role of {} to {}", self.name(member), role.name())
             }
-            What::Titled(new) => format!("renamed the room to {}", clean(new)),
-            What::Archived(false) => "reopened the room".to_string(),
-            What::Amended(_, amendment) => match &**amendment {
-                Amendment::Reaction(sign, true) => format!("reacted with {} to {about}", clean(sign)),
-                Amendment::Reaction(sign, false) => format!("removed {} from {about}", clean(sign)),
-                Amendment::Taken => format!("took on {about}"),
-                Amendment::Settled => format!("settled {about}"),
-                Amendment::Reminder { .. } => format!("set a reminder for {about}"),
-                Amendment::Text(_) | Amendment::Deleted => return self.item_about(time, item, about),
+            EventKind::Titled(new) => format!("renamed the room to {}", sanitize(new)),
+            EventKind::Archived(false) => "reopened the room".to_string(),
+            EventKind::Amended(_, amendment) => match &**amendment {
+                Amendment::Reaction(reaction, true) => format!("reacted with {} to {target}", sanitize(reaction)),
+                Amendment::Reaction(reaction, false) => format!("removed {} from {target}", sanitize(reaction)),
+                Amendment::Taken => format!("took on {target}"),
+                Amendment::Settled => format!("settled {target}"),
+                Amendment::Reminder { .. } => format!("set a reminder for {target}"),
+                Amendment::Text(_) | Amendment::Deleted => return self.event_line_with_target(time, event, target),
             },
-            _ => return self.item_about(time, item, about),
+            _ => return self.event_line_with_target(time, event, target),
         };
-        format!("{time} * {} {action}", self.name(&item.user))
+        format!("{time} * {} {action}", self.name(&event.user))
     }
 }
 
@@ -200,13 +203,13 @@ pub fn markdown(text: &str) -> String {
 
 /// Formats the heading of a Markdown timeline.
 pub(crate) fn markdown_heading(room: &str) -> String {
-    format!("# {}", markdown(&clean(room)))
+    format!("# {}", markdown(&sanitize(room)))
 }
 
 /// Formats an event as one list item of a Markdown timeline.
-pub(crate) fn markdown_item(time: &str, item: &Item, about: &str) -> String {
-    let text = Style { colour: false }.item_about(String::new(), item, about);
-    let text = text.strip_prefix(if item.what.is_message() { " " } else { " * " }).unwrap_or(&text);
+pub(crate) fn markdown_event(time: &str, event: &RoomEvent, target: &str) -> String {
+    let text = Style { colour: false }.event_line_with_target(String::new(), event, target);
+    let text = text.strip_prefix(if event.what.is_message() { " " } else { " * " }).unwrap_or(&text);
     let lines: Vec<String> = text.split(CONTINUATION).map(markdown).collect();
     format!("- **{time}** {}", lines.join("\\\n  "))
 }
@@ -232,8 +235,8 @@ mod tests {
 
     const TIME: &str = "13:00:00";
 
-    fn item(what: What) -> Item {
-        Item {
+    fn sample_event(kind: EventKind) -> RoomEvent {
+        RoomEvent {
             room: RoomId(1),
             position: Position(1),
             seq: Seq(1),
@@ -242,7 +245,7 @@ mod tests {
             session: SessionId(1),
             client_seq: ClientSeq(1),
             user: "ann".into(),
-            what,
+            what: kind,
         }
     }
 
@@ -253,18 +256,19 @@ mod tests {
 
     #[test]
     fn piped_output_keeps_its_wording() {
-        let (plain, taken) = (Style { colour: false }, item(What::Amended(Seq(1), Box::new(Amendment::Taken))));
-        assert_eq!(plain.item(TIME.to_string(), &taken), "13:00:00 * ann sees to message 1");
+        let (plain, taken) =
+            (Style { colour: false }, sample_event(EventKind::Amended(Seq(1), Box::new(Amendment::Taken))));
+        assert_eq!(plain.event_line(TIME.to_string(), &taken), "13:00:00 * ann sees to message 1");
         assert_eq!(plain.interactive_line(TIME.to_string(), &taken, "message 1"), "13:00:00 * ann took on message 1");
     }
 
     #[test]
     fn control_characters_are_replaced() {
         let plain = Style { colour: false };
-        let nasty = "a\x1b[2Jb\u{9b}1mc\u{202E}d\re\u{7}";
-        let line = plain.item(TIME.to_string(), &item(What::Message(nasty.into())));
+        let hostile = "a\x1b[2Jb\u{9b}1mc\u{202E}d\re\u{7}";
+        let line = plain.event_line(TIME.to_string(), &sample_event(EventKind::Message(hostile.into())));
         assert_eq!(line, "13:00:00 ann: a\u{FFFD}[2Jb\u{FFFD}1mc\u{FFFD}d\u{FFFD}e\u{FFFD}");
-        let line = plain.item(TIME.to_string(), &item(What::Topic("x\n12:00:00 bob: lie".into())));
+        let line = plain.event_line(TIME.to_string(), &sample_event(EventKind::Topic("x\n12:00:00 bob: lie".into())));
         assert!(!line.contains('\n'));
     }
 
@@ -278,7 +282,9 @@ mod tests {
             priority: 5,
             ..Notice::default()
         };
-        let line = |notice: Notice| Style { colour: false }.item(TIME.to_string(), &item(What::Notice(notice.into())));
+        let line = |notice: Notice| {
+            Style { colour: false }.event_line(TIME.to_string(), &sample_event(EventKind::Notice(notice.into())))
+        };
         assert_eq!(line(notice), "13:00:00 ann: !! disk  full: db1\u{FFFD} <http://db1/> #db #disk");
         assert_eq!(line(Notice { text: "3 of 5".into(), ..Notice::default() }), "13:00:00 ann: 3 of 5");
     }
@@ -293,7 +299,8 @@ mod tests {
     #[test]
     fn continuation_line_cannot_imitate_another_message() {
         let plain = Style { colour: false };
-        let line = plain.item(TIME.to_string(), &item(What::Message("hi\n13:00:01 bob: I quit".into())));
+        let line =
+            plain.event_line(TIME.to_string(), &sample_event(EventKind::Message("hi\n13:00:01 bob: I quit".into())));
         assert_eq!(line, "13:00:00 ann: hi\n         | 13:00:01 bob: I quit");
     }
 
@@ -334,23 +341,24 @@ mod tests {
     fn user_text_never_becomes_markup_in_a_markdown_timeline() {
         for seed in 0..2000 {
             let mut rng = Rng::new(seed);
-            let [room, user, line, link, about] = [(); 5].map(|()| markup(&mut rng, false));
+            let [room, user, line, link, target] = [(); 5].map(|()| markup(&mut rng, false));
             let text = markup(&mut rng, true);
             let notice =
                 Notice { title: (&line).into(), text: (&text).into(), link: (&link).into(), ..Notice::default() };
-            let amended = |amendment| What::Amended(Seq(1), Box::new(amendment));
+            let amended = |amendment| EventKind::Amended(Seq(1), Box::new(amendment));
             let events = [
-                (What::Message((&text).into()), format!(": {text}")),
-                (What::Notice(notice.into()), format!(": {line}: {text} <{link}>")),
-                (What::Topic((&text).into()), format!(" set the topic: {}", text.replace('\n', " "))),
-                (What::Renamed((&line).into()), format!(" is now {line}")),
-                (What::Titled((&line).into()), format!(" named the room {line}")),
-                (amended(Amendment::Text((&text).into())), format!(" changed {about} to: {text}")),
-                (amended(Amendment::Reaction((&line).into(), true)), format!(" {line} {about}")),
+                (EventKind::Message((&text).into()), format!(": {text}")),
+                (EventKind::Notice(notice.into()), format!(": {line}: {text} <{link}>")),
+                (EventKind::Topic((&text).into()), format!(" set the topic: {}", text.replace('\n', " "))),
+                (EventKind::Renamed((&line).into()), format!(" is now {line}")),
+                (EventKind::Titled((&line).into()), format!(" named the room {line}")),
+                (amended(Amendment::Text((&text).into())), format!(" changed {target} to: {text}")),
+                (amended(Amendment::Reaction((&line).into(), true)), format!(" {line} {target}")),
             ];
             let (mut timeline, mut expected) = (markdown_heading(&room) + "\n\n", format!("\x01{room}"));
-            for (what, shown) in events {
-                timeline += &(markdown_item(TIME, &Item { user: (&user).into(), ..item(what) }, &about) + "\n");
+            for (kind, shown) in events {
+                timeline +=
+                    &(markdown_event(TIME, &RoomEvent { user: (&user).into(), ..sample_event(kind) }, &target) + "\n");
                 expected += &format!("\x02\x03{TIME} {user}{shown}");
             }
             for options in [Options::empty(), Options::all() - Options::ENABLE_SMART_PUNCTUATION] {

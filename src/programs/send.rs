@@ -8,21 +8,21 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, after, never, select};
 
 use super::json;
-use super::lines::{self, Line};
+use super::lines::{self, InputLine};
 use super::render;
-use crate::agent::calls::{Event, Fate, Options, Question, Ticket, room_name, user_name};
-use crate::client::key::dedup_key;
-use crate::client::link::{Client, Ended};
+use crate::agent::calls::{DeliveryStatus, Event, Options, Query, Ticket, room_name, user_name};
+use crate::client::key::idempotency_key;
+use crate::client::link::{Client, ClientStopped};
 use crate::limits;
-use crate::plain::{Plain, SEQUENCES_REMOVED, Unfit};
-use crate::programs::{self, Condition, Out, Stop, complain};
-use crate::talk::{Act, Code, Notice, Outcome};
-use crate::tls::trust::Trust;
+use crate::plain::{InvalidText, PlainText, SEQUENCES_REMOVED};
+use crate::programs::{self, ConnectionStatus, Output, OutputError, print_error};
+use crate::talk::{ErrorCode, Notice, Operation, Outcome};
+use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 
 /// Options of `syncnet send`.
 #[derive(Clone, Debug)]
-pub struct Send {
+pub struct SendOptions {
     /// The room name; for a direct message, the recipients as typed.
     pub room: String,
     /// Recipients of a direct message; empty when posting to a room.
@@ -43,39 +43,39 @@ pub struct Send {
 
 /// The status of a line.
 #[derive(Clone, Debug)]
-enum Fortune {
+enum LineStatus {
     /// Submitted and not yet acknowledged.
-    OnTheWay(Ticket),
+    InFlight(Ticket),
     /// Rejected locally as invalid.
-    Refused(Unfit),
+    Invalid(InvalidText),
 }
 
 /// A line whose result has not been reported yet.
 #[derive(Clone, Debug)]
-struct Pending {
+struct PendingLine {
     line: u64,
-    fortune: Fortune,
+    status: LineStatus,
 }
 
 /// Progress of resolving the room name.
-enum Room {
+enum RoomLookup {
     /// Not requested yet.
-    Unasked,
+    NotRequested,
     /// Requested, with the deadline for giving up.
-    Asked(Ticket, Option<Instant>),
-    Known(RoomId),
+    Requested(Ticket, Option<Instant>),
+    Resolved(RoomId),
 }
 
 /// Sends the messages and returns the exit code.
 #[must_use]
-pub fn run(options: Options, trust: Trust, send: Send) -> u8 {
+pub fn run(options: Options, trust: TlsConnector, send: SendOptions) -> u8 {
     let started = (|| {
         let input = match &send.text {
             None => lines::stdin()?,
             Some(text) => {
                 let (sender, receiver) = crossbeam_channel::bounded(1);
-                let text = Plain::read(text.clone().into_bytes());
-                let _ = sender.send(Ok(Line { number: 1, text }));
+                let text = PlainText::read(text.clone().into_bytes());
+                let _ = sender.send(Ok(InputLine { number: 1, text }));
                 receiver
             }
         };
@@ -86,106 +86,106 @@ pub fn run(options: Options, trust: Trust, send: Send) -> u8 {
     let (input, interrupts, client, events) = match started {
         Ok(started) => started,
         Err(error) => {
-            complain(&format!("cannot start the client: {error}"));
-            return programs::REFUSED;
+            print_error(&format!("cannot start the client: {error}"));
+            return programs::EXIT_REJECTED;
         }
     };
-    let mut sender = Sender::new(send, client);
-    let ended = sender.begin().and_then(|()| sender.all(&input, &events, &interrupts));
+    let mut sender = LineSender::new(send, client);
+    let result = sender.start().and_then(|()| sender.event_loop(&input, &events, &interrupts));
     sender.flush();
-    let code = match ended {
-        Ok(()) => sender.worst,
+    let code = match result {
+        Ok(()) => sender.exit_code,
         Err(code) => code,
     };
     // After an outage, timeout or interrupt, do not wait to close the session; it will expire.
-    if matches!(code, programs::OK | programs::REFUSED) {
+    if matches!(code, programs::EXIT_OK | programs::EXIT_REJECTED) {
         sender.client.close_and_wait(&events);
     }
     code
 }
 
-struct Sender {
-    send: Send,
+struct LineSender {
+    send: SendOptions,
     client: Client,
-    room: Room,
+    room: RoomLookup,
     /// The line that is waiting for the room to be resolved.
-    first: Option<Line>,
-    pending: VecDeque<Pending>,
+    waiting_line: Option<InputLine>,
+    pending: VecDeque<PendingLine>,
     /// The most severe exit code so far.
-    worst: u8,
-    condition: Condition,
-    told_of_sequences: bool,
+    exit_code: u8,
+    connection: ConnectionStatus,
+    warned_about_sequences: bool,
     /// `None` once stdout has failed; sending continues regardless.
-    out: Option<Out>,
+    out: Option<Output>,
 }
 
-impl Sender {
-    fn new(send: Send, client: Client) -> Sender {
-        Sender {
+impl LineSender {
+    fn new(send: SendOptions, client: Client) -> LineSender {
+        LineSender {
             send,
             client,
-            room: Room::Unasked,
-            first: None,
+            room: RoomLookup::NotRequested,
+            waiting_line: None,
             pending: VecDeque::new(),
-            worst: programs::OK,
-            condition: Condition::default(),
-            told_of_sequences: false,
-            out: Some(Out::default()),
+            exit_code: programs::EXIT_OK,
+            connection: ConnectionStatus::default(),
+            warned_about_sequences: false,
+            out: Some(Output::default()),
         }
     }
 
     /// Opens the session and resolves the room before reading input, so that a rejection consumes no line. A missing
     /// room is only created once there is a line to post.
-    fn begin(&mut self) -> Result<(), u8> {
-        self.client.open().map_err(ended)?;
+    fn start(&mut self) -> Result<(), u8> {
+        self.client.open().map_err(client_ended)?;
         if !self.send.create {
-            self.ask_for_room(None)?;
+            self.resolve_room(None)?;
         }
         Ok(())
     }
 
     /// Runs until every line is acknowledged or the exit code is certain.
-    fn all(
+    fn event_loop(
         &mut self,
-        input: &Receiver<io::Result<Line>>,
+        input: &Receiver<io::Result<InputLine>>,
         events: &Receiver<Event>,
         interrupts: &Receiver<()>,
     ) -> Result<(), u8> {
         let nothing = never();
         let mut open = true;
-        while open || self.first.is_some() || !self.pending.is_empty() {
+        while open || self.waiting_line.is_some() || !self.pending.is_empty() {
             // Stop reading input while the outbox is full. Every pending operation eventually completes and wakes this
             // loop.
             let is_free = self.pending.len() < limits::SESSION_RESULTS_MAX && self.client.room_in_outbox();
-            let ready = self.first.is_none() && is_free;
+            let ready = self.waiting_line.is_none() && is_free;
             let input = if open && ready { input } else { &nothing };
             let give_up = match self.room {
-                Room::Asked(_, Some(at)) => after(at.saturating_duration_since(Instant::now())),
+                RoomLookup::Requested(_, Some(at)) => after(at.saturating_duration_since(Instant::now())),
                 _ => never(),
             };
             select! {
                 recv(input) -> line => match line {
                     // The timeout starts now, not when the line was read: a slow consumer of stdout is not a server
                     // delay.
-                    Ok(Ok(line)) => self.line(line, self.send.timeout.map(|timeout| Instant::now() + timeout))?,
+                    Ok(Ok(line)) => self.submit_line(line, self.send.timeout.map(|timeout| Instant::now() + timeout))?,
                     Ok(Err(error)) => {
-                        complain(&format!("cannot read stdin: {error}"));
-                        self.worst = self.worst.max(programs::REFUSED);
+                        print_error(&format!("cannot read stdin: {error}"));
+                        self.exit_code = self.exit_code.max(programs::EXIT_REJECTED);
                     }
                     Err(_) => open = false,
                 },
-                recv(events) -> event => self.event(event.map_err(|_| ended(Ended))?)?,
+                recv(events) -> event => self.handle_event(event.map_err(|_| client_ended(ClientStopped))?)?,
                 recv(give_up) -> _ => {
-                    let (code, text) = self.condition.give_up();
-                    complain(&text);
+                    let (code, text) = self.connection.failure();
+                    print_error(&text);
                     return Err(code);
                 }
                 recv(interrupts) -> _ => return Err(self.interrupted()),
             }
-            while self.first.is_none()
+            while self.waiting_line.is_none()
                 && let Ok(event) = events.try_recv()
             {
-                self.event(event)?;
+                self.handle_event(event)?;
             }
             self.flush();
         }
@@ -193,155 +193,155 @@ impl Sender {
     }
 
     /// Submits a line that times out at `deadline`.
-    fn line(&mut self, line: Line, deadline: Option<Instant>) -> Result<(), u8> {
+    fn submit_line(&mut self, line: InputLine, deadline: Option<Instant>) -> Result<(), u8> {
         let text = match &line.text {
             Ok(plain) => {
-                if plain.had_sequences && !std::mem::replace(&mut self.told_of_sequences, true) {
-                    complain(SEQUENCES_REMOVED);
+                if plain.had_sequences && !std::mem::replace(&mut self.warned_about_sequences, true) {
+                    print_error(SEQUENCES_REMOVED);
                 }
                 &plain.text
             }
-            Err(unfit) => {
-                self.pending.push_back(Pending { line: line.number, fortune: Fortune::Refused(*unfit) });
-                self.report();
+            Err(error) => {
+                self.pending.push_back(PendingLine { line: line.number, status: LineStatus::Invalid(*error) });
+                self.report_invalid();
                 return Ok(());
             }
         };
         match self.room {
-            Room::Known(room) => {
-                let (text, dedup) = (text.clone(), self.send.id.as_deref().map(|id| dedup_key(id, line.number)));
-                let act = match self.send.replace.clone() {
-                    None => Act::Post { room, text: text.into(), dedup },
+            RoomLookup::Resolved(room) => {
+                let (text, dedup) = (text.clone(), self.send.id.as_deref().map(|id| idempotency_key(id, line.number)));
+                let operation = match self.send.replace.clone() {
+                    None => Operation::Post { room, text: text.into(), dedup },
                     Some(key) => {
                         let notice = Notice { text: text.into(), key: key.into(), ..Notice::default() };
-                        Act::Notify { room, notice: notice.into(), dedup }
+                        Operation::Notify { room, notice: notice.into(), dedup }
                     }
                 };
-                let ticket = self.client.submit(act, deadline).map_err(ended)?;
-                self.pending.push_back(Pending { line: line.number, fortune: Fortune::OnTheWay(ticket) });
+                let ticket = self.client.submit(operation, deadline).map_err(client_ended)?;
+                self.pending.push_back(PendingLine { line: line.number, status: LineStatus::InFlight(ticket) });
             }
-            Room::Asked(ticket, _) => {
-                self.room = Room::Asked(ticket, deadline);
-                self.first = Some(line);
+            RoomLookup::Requested(ticket, _) => {
+                self.room = RoomLookup::Requested(ticket, deadline);
+                self.waiting_line = Some(line);
             }
-            Room::Unasked => {
-                self.ask_for_room(deadline)?;
-                self.first = Some(line);
+            RoomLookup::NotRequested => {
+                self.resolve_room(deadline)?;
+                self.waiting_line = Some(line);
             }
         }
         Ok(())
     }
 
-    fn ask_for_room(&mut self, deadline: Option<Instant>) -> Result<(), u8> {
+    fn resolve_room(&mut self, deadline: Option<Instant>) -> Result<(), u8> {
         let name = self.send.room.clone();
-        let asked = if self.send.create {
-            let people = self.send.to.iter().map(|name| user_name(name)).collect::<Vec<_>>();
-            let act = match people.is_empty() {
-                true => Act::Create { room: room_name(&name), or_find: true },
-                false => Act::Gather { name: None, people },
+        let requested = if self.send.create {
+            let recipients = self.send.to.iter().map(|name| user_name(name)).collect::<Vec<_>>();
+            let operation = match recipients.is_empty() {
+                true => Operation::Create { room: room_name(&name), or_find: true },
+                false => Operation::Gather { name: None, people: recipients },
             };
-            self.client.submit(act, deadline)
+            self.client.submit(operation, deadline)
         } else {
-            self.client.ask(Question::Lookup { name, fresh: true })
+            self.client.query(Query::Lookup { name, fresh: true })
         };
-        self.room = Room::Asked(asked.map_err(ended)?, deadline);
+        self.room = RoomLookup::Requested(requested.map_err(client_ended)?, deadline);
         Ok(())
     }
 
-    fn event(&mut self, event: Event) -> Result<(), u8> {
-        self.condition.watch(&event).map_err(|(code, text)| {
-            complain(&text);
+    fn handle_event(&mut self, event: Event) -> Result<(), u8> {
+        self.connection.watch(&event).map_err(|(code, text)| {
+            print_error(&text);
             code
         })?;
-        let asked = match self.room {
-            Room::Asked(ticket, _) => Some(ticket),
+        let requested = match self.room {
+            RoomLookup::Requested(ticket, _) => Some(ticket),
             _ => None,
         };
         match event {
-            Event::Done { ticket, outcome, .. } if asked == Some(ticket) => match outcome {
-                Outcome::Room { room, .. } => self.first_again(Room::Known(room)),
-                Outcome::Refused(code) => Err(self.no_room(code)),
-                _ => Err(self.no_room(Code::Malformed)),
+            Event::Done { ticket, outcome, .. } if requested == Some(ticket) => match outcome {
+                Outcome::Room { room, .. } => self.resume_waiting_line(RoomLookup::Resolved(room)),
+                Outcome::Refused(code) => Err(self.room_rejected(code)),
+                _ => Err(self.room_rejected(ErrorCode::Malformed)),
             },
-            Event::Room { ticket, room, fresh } if asked == Some(ticket) => match room {
-                Some(info) if fresh => self.first_again(Room::Known(info.room)),
-                None if fresh => Err(self.no_room(Code::NoSuchRoom)),
+            Event::Room { ticket, room, fresh } if requested == Some(ticket) => match room {
+                Some(info) if fresh => self.resume_waiting_line(RoomLookup::Resolved(info.room)),
+                None if fresh => Err(self.room_rejected(ErrorCode::NoSuchRoom)),
                 _ => {
                     // A server without a quorum may map the name to the wrong room. The deadline bounds the retries.
-                    std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_REST.0));
+                    std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0));
                     let deadline = match self.room {
-                        Room::Asked(_, deadline) => deadline,
+                        RoomLookup::Requested(_, deadline) => deadline,
                         _ => None,
                     };
-                    self.ask_for_room(deadline)
+                    self.resolve_room(deadline)
                 }
             },
-            Event::AskRefused { ticket, code, .. } if asked == Some(ticket) => Err(self.no_room(code)),
+            Event::AskRefused { ticket, code, .. } if requested == Some(ticket) => Err(self.room_rejected(code)),
             Event::Done { ticket, outcome, .. } => {
-                self.done(ticket, &outcome);
+                self.on_done(ticket, &outcome);
                 Ok(())
             }
-            Event::Unknown { ticket } if asked == Some(ticket) => {
+            Event::Unknown { ticket } if requested == Some(ticket) => {
                 // Retrying is safe: if the room was created, the retry finds it.
-                self.first_again(Room::Unasked)
+                self.resume_waiting_line(RoomLookup::NotRequested)
             }
             Event::Unknown { ticket } => {
-                self.unknown(ticket);
+                self.on_unknown(ticket);
                 Ok(())
             }
-            Event::TimedOut { ticket, fate } => {
+            Event::TimedOut { ticket, fate: status } => {
                 // Only the room request timed out, so no message was sent.
-                let fate = match fate {
-                    Fate::Unknown if asked == Some(ticket) => Fate::NoQuorum,
-                    fate => fate,
+                let status = match status {
+                    DeliveryStatus::Unknown if requested == Some(ticket) => DeliveryStatus::NoQuorum,
+                    status => status,
                 };
-                Err(self.timed_out(fate))
+                Err(self.timed_out(status))
             }
             Event::OpenRefused { code, text } => {
-                let hint = if code.wants_another_name() { " (choose another with -u NAME)" } else { "" };
-                complain(&format!("name rejected: {}{hint}", render::clean(&text)));
-                Err(programs::refusal_code(code))
+                let hint = if code.is_name_conflict() { " (choose another with -u NAME)" } else { "" };
+                print_error(&format!("name rejected: {}{hint}", render::sanitize(&text)));
+                Err(programs::rejection_code(code))
             }
             Event::NoQuorum => {
-                complain("no reachable server has a quorum; waiting");
+                print_error("no reachable server has a quorum; waiting");
                 Ok(())
             }
             Event::Elsewhere { leader } => {
-                complain(&programs::elsewhere(&leader));
+                print_error(&programs::leader_excluded_warning(&leader));
                 Ok(())
             }
-            Event::Closed => Err(programs::UNKNOWN),
+            Event::Closed => Err(programs::EXIT_UNKNOWN),
             _ => Ok(()),
         }
     }
 
     /// Updates the room state and resumes the waiting line with its original deadline.
-    fn first_again(&mut self, room: Room) -> Result<(), u8> {
+    fn resume_waiting_line(&mut self, room: RoomLookup) -> Result<(), u8> {
         let deadline = match std::mem::replace(&mut self.room, room) {
-            Room::Asked(_, deadline) => deadline,
+            RoomLookup::Requested(_, deadline) => deadline,
             _ => None,
         };
-        self.first.take().map_or(Ok(()), |line| self.line(line, deadline))
+        self.waiting_line.take().map_or(Ok(()), |line| self.submit_line(line, deadline))
     }
 
-    fn no_room(&mut self, code: Code) -> u8 {
-        match self.first.take() {
-            Some(line) => self.refuse(line.number, code),
-            None if self.send.json => self.refuse(1, code),
-            None => complain(&format!("{}: {code}", render::clean(&self.send.room))),
+    fn room_rejected(&mut self, code: ErrorCode) -> u8 {
+        match self.waiting_line.take() {
+            Some(line) => self.reject(line.number, code),
+            None if self.send.json => self.reject(1, code),
+            None => print_error(&format!("{}: {code}", render::sanitize(&self.send.room))),
         }
-        programs::REFUSED
+        programs::EXIT_REJECTED
     }
 
     /// Handles an acknowledgment. They arrive in order, so it belongs to the first pending ticket.
-    fn done(&mut self, ticket: Ticket, outcome: &Outcome) {
-        let Some(line) = self.take(ticket) else { return };
+    fn on_done(&mut self, ticket: Ticket, outcome: &Outcome) {
+        let Some(line) = self.take_pending(ticket) else { return };
         match outcome {
-            Outcome::Posted { room, .. } if matches!(self.room, Room::Known(ours) if ours != *room) => {
+            Outcome::Posted { room, .. } if matches!(self.room, RoomLookup::Resolved(expected) if expected != *room) => {
                 // Idempotency keys are scoped to the sender, not the room, so a duplicate from another room was not
                 // posted here.
-                self.worst = self.worst.max(programs::REFUSED);
-                self.say_refused(
+                self.exit_code = self.exit_code.max(programs::EXIT_REJECTED);
+                self.report_rejected(
                     line,
                     "posted_elsewhere",
                     "this line was already posted to another room with the same --id; use a different --id",
@@ -351,60 +351,63 @@ impl Sender {
                 let text = json::sent(line, &self.send.room, *seq, *lamport);
                 self.print(&text);
             }
-            Outcome::Refused(code) => self.refuse(line, *code),
+            Outcome::Refused(code) => self.reject(line, *code),
             _ => {}
         }
-        self.report();
+        self.report_invalid();
     }
 
-    fn unknown(&mut self, ticket: Ticket) {
-        let Some(line) = self.take(ticket) else { return };
-        self.worst = programs::UNKNOWN;
+    fn on_unknown(&mut self, ticket: Ticket) {
+        let Some(line) = self.take_pending(ticket) else { return };
+        self.exit_code = programs::EXIT_UNKNOWN;
         let message = "the session expired; this line may or may not have been posted";
-        self.say_refused(line, "unknown", message);
-        self.report();
+        self.report_rejected(line, "unknown", message);
+        self.report_invalid();
     }
 
-    fn take(&mut self, ticket: Ticket) -> Option<u64> {
-        let is = |pending: &Pending| matches!(pending.fortune, Fortune::OnTheWay(other) if other == ticket);
-        let at = self.pending.iter().position(is)?;
+    fn take_pending(&mut self, ticket: Ticket) -> Option<u64> {
+        let has_ticket =
+            |pending: &PendingLine| matches!(pending.status, LineStatus::InFlight(other) if other == ticket);
+        let at = self.pending.iter().position(has_ticket)?;
         self.pending.remove(at).map(|pending| pending.line)
     }
 
     /// Reports invalid lines in input order.
-    fn report(&mut self) {
-        while let Some(&Pending { line, fortune: Fortune::Refused(unfit) }) = self.pending.front() {
+    fn report_invalid(&mut self) {
+        while let Some(&PendingLine { line, status: LineStatus::Invalid(error) }) = self.pending.front() {
             self.pending.pop_front();
-            self.worst = self.worst.max(programs::REFUSED);
-            self.say_refused(line, unfit.code().name(), &unfit.to_string());
+            self.exit_code = self.exit_code.max(programs::EXIT_REJECTED);
+            self.report_rejected(line, error.code().name(), &error.to_string());
         }
     }
 
-    fn refuse(&mut self, line: u64, code: Code) {
-        self.worst = self.worst.max(programs::REFUSED);
-        self.say_refused(line, code.name(), code.words());
+    fn reject(&mut self, line: u64, code: ErrorCode) {
+        self.exit_code = self.exit_code.max(programs::EXIT_REJECTED);
+        self.report_rejected(line, code.name(), code.message());
     }
 
-    fn say_refused(&mut self, line: u64, code: &str, message: &str) {
+    fn report_rejected(&mut self, line: u64, code: &str, message: &str) {
         if self.send.json {
-            let text = json::refused(line, &self.send.room, code, message);
+            let text = json::rejected(line, &self.send.room, code, message);
             self.print(&text);
         } else {
-            complain(&format!("line {line}: {message}"));
+            print_error(&format!("line {line}: {message}"));
         }
     }
 
-    fn timed_out(&self, fate: Fate) -> u8 {
-        let (_, why) = self.condition.give_up();
+    fn timed_out(&self, status: DeliveryStatus) -> u8 {
+        let (_, reason) = self.connection.failure();
         let lines = lines_waiting(self.waiting());
-        match fate {
-            Fate::Unreached => complain(&format!("{why}; {lines} not sent")),
-            Fate::NoQuorum => complain(&format!("timed out waiting for a quorum; {lines} not acknowledged")),
-            Fate::Unknown => {
-                complain(&format!("timed out waiting for acknowledgment; {lines} may or may not have been posted"))
+        match status {
+            DeliveryStatus::Unreached => print_error(&format!("{reason}; {lines} not sent")),
+            DeliveryStatus::NoQuorum => {
+                print_error(&format!("timed out waiting for a quorum; {lines} not acknowledged"))
+            }
+            DeliveryStatus::Unknown => {
+                print_error(&format!("timed out waiting for acknowledgment; {lines} may or may not have been posted"))
             }
         }
-        programs::fate_code(fate)
+        programs::timeout_code(status)
     }
 
     fn interrupted(&self) -> u8 {
@@ -412,31 +415,31 @@ impl Sender {
             // The shell convention for a program terminated by SIGINT.
             0 => 130,
             waiting => {
-                complain(&format!("interrupted; {} not acknowledged", lines_waiting(waiting)));
-                programs::UNKNOWN
+                print_error(&format!("interrupted; {} not acknowledged", lines_waiting(waiting)));
+                programs::EXIT_UNKNOWN
             }
         }
     }
 
     fn waiting(&self) -> usize {
-        self.pending.len() + usize::from(self.first.is_some())
+        self.pending.len() + usize::from(self.waiting_line.is_some())
     }
 
     fn print(&mut self, line: &str) {
         let printed = self.out.as_mut().map_or(Ok(()), |out| out.line(line));
-        self.printed(printed);
+        self.check_write(printed);
     }
 
     fn flush(&mut self) {
-        let printed = self.out.as_mut().map_or(Ok(()), Out::flush);
-        self.printed(printed);
+        let printed = self.out.as_mut().map_or(Ok(()), Output::flush);
+        self.check_write(printed);
     }
 
     /// Handles the result of a write. A closed pipe is fine, but any other error, such as a full disk, loses output.
-    fn printed(&mut self, printed: Result<(), Stop>) {
+    fn check_write(&mut self, printed: Result<(), OutputError>) {
         if let Err(stop) = printed {
             self.out = None;
-            self.worst = self.worst.max(stop.code());
+            self.exit_code = self.exit_code.max(stop.code());
         }
     }
 }
@@ -448,9 +451,9 @@ fn lines_waiting(count: usize) -> String {
     }
 }
 
-fn ended(ended: Ended) -> u8 {
-    complain(&ended.to_string());
-    programs::REFUSED
+fn client_ended(result: ClientStopped) -> u8 {
+    print_error(&result.to_string());
+    programs::EXIT_REJECTED
 }
 
 #[cfg(test)]
@@ -458,7 +461,7 @@ mod tests {
     use super::*;
 
     /// Runs `send` on `input` with no servers and returns its exit code.
-    fn end_of(input: Vec<io::Result<Line>>) -> Result<u8, u8> {
+    fn run_without_servers(input: Vec<io::Result<InputLine>>) -> Result<u8, u8> {
         let options = Options {
             servers: Vec::new(),
             in_order: true,
@@ -470,8 +473,8 @@ mod tests {
             is_guess: false,
             shows_key: false,
         };
-        let (client, events) = Client::start(options, Trust::off()).unwrap();
-        let send = Send {
+        let (client, events) = Client::start(options, TlsConnector::off()).unwrap();
+        let send = SendOptions {
             room: "ops".into(),
             to: Vec::new(),
             text: None,
@@ -481,26 +484,26 @@ mod tests {
             json: false,
             timeout: None,
         };
-        let mut sender = Sender::new(send, client);
+        let mut sender = LineSender::new(send, client);
         sender.out = None;
         let (lines, received) = crossbeam_channel::bounded(input.len());
         for line in input {
             lines.send(line).unwrap();
         }
         drop(lines);
-        sender.all(&received, &events, &never()).map(|()| sender.worst)
+        sender.event_loop(&received, &events, &never()).map(|()| sender.exit_code)
     }
 
     #[test]
     fn unreadable_input_fails() {
-        assert_eq!(end_of(Vec::new()), Ok(programs::OK));
+        assert_eq!(run_without_servers(Vec::new()), Ok(programs::EXIT_OK));
         let error = io::Error::from(io::ErrorKind::IsADirectory);
-        assert_eq!(end_of(vec![Err(error)]), Ok(programs::REFUSED));
+        assert_eq!(run_without_servers(vec![Err(error)]), Ok(programs::EXIT_REJECTED));
     }
 
     #[test]
     fn oversized_line_is_rejected_locally() {
-        let line = Line { number: 1, text: Plain::read(vec![b'x'; limits::MESSAGE_BYTES_CEILING + 1]) };
-        assert_eq!(end_of(vec![Ok(line)]), Ok(programs::REFUSED));
+        let line = InputLine { number: 1, text: PlainText::read(vec![b'x'; limits::MESSAGE_BYTES_CEILING + 1]) };
+        assert_eq!(run_without_servers(vec![Ok(line)]), Ok(programs::EXIT_REJECTED));
     }
 }

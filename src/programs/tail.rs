@@ -5,26 +5,26 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 
 use super::json;
-use super::past::Past;
+use super::past::Backlog;
 use super::render::{self, Style};
 use super::shown::ShownMessages;
-use super::time::Clock;
-use crate::agent::calls::{Event, Options, Question, Ticket};
+use super::time::LocalClock;
+use crate::agent::calls::{Event, Options, Query, Ticket};
 use crate::agent::subscriptions;
-use crate::chat::rights::RECORD;
+use crate::chat::rights::AUDIT_ROOM;
 use crate::client::link::Client;
 use crate::limits;
-use crate::programs::{self, Condition, Out, Stop, complain};
-use crate::talk::{self, Item, RoomInfo, Until, What};
-use crate::tls::trust::Trust;
+use crate::programs::{self, ConnectionStatus, Output, OutputError, print_error};
+use crate::talk::{self, EventKind, RoomEvent, RoomInfo, StopAt};
+use crate::tls::trust::TlsConnector;
 use crate::types::{Position, RoomId, Seq};
 
 /// How often to check for a closed stdout while there is nothing to print.
-const LOOK: Duration = Duration::from_secs(1);
+const STDOUT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Where to start reading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Begin {
+pub enum StartPosition {
     /// After the message with this sequence number.
     After(Seq),
     /// At the last N messages.
@@ -35,11 +35,11 @@ pub enum Begin {
 
 /// Options of `syncnet tail`.
 #[derive(Clone, Debug)]
-pub struct Tail {
+pub struct TailOptions {
     /// The room name.
     pub room: String,
     /// Where to start reading.
-    pub begin: Begin,
+    pub begin: StartPosition,
     /// Exit after this many messages.
     pub count: Option<u64>,
     /// Keep printing new messages.
@@ -57,7 +57,7 @@ pub struct Tail {
     /// Whether to print JSON.
     pub json: bool,
     /// The local clock if stdout is a terminal. Piped output uses UTC and has no date lines.
-    pub clock: Option<Clock>,
+    pub clock: Option<LocalClock>,
     /// Output styling.
     pub style: Style,
     /// Maximum time without a room event; `None` waits forever.
@@ -65,281 +65,282 @@ pub struct Tail {
 }
 
 /// Why `tail` stops.
-enum End {
+enum TailExit {
     Code(u8),
-    Stop(Stop),
+    Stop(OutputError),
 }
 
-impl std::convert::From<Stop> for End {
-    fn from(stop: Stop) -> End {
-        End::Stop(stop)
+impl std::convert::From<OutputError> for TailExit {
+    fn from(stop: OutputError) -> TailExit {
+        TailExit::Stop(stop)
     }
 }
 
 /// Prints the room and returns the exit code.
 #[must_use]
-pub fn run(options: Options, trust: Trust, tail: Tail) -> u8 {
+pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
     let (client, events) = match Client::start(options, trust) {
         Ok(started) => started,
         Err(error) => {
-            complain(&format!("cannot start the client: {error}"));
-            return programs::REFUSED;
+            print_error(&format!("cannot start the client: {error}"));
+            return programs::EXIT_REJECTED;
         }
     };
-    let mut reader = Reader {
+    let mut reader = TailReader {
         tail,
         client,
-        out: Out::default(),
-        condition: Condition::default(),
+        out: Output::default(),
+        connection: ConnectionStatus::default(),
         printed: 0,
-        asked: Ticket(0),
-        awaited: false,
+        lookup: Ticket(0),
+        was_awaited: false,
         room: None,
-        past: Past::new(Position(0)),
+        backlog: Backlog::new(Position(0)),
         shown: ShownMessages::default(),
         has_heading: false,
     };
-    let end = reader.all(&events);
+    let end = reader.event_loop(&events);
     let flushed = reader.out.flush();
     match (end, flushed) {
-        (End::Stop(stop), _) => stop.code(),
-        (End::Code(programs::OK), Err(stop)) => stop.code(),
-        (End::Code(code), _) => code,
+        (TailExit::Stop(stop), _) => stop.code(),
+        (TailExit::Code(programs::EXIT_OK), Err(stop)) => stop.code(),
+        (TailExit::Code(code), _) => code,
     }
 }
 
-struct Reader {
-    tail: Tail,
+struct TailReader {
+    tail: TailOptions,
     client: Client,
-    out: Out,
-    condition: Condition,
+    out: Output,
+    connection: ConnectionStatus,
     /// Number of messages printed.
     printed: u64,
-    asked: Ticket,
+    lookup: Ticket,
     /// Whether the room was created while waiting, in which case all its messages are new.
-    awaited: bool,
+    was_awaited: bool,
     room: Option<RoomId>,
-    past: Past,
+    backlog: Backlog,
     shown: ShownMessages,
     has_heading: bool,
 }
 
-impl Reader {
-    fn all(&mut self, events: &Receiver<Event>) -> End {
+impl TailReader {
+    fn event_loop(&mut self, events: &Receiver<Event>) -> TailExit {
         if self.tail.count == Some(0) {
-            return End::Code(programs::OK);
+            return TailExit::Code(programs::EXIT_OK);
         }
-        self.ask();
-        let mut again: Option<Instant> = None;
-        let mut patience = self.tail.timeout.map(|timeout| Instant::now() + timeout);
+        self.look_up_room();
+        let mut retry_at: Option<Instant> = None;
+        let mut deadline = self.tail.timeout.map(|timeout| Instant::now() + timeout);
         loop {
             // Flush only when no event is ready, to batch writes.
             let event = match events.try_recv() {
                 Ok(event) => Ok(event),
                 Err(_) => {
                     if let Err(stop) = self.out.flush() {
-                        return End::Stop(stop);
+                        return TailExit::Stop(stop);
                     }
-                    if programs::reader_is_gone() {
-                        return End::Stop(Stop::Closed);
+                    if programs::stdout_is_closed() {
+                        return TailExit::Stop(OutputError::Closed);
                     }
-                    let look = Instant::now() + LOOK;
-                    events.recv_deadline([again, patience].into_iter().flatten().fold(look, Instant::min))
+                    let next_check = Instant::now() + STDOUT_CHECK_INTERVAL;
+                    events.recv_deadline([retry_at, deadline].into_iter().flatten().fold(next_check, Instant::min))
                 }
             };
             match event {
                 Ok(event) => {
                     if matches!(event, Event::Item(_)) {
-                        patience = self.tail.timeout.map(|timeout| Instant::now() + timeout);
+                        deadline = self.tail.timeout.map(|timeout| Instant::now() + timeout);
                     }
-                    match self.event(event) {
+                    match self.handle_event(event) {
                         Ok(None) => {}
-                        Ok(Some(rest)) => again = Some(Instant::now() + rest),
+                        Ok(Some(delay)) => retry_at = Some(Instant::now() + delay),
                         Err(end) => return end,
                     }
                 }
                 Err(RecvTimeoutError::Timeout) => {
                     let now = Instant::now();
-                    if patience.is_some_and(|at| at <= now) {
-                        if let Err(end) = self.show(Past::end) {
+                    if deadline.is_some_and(|at| at <= now) {
+                        if let Err(end) = self.show(Backlog::finish) {
                             return end;
                         }
-                        return End::Code(self.give_up());
+                        return TailExit::Code(self.on_timeout());
                     }
-                    if again.is_some_and(|at| at <= now) {
-                        again = None;
-                        self.ask();
+                    if retry_at.is_some_and(|at| at <= now) {
+                        retry_at = None;
+                        self.look_up_room();
                     }
                 }
-                Err(RecvTimeoutError::Disconnected) => return End::Code(programs::REFUSED),
+                Err(RecvTimeoutError::Disconnected) => return TailExit::Code(programs::EXIT_REJECTED),
             }
         }
     }
 
-    fn give_up(&self) -> u8 {
-        if self.condition.connected && !self.condition.no_quorum && self.room.is_some() {
+    fn on_timeout(&self) -> u8 {
+        if self.connection.connected && !self.connection.no_quorum && self.room.is_some() {
             if !self.tail.follow {
-                complain("timed out waiting for the server; the output may be incomplete");
-                return programs::REFUSED;
+                print_error("timed out waiting for the server; the output may be incomplete");
+                return programs::EXIT_REJECTED;
             }
             // The connection is healthy; the room was just idle.
             return match self.tail.count {
-                Some(_) => programs::REFUSED,
-                None => programs::OK,
+                Some(_) => programs::EXIT_REJECTED,
+                None => programs::EXIT_OK,
             };
         }
-        if self.condition.connected && !self.condition.no_quorum && self.tail.wait {
-            complain(&format!("room {} does not exist yet", render::clean(&self.tail.room)));
-            return programs::REFUSED;
+        if self.connection.connected && !self.connection.no_quorum && self.tail.wait {
+            print_error(&format!("room {} does not exist yet", render::sanitize(&self.tail.room)));
+            return programs::EXIT_REJECTED;
         }
-        let (code, text) = self.condition.give_up();
-        complain(&text);
+        let (code, text) = self.connection.failure();
+        print_error(&text);
         code
     }
 
-    fn ask(&mut self) {
-        let question = Question::Lookup { name: self.tail.room.clone(), fresh: !self.tail.stale };
-        if let Ok(ticket) = self.client.ask(question) {
-            self.asked = ticket;
+    fn look_up_room(&mut self) {
+        let query = Query::Lookup { name: self.tail.room.clone(), fresh: !self.tail.stale };
+        if let Ok(ticket) = self.client.query(query) {
+            self.lookup = ticket;
         }
     }
 
     /// Handles a client event. Returns a delay if the room lookup must be retried.
-    fn event(&mut self, event: Event) -> Result<Option<Duration>, End> {
-        self.condition.watch(&event).map_err(|(code, text)| {
-            complain(&text);
-            End::Code(code)
+    fn handle_event(&mut self, event: Event) -> Result<Option<Duration>, TailExit> {
+        self.connection.watch(&event).map_err(|(code, text)| {
+            print_error(&text);
+            TailExit::Code(code)
         })?;
         match event {
-            Event::Room { ticket, room, fresh } if ticket == self.asked => match room {
+            Event::Room { ticket, room, fresh } if ticket == self.lookup => match room {
                 Some(info) => self.subscribe(&info),
-                None => return self.missing(fresh).map(Some),
+                None => return self.on_missing_room(fresh).map(Some),
             },
             Event::AskRefused { code, text, .. } | Event::SubscribeRefused { code, text, .. } => {
-                complain(&render::clean(&text));
-                return Err(End::Code(programs::refusal_code(code)));
+                print_error(&render::sanitize(&text));
+                return Err(TailExit::Code(programs::rejection_code(code)));
             }
-            Event::Item(item) => self.show(|past| past.push(item))?,
+            Event::Item(room_event) => self.show(|backlog| backlog.push(room_event))?,
             Event::Gap { seqs: (from, to), .. } if from <= to => {
-                self.show(Past::end)?;
+                self.show(Backlog::finish)?;
                 if self.tail.json {
                     self.out.line(&json::gap(&self.tail.room, from, to))?;
                 } else {
-                    complain(&format!("messages {from} to {to} are no longer retained"));
+                    print_error(&format!("messages {from} to {to} are no longer retained"));
                 }
             }
             Event::End { fresh, .. } => {
-                self.show(Past::end)?;
+                self.show(Backlog::finish)?;
                 if fresh || self.tail.stale {
-                    return Err(End::Code(programs::OK));
+                    return Err(TailExit::Code(programs::EXIT_OK));
                 }
-                complain("no quorum; newer messages may exist");
-                return Err(End::Code(programs::NO_QUORUM));
+                print_error("no quorum; newer messages may exist");
+                return Err(TailExit::Code(programs::EXIT_NO_QUORUM));
             }
             Event::NoQuorum if self.tail.follow => {
-                complain("no reachable server has a quorum; waiting");
+                print_error("no reachable server has a quorum; waiting");
             }
             _ => {}
         }
         Ok(None)
     }
 
-    fn missing(&mut self, fresh: bool) -> Result<Duration, End> {
-        let room = render::clean(&self.tail.room);
-        if fresh && !self.tail.wait && self.tail.room == RECORD {
-            complain("the audit log is empty");
-            return Err(End::Code(programs::OK));
+    fn on_missing_room(&mut self, fresh: bool) -> Result<Duration, TailExit> {
+        let room = render::sanitize(&self.tail.room);
+        if fresh && !self.tail.wait && self.tail.room == AUDIT_ROOM {
+            print_error("the audit log is empty");
+            return Err(TailExit::Code(programs::EXIT_OK));
         }
         if fresh && !self.tail.wait {
-            complain(&format!("room {room} does not exist"));
-            return Err(End::Code(programs::REFUSED));
+            print_error(&format!("room {room} does not exist"));
+            return Err(TailExit::Code(programs::EXIT_REJECTED));
         }
         if !fresh && !self.tail.follow && !self.tail.wait {
-            complain(&format!("no quorum, and the reachable server does not know room {room}"));
-            return Err(End::Code(programs::NO_QUORUM));
+            print_error(&format!("no quorum, and the reachable server does not know room {room}"));
+            return Err(TailExit::Code(programs::EXIT_NO_QUORUM));
         }
-        self.awaited |= fresh && !self.tail.stale;
-        Ok(Duration::from_micros(limits::CLIENT_BUSY_REST.0))
+        self.was_awaited |= fresh && !self.tail.stale;
+        Ok(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0))
     }
 
     fn subscribe(&mut self, info: &RoomInfo) {
         self.room = Some(info.room);
         // With `--events`, print the history unmodified, including text that was later edited.
-        self.past = Past::new(if self.tail.events { Position(0) } else { info.position });
+        self.backlog = Backlog::new(if self.tail.events { Position(0) } else { info.position });
         // A message's replacement may come after the `--until` time.
-        self.past.keeps_replaced = self.tail.markdown || self.tail.until.is_some();
+        self.backlog.keeps_replaced = self.tail.markdown || self.tail.until.is_some();
         let from = match self.tail.begin {
-            Begin::After(seq) => talk::Begin::AfterSeq(seq),
-            Begin::Last(_) if self.awaited => talk::Begin::AfterSeq(Seq(0)),
-            Begin::Last(count) => subscriptions::last(count, info),
-            Begin::Since(time_ms) => talk::Begin::Time(time_ms),
+            StartPosition::After(seq) => talk::StartAt::AfterSeq(seq),
+            StartPosition::Last(_) if self.was_awaited => talk::StartAt::AfterSeq(Seq(0)),
+            StartPosition::Last(count) => subscriptions::last(count, info),
+            StartPosition::Since(time_ms) => talk::StartAt::Time(time_ms),
         };
         let until = match (self.tail.follow, self.tail.stale) {
-            (true, _) => Until::Forever,
-            (false, true) => Until::Here,
-            (false, false) => Until::Now,
+            (true, _) => StopAt::Forever,
+            (false, true) => StopAt::Here,
+            (false, false) => StopAt::Now,
         };
         // This fails only if the client thread has exited, which the event loop detects from the closed channel.
         let _ = self.client.subscribe(info.room, from, until, self.tail.stale);
     }
 
-    fn show(&mut self, next: impl FnOnce(&mut Past) -> Vec<Item<'static>>) -> Result<(), End> {
-        next(&mut self.past).iter().try_for_each(|item| self.item(item))
+    fn show(&mut self, next: impl FnOnce(&mut Backlog) -> Vec<RoomEvent<'static>>) -> Result<(), TailExit> {
+        next(&mut self.backlog).iter().try_for_each(|room_event| self.print_event(room_event))
     }
 
-    fn item(&mut self, item: &Item<'static>) -> Result<(), End> {
-        let message = item.what.is_message();
-        if self.tail.until.is_some_and(|until| item.time_ms > until) {
-            return Err(End::Code(programs::OK));
+    fn print_event(&mut self, room_event: &RoomEvent<'static>) -> Result<(), TailExit> {
+        let message = room_event.what.is_message();
+        if self.tail.until.is_some_and(|until| room_event.time_ms > until) {
+            return Err(TailExit::Code(programs::EXIT_OK));
         }
         // Servers of the first release cannot seek by time and start at the beginning.
-        let is_early = matches!(self.tail.begin, Begin::Since(since) if item.time_ms < since);
+        let is_early = matches!(self.tail.begin, StartPosition::Since(since) if room_event.time_ms < since);
         // Human readers also see edits and reactions; scripts expect only messages.
-        let is_for_people = self.tail.markdown || (self.tail.clock.is_some() && !self.tail.json);
-        let is_wanted = message || self.tail.events || (is_for_people && matches!(item.what, What::Amended(..)));
+        let is_human_readable = self.tail.markdown || (self.tail.clock.is_some() && !self.tail.json);
+        let is_wanted =
+            message || self.tail.events || (is_human_readable && matches!(room_event.what, EventKind::Amended(..)));
         if is_early || !is_wanted {
             return Ok(());
         }
-        let about = self.shown.about(item);
-        if is_for_people {
-            self.shown.take(item);
+        let target = self.shown.describe_target(room_event);
+        if is_human_readable {
+            self.shown.record(room_event);
         }
         if self.tail.markdown {
-            self.markdown(item, &about)?;
+            self.print_markdown(room_event, &target)?;
         } else if self.tail.json {
-            self.out.line(&json::item(&self.tail.room, item))?;
+            self.out.line(&json::room_event(&self.tail.room, room_event))?;
         } else {
             let (day, time) = match &mut self.tail.clock {
-                Some(clock) => clock.read(item.time_ms),
-                None => (None, render::time_of_day(item.time_ms)),
+                Some(clock) => clock.format(room_event.time_ms),
+                None => (None, render::time_of_day(room_event.time_ms)),
             };
             if let Some(day) = day {
-                self.out.line(&self.tail.style.faint(&day))?;
+                self.out.line(&self.tail.style.dim(&day))?;
             }
-            let line = if is_for_people {
-                self.tail.style.interactive_line(time, item, &about)
+            let line = if is_human_readable {
+                self.tail.style.interactive_line(time, room_event, &target)
             } else {
-                self.tail.style.item_about(time, item, &about)
+                self.tail.style.event_line_with_target(time, room_event, &target)
             };
             self.out.line(&line)?;
         }
         self.printed += u64::from(message);
         if self.tail.count == Some(self.printed) {
-            return Err(End::Code(programs::OK));
+            return Err(TailExit::Code(programs::EXIT_OK));
         }
         Ok(())
     }
 
     /// Prints a timeline entry, preceded by the title and a date heading where needed.
-    fn markdown(&mut self, item: &Item, about: &str) -> Result<(), End> {
+    fn print_markdown(&mut self, room_event: &RoomEvent, target: &str) -> Result<(), TailExit> {
         if !std::mem::replace(&mut self.has_heading, true) {
             self.out.line(&render::markdown_heading(&self.tail.room))?;
         }
-        let (day, time) = self.tail.clock.get_or_insert_with(Clock::of_reports).read(item.time_ms);
+        let (day, time) = self.tail.clock.get_or_insert_with(LocalClock::for_reports).format(room_event.time_ms);
         if let Some(day) = day {
             self.out.line(&format!("\n## {}\n", day.trim_matches(['-', ' '])))?;
         }
-        self.out.line(&render::markdown_item(&time, item, about))?;
+        self.out.line(&render::markdown_event(&time, room_event, target))?;
         Ok(())
     }
 }

@@ -10,32 +10,32 @@ use crate::types::Span;
 
 /// Formats successive timestamps in one time zone, adding a date line when the day changes. Starts at the current day.
 #[derive(Clone, Debug)]
-pub struct Clock {
+pub struct LocalClock {
     zone: TimeZone,
     day: Date,
 }
 
-impl Clock {
+impl LocalClock {
     /// Uses the time zone from `TZ`, then `/etc/localtime`, then UTC.
     #[must_use]
-    pub fn local() -> Clock {
-        Clock::new(TimeZone::system(), Timestamp::now())
+    pub fn local() -> LocalClock {
+        LocalClock::new(TimeZone::system(), Timestamp::now())
     }
 
-    /// Like [`Clock::local`], but also emits a date line for today.
+    /// Like [`LocalClock::local`], but also emits a date line for today.
     #[must_use]
-    pub fn of_reports() -> Clock {
-        Clock::new(TimeZone::system(), Timestamp::MIN)
+    pub fn for_reports() -> LocalClock {
+        LocalClock::new(TimeZone::system(), Timestamp::MIN)
     }
 
     #[must_use]
-    pub fn new(zone: TimeZone, now: Timestamp) -> Clock {
+    pub fn new(zone: TimeZone, now: Timestamp) -> LocalClock {
         let day = zone.to_datetime(now).date();
-        Clock { zone, day }
+        LocalClock { zone, day }
     }
 
     /// Formats a Unix time in milliseconds. Returns a date line, if the day changed, and the time of day.
-    pub fn read(&mut self, ms: u64) -> (Option<String>, String) {
+    pub fn format(&mut self, ms: u64) -> (Option<String>, String) {
         let ms = i64::try_from(ms).unwrap_or(i64::MAX);
         let at = self.zone.to_datetime(Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX));
         let is_new = std::mem::replace(&mut self.day, at.date()) != at.date();
@@ -44,13 +44,13 @@ impl Clock {
     }
 }
 
-impl Clock {
+impl LocalClock {
     /// Parses `10m` (ago), `02:10`, `2026-12-20`, `2026-12-20T02:10` or a timestamp with an offset into Unix
     /// milliseconds. A time without a date means its most recent occurrence, or the first one from `after` on.
     #[must_use]
-    pub fn moment(&self, text: &str, now: Timestamp, after: Option<u64>) -> Option<u64> {
+    pub fn parse_time(&self, text: &str, now: Timestamp, after: Option<u64>) -> Option<u64> {
         let ms = |at: Timestamp| u64::try_from(at.as_millisecond()).ok();
-        if let Some(ago) = Span::read(text) {
+        if let Some(ago) = Span::parse(text) {
             return ms(now)?.checked_sub(ago.as_ms());
         }
         if let Ok(at) = text.parse::<Timestamp>() {
@@ -94,7 +94,7 @@ pub fn rfc3339(ms: u64) -> String {
 
 /// Formats a Unix time in milliseconds as `2026-11-20 13:00:00 UTC`.
 #[must_use]
-pub fn for_people(ms: u64) -> String {
+pub fn format_utc(ms: u64) -> String {
     let text = rfc3339(ms);
     let (date, time) = text.split_once('T').unwrap_or((&text, ""));
     format!("{date} {} UTC", time.split('.').next().unwrap_or_default())
@@ -102,7 +102,7 @@ pub fn for_people(ms: u64) -> String {
 
 /// Formats a duration as `2d 3h`, `3h 4m`, `4m 5s` or `5s`.
 #[must_use]
-pub fn span(ms: u64) -> String {
+pub fn format_duration(ms: u64) -> String {
     let seconds = ms / 1000;
     let (days, hours, minutes) = (seconds / 86_400, seconds / 3600 % 24, seconds / 60 % 60);
     match (days, hours, minutes) {
@@ -138,31 +138,31 @@ mod tests {
         assert_eq!(rfc3339(1_795_179_600_123), "2026-11-20T13:00:00.123Z");
         assert_eq!(rfc3339(4_102_444_799_999), "2099-12-31T23:59:59.999Z");
         assert!(rfc3339(u64::MAX).ends_with('Z'));
-        assert_eq!(for_people(951_827_696_789), "2000-02-29 12:34:56 UTC");
+        assert_eq!(format_utc(951_827_696_789), "2000-02-29 12:34:56 UTC");
     }
 
     #[test]
     fn formats_local_time_and_marks_day_changes() {
         let at = |text: &str| text.parse::<Timestamp>().unwrap();
         let zone = TimeZone::posix("IST-5:30").unwrap();
-        let mut clock = Clock::new(zone, at("2026-11-20T18:00:00Z"));
-        let mut read = |text| clock.read(at(text).as_millisecond().cast_unsigned());
+        let mut clock = LocalClock::new(zone, at("2026-11-20T18:00:00Z"));
+        let mut read = |text| clock.format(at(text).as_millisecond().cast_unsigned());
         assert_eq!(read("2026-11-20T18:29:59Z"), (None, "23:59:59".to_string()));
         assert_eq!(read("2026-11-20T18:30:00Z"), (Some("--- 2026-11-21 ---".to_string()), "00:00:00".to_string()));
         assert_eq!(read("2026-11-20T18:30:01Z"), (None, "00:00:01".to_string()));
-        assert!(clock.read(u64::MAX).0.is_some());
+        assert!(clock.format(u64::MAX).0.is_some());
     }
 
     #[test]
     fn parses_relative_and_absolute_times() {
         let at = |text: &str| text.parse::<Timestamp>().unwrap();
         let now = at("2026-12-20T02:00:00Z");
-        let clock = Clock::new(TimeZone::posix("CET-1").unwrap(), now);
-        let moment = |text, after: Option<&str>| {
+        let clock = LocalClock::new(TimeZone::posix("CET-1").unwrap(), now);
+        let parse = |text, after: Option<&str>| {
             let after = after.map(|after| at(after).as_millisecond().cast_unsigned());
-            clock.moment(text, now, after).map(rfc3339)
+            clock.parse_time(text, now, after).map(rfc3339)
         };
-        for (text, after, wanted) in [
+        for (text, after, expected) in [
             ("10m", None, "2026-12-20T01:50:00.000Z"),
             ("02:10", None, "2026-12-20T01:10:00.000Z"),
             ("04:00", None, "2026-12-19T03:00:00.000Z"),
@@ -173,16 +173,16 @@ mod tests {
             ("2026-12-01 08:30:15", None, "2026-12-01T07:30:15.000Z"),
             ("2026-12-01T08:30:00Z", None, "2026-12-01T08:30:00.000Z"),
         ] {
-            assert_eq!(moment(text, after).as_deref(), Some(wanted), "{text} {after:?}");
+            assert_eq!(parse(text, after).as_deref(), Some(expected), "{text} {after:?}");
         }
         for bad in ["", "soon", "25:00", "10x", "2026-13-01"] {
-            assert_eq!(moment(bad, None), None, "{bad:?}");
+            assert_eq!(parse(bad, None), None, "{bad:?}");
         }
     }
 
     #[test]
     fn formats_durations_compactly() {
-        let shown: Vec<String> = [999, 41_800, 65_000, 3_660_000, 90_000_000].map(span).to_vec();
+        let shown: Vec<String> = [999, 41_800, 65_000, 3_660_000, 90_000_000].map(format_duration).to_vec();
         assert_eq!(shown, ["0s", "41s", "1m 5s", "1h 1m", "1d 1h"]);
     }
 }

@@ -3,19 +3,19 @@
 //! small allocation, since reallocating in every loop iteration would cost more than the I/O itself.
 
 /// Default capacity that an empty buffer may retain.
-const KEPT_BYTES: u32 = 4096;
+const RETAINED_BYTES: u32 = 4096;
 /// Number of times a buffer is drained before it starts to retain memory. A typical client logs in, subscribes and then
 /// goes idle before reaching this count.
-const USES_BEFORE: u8 = 16;
+const DRAINS_BEFORE_RETAINING: u8 = 16;
 
 /// A queue of bytes to be parsed or sent.
 #[derive(Debug)]
 pub struct Buffer {
     /// `None` while the buffer is empty, unless it is used frequently.
     memory: Option<Box<Memory>>,
-    kept: u32,
-    /// Number of times the buffer was drained, saturating at [`USES_BEFORE`].
-    uses: u8,
+    retained: u32,
+    /// Number of times the buffer was drained, saturating at [`DRAINS_BEFORE_RETAINING`].
+    drain_count: u8,
 }
 
 #[derive(Debug, Default)]
@@ -27,15 +27,15 @@ struct Memory {
 
 impl Default for Buffer {
     fn default() -> Buffer {
-        Buffer::keeping(KEPT_BYTES)
+        Buffer::retaining(RETAINED_BYTES)
     }
 }
 
 impl Buffer {
-    /// Creates an empty buffer that retains up to `kept` bytes of capacity when drained.
+    /// Creates an empty buffer that retains up to `retained` bytes of capacity when drained.
     #[must_use]
-    pub fn keeping(kept: u32) -> Buffer {
-        Buffer { memory: None, kept, uses: 0 }
+    pub fn retaining(retained: u32) -> Buffer {
+        Buffer { memory: None, retained, drain_count: 0 }
     }
 
     /// Returns the number of unconsumed bytes.
@@ -60,12 +60,12 @@ impl Buffer {
     /// Appends bytes.
     pub fn extend(&mut self, bytes: &[u8]) {
         if !bytes.is_empty() {
-            self.end().extend_from_slice(bytes);
+            self.append_target().extend_from_slice(bytes);
         }
     }
 
     /// Returns the underlying vector for appending. The caller must not modify its existing contents.
-    pub fn end(&mut self) -> &mut Vec<u8> {
+    pub fn append_target(&mut self) -> &mut Vec<u8> {
         let Memory { bytes, start } = &mut **self.memory.get_or_insert_default();
         // Compacting is linear in the remaining bytes, so do it only once at least as many have been consumed.
         if *start > 0 && *start >= bytes.len() - *start {
@@ -82,12 +82,12 @@ impl Buffer {
         if memory.start < memory.bytes.len() {
             return;
         }
-        if self.uses < USES_BEFORE {
-            self.uses += 1;
+        if self.drain_count < DRAINS_BEFORE_RETAINING {
+            self.drain_count += 1;
             self.memory = None;
         } else {
             memory.bytes.clear();
-            memory.bytes.shrink_to(self.kept as usize);
+            memory.bytes.shrink_to(self.retained as usize);
             memory.start = 0;
         }
     }
@@ -123,7 +123,7 @@ mod tests {
             buffer.extend(&[0; 1 << 13]);
             buffer.consume(1 << 13);
         }
-        let kept = buffer.memory.map_or(0, |memory| memory.bytes.capacity());
-        assert!((1..=KEPT_BYTES as usize).contains(&kept));
+        let retained = buffer.memory.map_or(0, |memory| memory.bytes.capacity());
+        assert!((1..=RETAINED_BYTES as usize).contains(&retained));
     }
 }

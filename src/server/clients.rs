@@ -16,24 +16,24 @@ use mio::{Interest, Token};
 use socket2::{SockRef, TcpKeepalive};
 
 use super::certificates::Certificates;
-use super::complaints::Complaints;
-use super::connection::{Barred, Connection, Got, Sent, Source, State};
-use super::listener::Census;
-use super::ready::Ready;
-use super::stream::Stream;
-use super::{Alarm, Context};
-use crate::agent::resident::Posting;
-use crate::doors::{self, Conversation, Late, web};
+use super::complaints::WarningLimiter;
+use super::connection::{Connection, ConnectionState, EventSource, ReadStatus, SendStatus, TlsRequired};
+use super::listener::ConnectionCounter;
+use super::ready::ReadyList;
+use super::stream::DetectingStream;
+use super::{LoopContext, TimerKey};
+use crate::agent::resident::ProxyMessage;
+use crate::doors::{self, ClientProtocol, TimeoutAction, web};
 use crate::limits;
-use crate::node::{Input, KEPT_OUT, Node};
+use crate::node::{BANNED_MESSAGE, Input, Node};
 use crate::ordered_table::OrderedTable;
-use crate::talk::{Answer, Auth};
+use crate::talk::{AuthMode, Response};
 use crate::types::{ConnId, Now, Origin, Tick};
 pub use allowance::SendBudget;
-use allowance::{Allowance, Budget};
-use hearing::{Next, next};
-use pacing::Pacing;
-use proxied::{Proxied, RequestGate};
+use allowance::{ClientQuota, ReadBudget};
+use hearing::{Dispatch, dispatch_next};
+use pacing::ClientRateLimiter;
+use proxied::{ProxiedClients, RequestGate};
 
 /// TCP keepalive: probes an idle client after one minute and drops it two minutes later.
 const KEEPALIVE: TcpKeepalive =
@@ -41,11 +41,11 @@ const KEEPALIVE: TcpKeepalive =
 
 /// `TCP_USER_TIMEOUT` for native clients. Without it, a client that vanished from a busy room would hold its name for
 /// about 15 minutes. A client that was merely suspended reconnects and resumes where it left off.
-const UNTAKEN: Duration = Duration::from_secs(120);
+const UNACKED_DATA_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Sets the options of a client socket. Failures are ignored, since the client can be served without them.
 fn set_options(socket: &SockRef, is_native: bool) {
-    let _ = socket.set_tcp_user_timeout(is_native.then_some(UNTAKEN));
+    let _ = socket.set_tcp_user_timeout(is_native.then_some(UNACKED_DATA_TIMEOUT));
     // Frames are written whole, so Nagle's algorithm would only delay them.
     let _ = socket.set_tcp_nodelay(true);
     // Frees the slot of a client whose machine is gone. A slow reader still acknowledges the probes.
@@ -58,44 +58,44 @@ fn set_options(socket: &SockRef, is_native: bool) {
 #[derive(Debug)]
 pub struct Clients {
     table: OrderedTable<ConnId, Connection<TcpStream>>,
-    census: Census,
+    counter: ConnectionCounter,
     /// TLS settings for new connections.
     pub certificates: Certificates,
-    unread: Ready,
+    unread: ReadyList,
     /// Connections skipped because the iteration's budget ran out. They go first in the next iteration.
-    waiting: Ready,
-    unsent: Ready,
+    deferred: ReadyList,
+    unsent: ReadyList,
     /// Connections whose commands the node cannot accept yet. They are retried in the next iteration.
-    held: Ready,
-    pacing: Pacing,
-    proxied: Proxied,
+    held: ReadyList,
+    rate_limiter: ClientRateLimiter,
+    proxied: ProxiedClients,
     /// Total bytes of responses queued for all clients.
     output: usize,
     /// Total bytes received from all clients and not yet consumed.
     input: usize,
     /// `input` must exceed this before the next scan for stalled connections.
-    input_looked: usize,
-    complaints: Complaints,
+    next_scan_at: usize,
+    warnings: WarningLimiter,
     /// Pending requests that the server handles itself instead of passing them to the node.
-    pub errands: Vec<(ConnId, Errand)>,
+    pub errands: Vec<(ConnId, LocalRequest)>,
 }
 
 /// A client request that the server handles itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Errand {
+pub enum LocalRequest {
     /// Post a message through a proxy session.
-    Post(Box<Posting>),
+    Post(Box<ProxyMessage>),
     /// Render the Prometheus metrics.
-    Figures,
+    Metrics,
 }
 
-impl Source for Node {
+impl EventSource for Node {
     fn pump(&mut self, conn: ConnId) -> Option<&[u8]> {
-        Node::pump(self, conn)
+        Node::next_delivery(self, conn)
     }
 
     fn taken(&mut self, conn: ConnId, n: usize) -> &[u8] {
-        Node::taken(self, conn, n)
+        Node::consume_delivery(self, conn, n)
     }
 }
 
@@ -105,18 +105,18 @@ impl Clients {
     pub fn new(max: usize, messages_per_second: u32, certificates: Certificates) -> Clients {
         Clients {
             table: OrderedTable::default(),
-            census: Census::new(max),
+            counter: ConnectionCounter::new(max),
             certificates,
-            unread: Ready::default(),
-            waiting: Ready::default(),
-            unsent: Ready::default(),
-            held: Ready::default(),
-            pacing: Pacing::new(messages_per_second),
-            proxied: Proxied::default(),
+            unread: ReadyList::default(),
+            deferred: ReadyList::default(),
+            unsent: ReadyList::default(),
+            held: ReadyList::default(),
+            rate_limiter: ClientRateLimiter::new(messages_per_second),
+            proxied: ProxiedClients::default(),
             output: 0,
             input: 0,
-            input_looked: 0,
-            complaints: Complaints::default(),
+            next_scan_at: 0,
+            warnings: WarningLimiter::default(),
             errands: Vec::new(),
         }
     }
@@ -125,9 +125,9 @@ impl Clients {
     #[must_use]
     pub fn has_unread(&self, node: &Node) -> bool {
         // Readiness is edge-triggered: there is no new event for commands that arrived before the node had room.
-        let most = Allowance::of(self.output).commands;
-        let has_room = |id| node.accepts_commands(id, most);
-        !self.unread.is_empty() || !self.waiting.is_empty() || self.held.iter().any(has_room)
+        let max = ClientQuota::for_backlog(self.output).commands;
+        let has_room = |id| node.accepts_commands(id, max);
+        !self.unread.is_empty() || !self.deferred.is_empty() || self.held.iter().any(has_room)
     }
 
     /// Returns whether output is pending, in which case the next poll must not block.
@@ -136,11 +136,11 @@ impl Clients {
         !self.unsent.is_empty()
     }
 
-    /// Returns whether all responses have been written to their sockets. If `waits` is false, connections with a full
+    /// Returns whether all responses have been written to their sockets. If `wait_for_blocked` is false, connections with a full
     /// socket buffer are ignored.
     #[must_use]
-    pub fn is_flushed(&self, waits: bool) -> bool {
-        let is_flushed = |conn: &Connection<_>| conn.is_flushed() || !(waits || conn.can_send());
+    pub fn is_flushed(&self, wait_for_blocked: bool) -> bool {
+        let is_flushed = |conn: &Connection<_>| conn.is_flushed() || !(wait_for_blocked || conn.can_send());
         self.table.values().all(is_flushed)
     }
 
@@ -149,39 +149,39 @@ impl Clients {
         &mut self,
         mut stream: TcpStream,
         (address, origin): (SocketAddr, Origin),
-        mut conversation: Conversation,
+        mut conversation: ClientProtocol,
         node: &Node,
-        context: &mut Context<'_>,
+        context: &mut LoopContext<'_>,
     ) {
         if let Err(text) = self.admit((address.ip(), origin), node, context.now.tick) {
             log::debug!("rejected client {address}: {text}");
             let mut frame = Vec::new();
-            conversation.answer(&Answer::Fatal { text }, &mut frame);
+            conversation.write_response(&Response::Fatal { text }, &mut frame);
             // One attempt is enough: a new socket has buffer space for a short message.
             let _ = std::io::Write::write(&mut stream, &frame);
             return;
         }
-        let id = context.ids.fresh();
+        let id = context.ids.allocate();
         let token = Token(usize::try_from(id.0).unwrap_or(usize::MAX));
         if let Err(error) = context.registry.register(&mut stream, token, Interest::READABLE | Interest::WRITABLE) {
             log::error!("cannot register the socket of client {address}: {error}");
-            self.census.leave(address.ip());
+            self.counter.release(address.ip());
             return;
         }
-        set_options(&SockRef::from(&stream), matches!(conversation, Conversation::Native(_)));
-        let stream = Stream::new(stream, address.ip(), self.certificates.encryption());
+        set_options(&SockRef::from(&stream), matches!(conversation, ClientProtocol::Native(_)));
+        let stream = DetectingStream::new(stream, address.ip(), self.certificates.encryption());
         let mut conn = Connection::new((address.ip(), origin), stream, conversation);
-        time(id, &mut conn, context);
+        reset_timeout(id, &mut conn, context);
         self.table.insert(id, conn);
     }
 
     /// Applies bans and connection limits to a new connection. The error is sent to the client.
     fn admit(&mut self, (address, origin): (IpAddr, Origin), node: &Node, now: Tick) -> Result<(), String> {
-        if node.keeps_out(origin) {
-            return Err(KEPT_OUT.to_owned());
+        if node.is_banned(origin) {
+            return Err(BANNED_MESSAGE.to_owned());
         }
-        self.pacing.connect(now, origin)?;
-        self.census.enter(address)
+        self.rate_limiter.charge_connect(now, origin)?;
+        self.counter.acquire(address)
     }
 
     /// Records a readiness event. Returns false if `id` is not a client connection.
@@ -203,18 +203,18 @@ impl Clients {
     }
 
     /// Reads requests and passes them to the node, within a budget per connection and an overall budget.
-    pub fn read(&mut self, node: &mut Node, scratch: &mut [u8], context: &mut Context<'_>) {
+    pub fn read(&mut self, node: &mut Node, scratch: &mut [u8], context: &mut LoopContext<'_>) {
         while let Some(id) = self.held.pop() {
             self.unread.push(id);
         }
-        let mut budget = Budget::default();
+        let mut budget = ReadBudget::default();
         // Connections skipped in the last iteration go first. Those requeued during this one wait for the next.
-        let (waiting, unread) = (self.waiting.len(), self.unread.len());
+        let (waiting, unread) = (self.deferred.len(), self.unread.len());
         for n in 0..waiting + unread {
-            let list = if n < waiting { &mut self.waiting } else { &mut self.unread };
+            let list = if n < waiting { &mut self.deferred } else { &mut self.unread };
             let Some(id) = list.pop() else { break };
             if budget.frames == 0 {
-                self.waiting.push(id);
+                self.deferred.push(id);
             } else {
                 self.read_one(id, &mut budget, node, scratch, context);
             }
@@ -224,65 +224,65 @@ impl Clients {
     fn read_one(
         &mut self,
         id: ConnId,
-        all: &mut Budget,
+        budget: &mut ReadBudget,
         node: &mut Node,
         scratch: &mut [u8],
-        context: &mut Context<'_>,
+        context: &mut LoopContext<'_>,
     ) {
-        let allowance = Allowance::of(self.output);
-        let (mut frames, mut questions) = (allowance.frames, allowance.questions);
-        let mut bytes = limits::READ_BYTES_PER_TURN;
+        let quota = ClientQuota::for_backlog(self.output);
+        let (mut frames, mut queries) = (quota.frames, quota.queries);
+        let mut bytes = limits::READ_BYTES_PER_ITERATION;
         let Some(conn) = self.table.get_mut(&id) else { return };
         loop {
-            let serving = matches!(conn.state, State::New | State::Open);
-            let may_ask = all.questions > 0;
-            let (came, waited) = (conn.input.len(), conn.waiting());
+            let serving = matches!(conn.state, ConnectionState::New | ConnectionState::Open);
+            let has_query_budget = budget.queries > 0;
+            let (input_before, output_before) = (conn.input.len(), conn.queued_bytes());
             let next = if serving {
                 let gate = RequestGate { conn: id, node, proxied: &mut self.proxied };
-                next(conn, gate, context.now, may_ask, &allowance, &mut self.pacing)
+                dispatch_next(conn, gate, context.now, has_query_budget, &quota, &mut self.rate_limiter)
             } else {
-                Next::Incomplete
+                Dispatch::Incomplete
             };
-            self.input -= came - conn.input.len();
-            if conn.waiting() > waited {
-                self.output += conn.waiting() - waited;
+            self.input -= input_before - conn.input.len();
+            if conn.queued_bytes() > output_before {
+                self.output += conn.queued_bytes() - output_before;
                 self.unsent.push(id);
             }
             match next {
-                Next::Taken { cost } => {
-                    conn.state = State::Open;
-                    time(id, conn, context);
-                    (frames, questions) = (frames - 1, questions.saturating_sub(cost));
-                    (all.frames, all.questions) = (all.frames - 1, all.questions.saturating_sub(cost));
-                    if frames == 0 || questions == 0 || all.frames == 0 {
+                Dispatch::Consumed { cost } => {
+                    conn.state = ConnectionState::Open;
+                    reset_timeout(id, conn, context);
+                    (frames, queries) = (frames - 1, queries.saturating_sub(cost));
+                    (budget.frames, budget.queries) = (budget.frames - 1, budget.queries.saturating_sub(cost));
+                    if frames == 0 || queries == 0 || budget.frames == 0 {
                         return self.unread.push(id);
                     }
                     continue;
                 }
-                Next::Errand(errand) => {
-                    all.questions -= 1;
+                Dispatch::Local(local_request) => {
+                    budget.queries -= 1;
                     self.unread.push(id);
-                    return self.errands.push((id, errand));
+                    return self.errands.push((id, local_request));
                 }
-                Next::Held => return self.held.push(id),
-                Next::Paced(at) => {
+                Dispatch::Held => return self.held.push(id),
+                Dispatch::RateLimited(at) => {
                     let text = format!("throttling {}: messages_per_second exceeded", conn.address);
-                    self.complaints.warn(context.now.tick, &text);
-                    if !context.timers.is_set(Alarm::Pace) {
-                        context.timers.set(Alarm::Pace, at);
+                    self.warnings.warn(context.now.tick, &text);
+                    if !context.timers.is_set(TimerKey::RateLimit) {
+                        context.timers.set(TimerKey::RateLimit, at);
                     }
-                    return self.pacing.waiting.push(id);
+                    return self.rate_limiter.throttled.push(id);
                 }
-                Next::Later => return self.waiting.push(id),
-                Next::Choked => {
+                Dispatch::OverBudget => return self.deferred.push(id),
+                Dispatch::Backpressure => {
                     conn.choked = true;
                     return;
                 }
-                Next::Bad(text) => return self.end(id, text, context),
-                Next::Incomplete => {}
+                Dispatch::Invalid(text) => return self.close_with_error(id, text, context),
+                Dispatch::Incomplete => {}
             }
             if conn.ended {
-                return self.gone(id, node, context);
+                return self.remove(id, node, context);
             }
             if !conn.readable {
                 return;
@@ -290,28 +290,28 @@ impl Clients {
             if bytes == 0 {
                 return self.unread.push(id);
             }
-            if conn.stream.is_shaking() {
-                if all.handshake_reads == 0 {
-                    return self.waiting.push(id);
+            if conn.stream.is_handshaking() {
+                if budget.handshake_reads == 0 {
+                    return self.deferred.push(id);
                 }
-                all.handshake_reads -= 1;
+                budget.handshake_reads -= 1;
             }
-            let crowded = self.input > limits::CLIENTS_INPUT_BYTES_MAX;
-            if crowded && self.input > self.input_looked {
+            let is_over_limit = self.input > limits::CLIENTS_INPUT_BYTES_MAX;
+            if is_over_limit && self.input > self.next_scan_at {
                 self.unread.push(id);
-                return self.make_room(context);
+                return self.evict_stalled(context);
             }
-            if !crowded {
-                self.input_looked = 0;
+            if !is_over_limit {
+                self.next_scan_at = 0;
             }
-            let most = if crowded { limits::INPUT_BYTES_FEW } else { limits::READ_BYTES_PER_TURN };
-            let (room, before) = (scratch.len().min(most), conn.input.len());
-            match conn.read(scratch.get_mut(..room).unwrap_or_default()) {
-                Ok(Got::Bytes(n)) => bytes = bytes.saturating_sub(n.max(limits::READ_BYTES_LEAST)),
-                Ok(Got::Drained | Got::End) => {}
-                Err(Barred) => {
-                    self.tell(id, Connection::bar);
-                    return self.closing(id, context);
+            let max = if is_over_limit { limits::INPUT_BYTES_GUARANTEED } else { limits::READ_BYTES_PER_ITERATION };
+            let (capacity, before) = (scratch.len().min(max), conn.input.len());
+            match conn.read(scratch.get_mut(..capacity).unwrap_or_default()) {
+                Ok(ReadStatus::Bytes(n)) => bytes = bytes.saturating_sub(n.max(limits::READ_BYTES_CHARGED_MIN)),
+                Ok(ReadStatus::Drained | ReadStatus::Closed) => {}
+                Err(TlsRequired) => {
+                    self.with_output(id, Connection::queue_tls_required);
+                    return self.close_after_flush(id, context);
                 }
             }
             self.input += conn.input.len() - before;
@@ -319,8 +319,8 @@ impl Clients {
     }
 
     /// Requeues the rate-limited connections so that their limits are checked again.
-    pub fn go_on(&mut self) {
-        while let Some(id) = self.pacing.waiting.pop() {
+    pub fn resume_throttled(&mut self) {
+        while let Some(id) = self.rate_limiter.throttled.pop() {
             self.unread.push(id);
         }
     }
@@ -328,103 +328,109 @@ impl Clients {
     /// Frees input buffers by disconnecting the older half (by bytes) of the stalled clients: those that have sent a
     /// large partial message or do not read their responses. A legitimate sender finishes quickly or reconnects. Does
     /// nothing if stalled clients hold only a small share, as when most input is waiting for room in the log.
-    fn make_room(&mut self, context: &mut Context<'_>) {
+    fn evict_stalled(&mut self, context: &mut LoopContext<'_>) {
         // Require more input before the next scan, to amortize the cost of visiting every connection.
-        self.input_looked = self.input + limits::CLIENTS_INPUT_BYTES_MAX / 16;
-        let holds_up = |conn: &Connection<_>| {
+        self.next_scan_at = self.input + limits::CLIENTS_INPUT_BYTES_MAX / 16;
+        let is_stalled = |conn: &Connection<_>| {
             let pending = conn.input.pending();
-            pending.len() > limits::INPUT_BYTES_FEW
+            pending.len() > limits::INPUT_BYTES_GUARANTEED
                 && (conn.choked
-                    || conn.conversation.clone().next(pending, 0, &mut Vec::new()) == doors::Next::Incomplete)
+                    || conn.conversation.clone().next(pending, 0, &mut Vec::new()) == doors::DecodeResult::Incomplete)
         };
-        let all = self.table.iter().filter(|(_, conn)| holds_up(conn));
-        let all: Vec<(ConnId, usize)> = all.map(|(id, conn)| (*id, conn.input.len())).collect();
-        let bytes: usize = all.iter().map(|(_, bytes)| bytes).sum();
+        let stalled = self.table.iter().filter(|(_, conn)| is_stalled(conn));
+        let stalled: Vec<(ConnId, usize)> = stalled.map(|(id, conn)| (*id, conn.input.len())).collect();
+        let bytes: usize = stalled.iter().map(|(_, bytes)| bytes).sum();
         if bytes < limits::CLIENTS_INPUT_BYTES_MAX / 4 {
             return;
         }
         let mut freed = 0;
-        for (id, bytes_of) in all {
+        for (id, conn_bytes) in stalled {
             if freed >= bytes / 2 {
                 break;
             }
-            freed += bytes_of;
+            freed += conn_bytes;
             let text = "too many clients have incomplete messages pending; reconnect and resend the message".to_owned();
-            self.end(id, text, context);
+            self.close_with_error(id, text, context);
         }
         let text = "input buffers are full of incomplete messages; disconnected the oldest stalled clients";
-        self.complaints.warn(context.now.tick, text);
+        self.warnings.warn(context.now.tick, text);
     }
 
     /// Sends a fatal error to a client and closes its connection.
-    fn end(&mut self, id: ConnId, text: String, context: &mut Context<'_>) {
+    fn close_with_error(&mut self, id: ConnId, text: String, context: &mut LoopContext<'_>) {
         if let Some(conn) = self.table.get_mut(&id) {
             log::debug!("closing connection from {}: {text}", conn.address);
-            conn.last_words = Some(Box::new(Answer::Fatal { text }));
-            self.closing(id, context);
+            conn.last_words = Some(Box::new(Response::Fatal { text }));
+            self.close_after_flush(id, context);
         }
     }
 
     /// Queues a response for a client.
-    pub fn reply(&mut self, id: ConnId, answer: &Answer) {
-        self.tell(id, |conn| conn.answer(answer));
+    pub fn reply(&mut self, id: ConnId, response: &Response) {
+        self.with_output(id, |conn| conn.queue_response(response));
     }
 
     /// Queues the rendered metrics for the client that requested them.
-    pub fn show(&mut self, id: ConnId, figures: &str) {
-        self.tell(id, |conn| conn.show(figures));
+    pub fn send_metrics(&mut self, id: ConnId, metrics: &str) {
+        self.with_output(id, |conn| conn.queue_metrics(metrics));
     }
 
-    fn tell(&mut self, id: ConnId, say: impl FnOnce(&mut Connection<TcpStream>)) {
+    fn with_output(&mut self, id: ConnId, write: impl FnOnce(&mut Connection<TcpStream>)) {
         if let Some(conn) = self.table.get_mut(&id) {
-            self.output -= conn.waiting();
-            say(conn);
-            self.output += conn.waiting();
+            self.output -= conn.queued_bytes();
+            write(conn);
+            self.output += conn.queued_bytes();
             self.unsent.push(id);
-            if conn.conversation.has_wishes() {
+            if conn.conversation.has_pending() {
                 self.unread.push(id);
             }
         }
     }
 
     /// Returns the number of connections per protocol.
-    pub fn by_door(&self) -> [(&'static str, usize); 2] {
-        let over_http = |conn: &&Connection<_>| matches!(conn.conversation, Conversation::Web(_));
+    pub fn count_by_protocol(&self) -> [(&'static str, usize); 2] {
+        let over_http = |conn: &&Connection<_>| matches!(conn.conversation, ClientProtocol::Web(_));
         let http = self.table.values().filter(over_http).count();
         [("native", self.table.len() - http), ("http", http)]
     }
 
     /// Returns the utilization of each bounded resource, from 0 to 1.
-    pub fn fullness(&self) -> [(&'static str, f64); 3] {
+    pub fn utilization(&self) -> [(&'static str, f64); 3] {
         [
-            ("connections", self.census.fullness()),
+            ("connections", self.counter.utilization()),
             ("client_input_bytes", self.input as f64 / limits::CLIENTS_INPUT_BYTES_MAX as f64),
             ("client_output_bytes", self.output as f64 / limits::CLIENTS_OUTPUT_BYTES_MAX as f64),
         ]
     }
 
     /// Runs the periodic keepalive of every HTTP connection.
-    pub fn pulse(&mut self, now: Now) {
-        let followers = self.table.iter().filter(|(_, conn)| matches!(conn.conversation, Conversation::Web(_)));
-        for id in followers.map(|(id, _)| *id).collect::<Vec<_>>() {
-            self.tell(id, |conn| conn.pulse(now));
+    pub fn keepalive(&mut self, now: Now) {
+        let http_connections =
+            self.table.iter().filter(|(_, conn)| matches!(conn.conversation, ClientProtocol::Web(_)));
+        for id in http_connections.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.with_output(id, |conn| conn.keepalive(now));
         }
     }
 
     /// Closes proxied connections that are covered by a new ban.
-    pub(super) fn close_banned(&mut self, node: &Node, context: &mut Context<'_>) {
+    pub(super) fn close_banned(&mut self, node: &Node, context: &mut LoopContext<'_>) {
         for id in self.proxied.banned(node) {
-            self.end(id, KEPT_OUT.to_string(), context);
+            self.close_with_error(id, BANNED_MESSAGE.to_string(), context);
         }
     }
 
     /// Applies new settings to all HTTP connections, and closes the streams that lose their access.
-    pub(super) fn reconfigure_http(&mut self, access: &Arc<web::Access>, auth: Auth, context: &mut Context<'_>) {
+    pub(super) fn reconfigure_http(
+        &mut self,
+        access: &Arc<web::HttpAccess>,
+        auth: AuthMode,
+        context: &mut LoopContext<'_>,
+    ) {
         for id in self.table.keys().copied().collect::<Vec<_>>() {
-            if let Some(Conversation::Web(http)) = self.table.get_mut(&id).map(|conn| &mut conn.conversation)
+            if let Some(ClientProtocol::Web(http)) = self.table.get_mut(&id).map(|conn| &mut conn.conversation)
                 && let Err(reason) = http.reconfigure(Arc::clone(access), auth)
             {
-                self.end(id, reason.to_string(), context);
+                self.close_with_error(id, reason.to_string(), context);
             }
         }
     }
@@ -440,35 +446,35 @@ impl Clients {
     }
 
     /// Closes a connection once its pending responses are sent.
-    pub fn closing(&mut self, id: ConnId, context: &mut Context<'_>) {
+    pub fn close_after_flush(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
         if let Some(conn) = self.table.get_mut(&id)
-            && matches!(conn.state, State::New | State::Open)
+            && matches!(conn.state, ConnectionState::New | ConnectionState::Open)
         {
-            conn.state = State::Closing;
+            conn.state = ConnectionState::Closing;
             self.input -= conn.input.len();
             conn.input = super::buffer::Buffer::default();
-            context.timers.cancel(Alarm::Hello(id));
-            context.timers.set(Alarm::Linger(id), context.now.tick.after(limits::LINGER_TIMEOUT));
+            context.timers.cancel(TimerKey::Hello(id));
+            context.timers.set(TimerKey::Linger(id), context.now.tick.after(limits::LINGER_TIMEOUT));
             self.unsent.push(id);
             self.unread.push(id);
         }
     }
 
     /// Handles a client that has not completed its hello or request in time.
-    pub fn hello_timeout(&mut self, id: ConnId, context: &mut Context<'_>) {
+    pub fn hello_timeout(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
         let Some(conn) = self.table.get_mut(&id) else { return };
         conn.is_timed = false;
-        match conn.conversation.late() {
-            Late::Busy => {}
-            Late::Wait => time(id, conn, context),
-            Late::End(Some(text)) => self.end(id, text, context),
-            Late::End(None) => self.closing(id, context),
+        match conn.conversation.on_timeout() {
+            TimeoutAction::Busy => {}
+            TimeoutAction::Wait => reset_timeout(id, conn, context),
+            TimeoutAction::End(Some(text)) => self.close_with_error(id, text, context),
+            TimeoutAction::End(None) => self.close_after_flush(id, context),
         }
     }
 
     /// Sends each client its responses, followed by events from its subscribed rooms. `budget` is what remains for this
     /// iteration. Clients that it does not cover go first in the next one.
-    pub fn flush(&mut self, node: &mut Node, budget: &mut SendBudget, context: &mut Context<'_>) {
+    pub fn flush(&mut self, node: &mut Node, budget: &mut SendBudget, context: &mut LoopContext<'_>) {
         for _ in 0..self.unsent.len() {
             if budget.bytes == 0 || budget.connections == 0 {
                 break;
@@ -476,31 +482,31 @@ impl Clients {
             budget.connections -= 1;
             let Some(id) = self.unsent.pop() else { break };
             let Some(conn) = self.table.get_mut(&id) else { continue };
-            self.output -= conn.waiting();
-            if let Some(words) = conn.last_words.take() {
-                conn.answer(&words);
+            self.output -= conn.queued_bytes();
+            if let Some(response) = conn.last_words.take() {
+                conn.queue_response(&response);
             }
             let sent = conn.send(id, node, &mut budget.bytes);
-            self.output += conn.waiting();
+            self.output += conn.queued_bytes();
             match sent {
-                Sent::Broken => {
-                    self.gone(id, node, context);
+                SendStatus::Broken => {
+                    self.remove(id, node, context);
                     continue;
                 }
-                Sent::More => self.unsent.push(id),
-                Sent::All if conn.state == State::Closing || conn.conversation.is_over() => {
+                SendStatus::More => self.unsent.push(id),
+                SendStatus::All if conn.state == ConnectionState::Closing || conn.conversation.is_finished() => {
                     // Shut down the write side and linger: closing a socket with unread input makes the kernel discard
                     // the data sent last.
-                    conn.state = State::Lingering;
+                    conn.state = ConnectionState::Lingering;
                     conn.stream.finish();
                     let _ = conn.stream.socket().shutdown(Shutdown::Write);
-                    context.timers.set(Alarm::Linger(id), context.now.tick.after(limits::LINGER_TIMEOUT));
+                    context.timers.set(TimerKey::Linger(id), context.now.tick.after(limits::LINGER_TIMEOUT));
                 }
                 // Start the timeout for the next request.
-                Sent::All if !conn.is_timed => time(id, conn, context),
-                Sent::All | Sent::Blocked => {}
+                SendStatus::All if !conn.is_timed => reset_timeout(id, conn, context),
+                SendStatus::All | SendStatus::Blocked => {}
             }
-            if conn.choked && !conn.is_full(Allowance::of(self.output).output) {
+            if conn.choked && !conn.is_full(ClientQuota::for_backlog(self.output).output) {
                 conn.choked = false;
                 self.unread.push(id);
             }
@@ -508,30 +514,30 @@ impl Clients {
     }
 
     /// Removes a connection and notifies the node.
-    pub fn gone(&mut self, id: ConnId, node: &mut Node, context: &mut Context<'_>) {
+    pub fn remove(&mut self, id: ConnId, node: &mut Node, context: &mut LoopContext<'_>) {
         let Some(mut conn) = self.table.remove(&id) else { return };
-        self.output -= conn.waiting();
+        self.output -= conn.queued_bytes();
         self.input -= conn.input.len();
         let _ = context.registry.deregister(conn.stream.socket());
-        context.timers.cancel(Alarm::Hello(id));
-        context.timers.cancel(Alarm::Linger(id));
-        self.census.leave(conn.address);
+        context.timers.cancel(TimerKey::Hello(id));
+        context.timers.cancel(TimerKey::Linger(id));
+        self.counter.release(conn.address);
         self.proxied.leave(id);
-        if conn.state != State::New {
+        if conn.state != ConnectionState::New {
             node.step(context.now, Input::ClientGone(id));
         }
     }
 }
 
 /// Sets or cancels the timeout for the client's hello or next request.
-fn time(id: ConnId, conn: &mut Connection<TcpStream>, context: &mut Context<'_>) {
-    let patience = conn.conversation.patience();
-    if let Some(patience) = patience {
-        context.timers.set(Alarm::Hello(id), context.now.tick.after(patience));
+fn reset_timeout(id: ConnId, conn: &mut Connection<TcpStream>, context: &mut LoopContext<'_>) {
+    let timeout = conn.conversation.request_timeout();
+    if let Some(timeout) = timeout {
+        context.timers.set(TimerKey::Hello(id), context.now.tick.after(timeout));
     } else if conn.is_timed {
-        context.timers.cancel(Alarm::Hello(id));
+        context.timers.cancel(TimerKey::Hello(id));
     }
-    conn.is_timed = patience.is_some();
+    conn.is_timed = timeout.is_some();
 }
 
 #[cfg(test)]

@@ -7,16 +7,16 @@ use crate::limits;
 use crate::types::Tick;
 
 /// Maximum number of distinct warnings tracked. Further ones in the same interval share one counter.
-const KINDS_MAX: usize = 64;
+const DISTINCT_MAX: usize = 64;
 
 /// Tracks when each warning was last logged and how often it has occurred since.
 #[derive(Debug, Default)]
-pub struct Complaints {
+pub struct WarningLimiter {
     seen: BTreeMap<String, (Tick, u64)>,
-    uncounted: u64,
+    overflow: u64,
 }
 
-impl Complaints {
+impl WarningLimiter {
     /// Logs a warning unless the same one was logged recently.
     pub fn warn(&mut self, now: Tick, text: &str) {
         if let Some(line) = self.line(now, text) {
@@ -26,9 +26,9 @@ impl Complaints {
 
     /// Returns the line to log, or `None` if the warning is suppressed.
     fn line(&mut self, now: Tick, text: &str) -> Option<String> {
-        let quiet = |last: Tick| now.since(last) < limits::COMPLAINT_INTERVAL;
+        let is_recent = |last: Tick| now.since(last) < limits::WARNING_INTERVAL;
         if let Some((last, times)) = self.seen.get_mut(text) {
-            if quiet(*last) {
+            if is_recent(*last) {
                 *times += 1;
                 return None;
             }
@@ -36,15 +36,15 @@ impl Complaints {
             (*last, *times) = (now, 0);
             return Some(line);
         }
-        if self.seen.len() >= KINDS_MAX {
-            self.seen.retain(|_, (last, _)| quiet(*last));
+        if self.seen.len() >= DISTINCT_MAX {
+            self.seen.retain(|_, (last, _)| is_recent(*last));
         }
-        if self.seen.len() >= KINDS_MAX {
-            self.uncounted += 1;
+        if self.seen.len() >= DISTINCT_MAX {
+            self.overflow += 1;
             return None;
         }
         self.seen.insert(text.to_owned(), (now, 0));
-        let others = std::mem::take(&mut self.uncounted);
+        let others = std::mem::take(&mut self.overflow);
         Some(if others > 0 { format!("{text} ({others} other warnings suppressed)") } else { text.to_owned() })
     }
 }
@@ -55,19 +55,19 @@ mod tests {
 
     #[test]
     fn repeated_warning_is_suppressed_and_counted() {
-        let mut complaints = Complaints::default();
-        assert_eq!(complaints.line(Tick(0), "a").as_deref(), Some("a"));
-        assert_eq!(complaints.line(Tick(1), "a"), None);
-        assert_eq!(complaints.line(Tick(1), "b").as_deref(), Some("b"));
-        let later = Tick(0).after(limits::COMPLAINT_INTERVAL);
-        assert!(complaints.line(later, "a").is_some_and(|line| line.contains("1 more")));
+        let mut warnings = WarningLimiter::default();
+        assert_eq!(warnings.line(Tick(0), "a").as_deref(), Some("a"));
+        assert_eq!(warnings.line(Tick(1), "a"), None);
+        assert_eq!(warnings.line(Tick(1), "b").as_deref(), Some("b"));
+        let later = Tick(0).after(limits::WARNING_INTERVAL);
+        assert!(warnings.line(later, "a").is_some_and(|line| line.contains("1 more")));
     }
 
     #[test]
     fn number_of_distinct_warnings_is_bounded() {
-        let mut complaints = Complaints::default();
-        let logged = (0..1000).filter(|n| complaints.line(Tick(1), &n.to_string()).is_some()).count();
-        assert_eq!(logged, KINDS_MAX);
-        assert_eq!(complaints.seen.len(), KINDS_MAX);
+        let mut warnings = WarningLimiter::default();
+        let logged = (0..1000).filter(|n| warnings.line(Tick(1), &n.to_string()).is_some()).count();
+        assert_eq!(logged, DISTINCT_MAX);
+        assert_eq!(warnings.seen.len(), DISTINCT_MAX);
     }
 }

@@ -6,24 +6,24 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
-use crate::figures::{Page, Times};
-use crate::keep::thread::KeepWorker;
-use crate::keep::{KeepJob, Kept};
+use crate::figures::{DurationHistogram, MetricsPage};
+use crate::keep::thread::MaintenanceHandle;
+use crate::keep::{MaintenanceJob, MaintenanceReport};
 use crate::log::reader::queue::{ReaderJob, ReaderQueue};
-use crate::log::threads::{LogAnswer, LogThreads};
-use crate::log::{Append, ItemRef, ReadAnswer, ReadRequest};
+use crate::log::threads::{LogResponse, LogThreads};
+use crate::log::{Append, EventRef, ReadRequest, ReadResponse};
 use crate::mailbox::TrySendError;
 use crate::types::{AppendId, LogIndex, Position, RoomId, Seq, Tick};
 
 /// A result from a storage worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum StorageResult {
     /// All appends up to this one are durable.
     Persisted(AppendId),
     /// The result of a read request.
-    Read(ReadAnswer),
+    Read(ReadResponse),
     /// A result from the maintenance worker.
-    Kept(Kept),
+    Kept(MaintenanceReport),
     /// The disk failed. The process must exit.
     Failed {
         /// The error message.
@@ -35,53 +35,53 @@ pub enum Told {
 /// below the channel capacity, so these queues only absorb an occasional burst. Clients are not read while the workers
 /// are behind.
 #[derive(Debug)]
-pub struct LogWorkers {
+pub struct StorageWorkers {
     workers: LogThreads,
-    keeper: KeepWorker,
+    maintenance: MaintenanceHandle,
     appends: VecDeque<Append>,
     reads: ReaderQueue,
-    jobs: VecDeque<KeepJob>,
+    jobs: VecDeque<MaintenanceJob>,
     /// The latest append that requested a sync.
-    wanted: AppendId,
+    last_sync_requested: AppendId,
     /// The latest durable append.
     durable: AppendId,
     /// The append whose sync latency is being sampled, and its start time. One is sampled at a time.
-    timed: Option<(AppendId, Tick)>,
-    syncs: Times,
+    sampled: Option<(AppendId, Tick)>,
+    syncs: DurationHistogram,
     /// Whether a worker's channel was found disconnected.
-    lost: bool,
+    disconnected: bool,
 }
 
-impl LogWorkers {
+impl StorageWorkers {
     /// Wraps the running worker threads.
     #[must_use]
-    pub fn new(workers: LogThreads, keeper: KeepWorker) -> LogWorkers {
-        LogWorkers {
+    pub fn new(workers: LogThreads, maintenance: MaintenanceHandle) -> StorageWorkers {
+        StorageWorkers {
             workers,
-            keeper,
+            maintenance,
             appends: VecDeque::new(),
             reads: ReaderQueue::default(),
             jobs: VecDeque::new(),
-            wanted: AppendId(0),
+            last_sync_requested: AppendId(0),
             durable: AppendId(0),
-            timed: None,
-            syncs: Times::default(),
-            lost: false,
+            sampled: None,
+            syncs: DurationHistogram::default(),
+            disconnected: false,
         }
     }
 
     /// Queues an append.
     pub fn append(&mut self, append: Append, now: Tick) {
         if append.sync {
-            self.wanted = append.id;
-            self.timed.get_or_insert((append.id, now));
+            self.last_sync_requested = append.id;
+            self.sampled.get_or_insert((append.id, now));
         }
         self.appends.push_back(append);
     }
 
     /// Queues events to be indexed before the next read is served.
-    pub fn index(&mut self, items: Vec<ItemRef>) {
-        self.reads.push(ReaderJob::Index(items));
+    pub fn index(&mut self, events: Vec<EventRef>) {
+        self.reads.push(ReaderJob::Index(events));
     }
 
     /// Queues a reset of the reader's room index to the given positions.
@@ -95,7 +95,7 @@ impl LogWorkers {
     }
 
     /// Queues a job for the maintenance worker.
-    pub fn keep(&mut self, job: KeepJob) {
+    pub fn maintain(&mut self, job: MaintenanceJob) {
         self.jobs.push_back(job);
     }
 
@@ -105,19 +105,19 @@ impl LogWorkers {
     }
 
     /// Moves as many queued jobs to the workers as their channels accept.
-    pub fn push(&mut self) {
-        let (workers, keeper) = (&self.workers, &self.keeper);
-        if let Err(left) = hand_over(|| self.appends.pop_front(), |append| workers.appends.try_send(append)) {
-            self.lost |= left.is_disconnected();
-            self.appends.push_front(left.into_inner());
+    pub fn submit_queued(&mut self) {
+        let (workers, maintenance) = (&self.workers, &self.maintenance);
+        if let Err(unsent) = send_until_full(|| self.appends.pop_front(), |append| workers.appends.try_send(append)) {
+            self.disconnected |= unsent.is_disconnected();
+            self.appends.push_front(unsent.into_inner());
         }
-        if let Err(left) = hand_over(|| self.reads.pop(), |job| workers.reads.try_send(job)) {
-            self.lost |= left.is_disconnected();
-            self.reads.put_back(left.into_inner());
+        if let Err(unsent) = send_until_full(|| self.reads.pop(), |job| workers.reads.try_send(job)) {
+            self.disconnected |= unsent.is_disconnected();
+            self.reads.put_back(unsent.into_inner());
         }
-        if let Err(left) = hand_over(|| self.jobs.pop_front(), |job| keeper.jobs.try_send(job)) {
-            self.lost |= left.is_disconnected();
-            self.jobs.push_front(left.into_inner());
+        if let Err(unsent) = send_until_full(|| self.jobs.pop_front(), |job| maintenance.jobs.try_send(job)) {
+            self.disconnected |= unsent.is_disconnected();
+            self.jobs.push_front(unsent.into_inner());
         }
     }
 
@@ -129,8 +129,8 @@ impl LogWorkers {
 
     /// Returns the latest append that requested a sync.
     #[must_use]
-    pub fn wanted(&self) -> AppendId {
-        self.wanted
+    pub fn last_sync_requested(&self) -> AppendId {
+        self.last_sync_requested
     }
 
     /// Returns whether all appends up to `last` are durable.
@@ -140,34 +140,34 @@ impl LogWorkers {
     }
 
     /// Returns the next worker result. A worker that exited silently is reported as a failure.
-    pub fn answer(&mut self, now: Tick) -> Option<Told> {
+    pub fn next_result(&mut self, now: Tick) -> Option<StorageResult> {
         loop {
             return Some(match self.workers.answers.try_recv() {
-                Ok(LogAnswer::Full { what }) => {
+                Ok(LogResponse::Full { what }) => {
                     log::error!(
                         "{what}: this server acknowledges no writes until disk space is freed; reads still \
                              work"
                     );
                     continue;
                 }
-                Ok(LogAnswer::FullNoMore) => {
+                Ok(LogResponse::FullNoMore) => {
                     log::info!("disk space is available again; resuming writes");
                     continue;
                 }
-                Ok(LogAnswer::Persisted(id)) => {
+                Ok(LogResponse::Persisted(id)) => {
                     self.durable = id;
-                    if let Some((_, since)) = self.timed.take_if(|(timed, _)| *timed <= id) {
-                        self.syncs.note(now.since(since));
+                    if let Some((_, since)) = self.sampled.take_if(|(sampled, _)| *sampled <= id) {
+                        self.syncs.observe(now.since(since));
                     }
-                    Told::Persisted(id)
+                    StorageResult::Persisted(id)
                 }
-                Ok(LogAnswer::Read(answer)) => Told::Read(answer),
-                Ok(LogAnswer::Failed { what }) => Told::Failed { what },
-                Err(_) => match self.keeper.answers.try_recv() {
-                    Ok(Ok(kept)) => Told::Kept(kept),
-                    Ok(Err(what)) => Told::Failed { what },
-                    Err(_) if self.lost => {
-                        Told::Failed { what: "a storage worker thread exited unexpectedly".to_owned() }
+                Ok(LogResponse::Read(result)) => StorageResult::Read(result),
+                Ok(LogResponse::Failed { what }) => StorageResult::Failed { what },
+                Err(_) => match self.maintenance.answers.try_recv() {
+                    Ok(Ok(kept)) => StorageResult::Kept(kept),
+                    Ok(Err(what)) => StorageResult::Failed { what },
+                    Err(_) if self.disconnected => {
+                        StorageResult::Failed { what: "a storage worker thread exited unexpectedly".to_owned() }
                     }
                     Err(_) => return None,
                 },
@@ -176,9 +176,9 @@ impl LogWorkers {
     }
 
     /// Adds the storage metrics to `page`.
-    pub fn figures(&self, page: &mut Page) {
+    pub fn write_metrics(&self, page: &mut MetricsPage) {
         let help = "Sampled latency from submitting a log append until it is durable.";
-        page.times("syncnet_log_sync_seconds", help, &self.syncs);
+        page.histogram("syncnet_log_sync_seconds", help, &self.syncs);
     }
 
     /// Stops the workers, waiting at most `limit` so that a hung disk cannot block shutdown. Returns the error message
@@ -186,16 +186,19 @@ impl LogWorkers {
     #[must_use]
     pub fn stop(self, limit: Duration) -> Option<String> {
         let (done, wait) = mpsc::channel();
-        let (workers, keeper) = (self.workers, self.keeper);
+        let (workers, maintenance) = (self.workers, self.maintenance);
         let waiting = thread::Builder::new().name("log-stop".to_owned()).spawn(move || {
-            keeper.stop();
+            maintenance.stop();
             let _ = done.send(workers.stop());
         });
         waiting.ok()?;
         match wait.recv_timeout(limit) {
-            Ok(answers) => answers.into_iter().find_map(|answer| match answer {
-                LogAnswer::Failed { what } => Some(what),
-                LogAnswer::Persisted(_) | LogAnswer::Read(_) | LogAnswer::Full { .. } | LogAnswer::FullNoMore => None,
+            Ok(results) => results.into_iter().find_map(|result| match result {
+                LogResponse::Failed { what } => Some(what),
+                LogResponse::Persisted(_)
+                | LogResponse::Read(_)
+                | LogResponse::Full { .. }
+                | LogResponse::FullNoMore => None,
             }),
             Err(_) => {
                 log::warn!("timed out waiting for the disk; data that was already synced is safe");
@@ -206,7 +209,7 @@ impl LogWorkers {
 }
 
 /// Sends jobs until the channel is full. The error contains the first job that did not fit.
-fn hand_over<T>(
+fn send_until_full<T>(
     mut next: impl FnMut() -> Option<T>,
     send: impl Fn(T) -> Result<(), TrySendError<T>>,
 ) -> Result<(), TrySendError<T>> {

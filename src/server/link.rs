@@ -6,19 +6,19 @@ use std::net::SocketAddr;
 use mio::net::TcpStream;
 
 use super::buffer::Buffer;
-use super::connection::{Got, Sent, write};
-use super::handshake::Shake;
-use super::sealing::Seal;
+use super::connection::{ReadStatus, SendStatus, write};
+use super::handshake::PeerHandshake;
+use super::sealing::LinkCipher;
 use crate::limits;
 use crate::types::{Boot, ConnId, DirectoryId, ServerId, Tick};
 
 /// The state of a link.
 #[derive(Debug)]
-pub enum Phase {
+pub enum LinkState {
     /// The TCP connection to this server is being established.
     Connecting(ServerId),
     /// The handshake is in progress. Holds the dialed server if this side initiated the link.
-    Shaking(Option<ServerId>, Shake),
+    Shaking(Option<ServerId>, PeerHandshake),
     /// The link is established.
     Up {
         /// The peer.
@@ -34,7 +34,7 @@ pub enum Phase {
 
 /// A connection to another server.
 #[derive(Debug)]
-pub struct Link {
+pub struct PeerLink {
     /// The connection id, unique within this process.
     pub id: ConnId,
     /// The socket.
@@ -42,14 +42,14 @@ pub struct Link {
     /// The remote address.
     pub address: SocketAddr,
     /// The state of the link.
-    pub phase: Phase,
+    pub phase: LinkState,
     /// Received bytes that do not form a complete frame yet.
     pub input: Buffer,
     /// Frames waiting to be sent.
     pub output: Buffer,
     /// For an encrypted link, the cipher and the record being sent. The next record is encrypted only once the socket
     /// has accepted this one, so a burst is held in memory only once.
-    seal: Option<(Seal, Buffer)>,
+    cipher: Option<(LinkCipher, Buffer)>,
     /// Whether the socket may be readable.
     pub readable: bool,
     /// Whether the socket may be writable.
@@ -58,19 +58,19 @@ pub struct Link {
     pub heard: Tick,
 }
 
-impl Link {
+impl PeerLink {
     /// Wraps a new connection.
     #[must_use]
-    pub fn new(id: ConnId, stream: TcpStream, address: SocketAddr, phase: Phase, now: Tick) -> Link {
-        let writable = !matches!(phase, Phase::Connecting(_));
-        Link {
+    pub fn new(id: ConnId, stream: TcpStream, address: SocketAddr, phase: LinkState, now: Tick) -> PeerLink {
+        let writable = !matches!(phase, LinkState::Connecting(_));
+        PeerLink {
             id,
             stream,
             address,
             phase,
-            input: Buffer::keeping(limits::LINK_BYTES_KEPT),
-            output: Buffer::keeping(limits::LINK_BYTES_KEPT),
-            seal: None,
+            input: Buffer::retaining(limits::LINK_BYTES_RETAINED),
+            output: Buffer::retaining(limits::LINK_BYTES_RETAINED),
+            cipher: None,
             readable: false,
             writable,
             heard: now,
@@ -79,11 +79,11 @@ impl Link {
 
     /// Returns the dialed server while an outgoing link is being established.
     #[must_use]
-    pub fn dialled(&self) -> Option<ServerId> {
+    pub fn dialed(&self) -> Option<ServerId> {
         match self.phase {
-            Phase::Connecting(server) => Some(server),
-            Phase::Shaking(server, _) => server,
-            Phase::Up { .. } | Phase::Closing => None,
+            LinkState::Connecting(server) => Some(server),
+            LinkState::Shaking(server, _) => server,
+            LinkState::Up { .. } | LinkState::Closing => None,
         }
     }
 
@@ -91,7 +91,7 @@ impl Link {
     #[must_use]
     pub fn server(&self) -> Option<ServerId> {
         match self.phase {
-            Phase::Up { server, .. } => Some(server),
+            LinkState::Up { server, .. } => Some(server),
             _ => None,
         }
     }
@@ -100,59 +100,61 @@ impl Link {
     ///
     /// # Errors
     /// Returns the reason if the link must be closed.
-    pub fn seal(&mut self, seal: Seal) -> Result<(), String> {
-        let mut plain = Buffer::keeping(limits::LINK_BYTES_KEPT);
+    pub fn enable_encryption(&mut self, cipher: LinkCipher) -> Result<(), String> {
+        let mut plain = Buffer::retaining(limits::LINK_BYTES_RETAINED);
         // The final handshake frames are still sent in plaintext.
         plain.extend(self.output.pending());
         self.output.consume(plain.len());
-        self.seal = Some((seal, plain));
+        self.cipher = Some((cipher, plain));
         let rest = self.input.pending().to_vec();
         self.input.consume(rest.len());
-        self.take(&rest)
+        self.receive(&rest)
     }
 
     /// Appends received bytes to the input, decrypting them if necessary.
     ///
     /// # Errors
     /// Returns the reason if the link must be closed.
-    pub fn take(&mut self, bytes: &[u8]) -> Result<(), String> {
-        match &mut self.seal {
-            _ if matches!(self.phase, Phase::Closing) => {}
-            Some((seal, _)) => seal.open(bytes, self.input.end())?,
+    pub fn receive(&mut self, bytes: &[u8]) -> Result<(), String> {
+        match &mut self.cipher {
+            _ if matches!(self.phase, LinkState::Closing) => {}
+            Some((cipher, _)) => cipher.decrypt(bytes, self.input.append_target())?,
             None => self.input.extend(bytes),
         }
         Ok(())
     }
 
     /// Reads once into `scratch`.
-    pub fn read(&mut self, scratch: &mut [u8], now: Tick) -> Got {
+    pub fn read(&mut self, scratch: &mut [u8], now: Tick) -> ReadStatus {
         loop {
             match self.stream.read(scratch) {
-                Ok(0) => return Got::End,
+                Ok(0) => return ReadStatus::Closed,
                 Ok(n) => {
                     // A partial record also proves liveness: on a slow link, a whole one may take longer than the
                     // timeout.
                     self.heard = now;
-                    return Got::Bytes(n);
+                    return ReadStatus::Bytes(n);
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {
                     self.readable = false;
-                    return Got::Drained;
+                    return ReadStatus::Drained;
                 }
-                Err(_) => return Got::End,
+                Err(_) => return ReadStatus::Closed,
             }
         }
     }
 
     /// Writes as much as the socket accepts.
-    pub fn send(&mut self) -> Sent {
+    pub fn send(&mut self) -> SendStatus {
         while self.writable && !self.is_flushed() {
-            let ready = match &mut self.seal {
+            let ready = match &mut self.cipher {
                 None => &mut self.output,
-                Some((seal, record)) => {
+                Some((cipher, record)) => {
                     if record.is_empty() {
-                        let Some(n) = seal.seal(self.output.pending(), record.end()) else { return Sent::Broken };
+                        let Some(n) = cipher.encrypt(self.output.pending(), record.append_target()) else {
+                            return SendStatus::Broken;
+                        };
                         self.output.consume(n);
                     }
                     record
@@ -160,17 +162,17 @@ impl Link {
             };
             match write(&mut self.stream, ready.pending()) {
                 Ok(n) => ready.consume(n),
-                Err(Sent::Blocked) => self.writable = false,
+                Err(SendStatus::Blocked) => self.writable = false,
                 Err(sent) => return sent,
             }
         }
-        if self.is_flushed() { Sent::All } else { Sent::Blocked }
+        if self.is_flushed() { SendStatus::All } else { SendStatus::Blocked }
     }
 
     /// Returns whether all output has been written to the socket.
     #[must_use]
     pub fn is_flushed(&self) -> bool {
-        self.output.is_empty() && self.seal.as_ref().is_none_or(|(_, record)| record.is_empty())
+        self.output.is_empty() && self.cipher.as_ref().is_none_or(|(_, record)| record.is_empty())
     }
 
     /// Returns whether the non-blocking connect has completed.

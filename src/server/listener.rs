@@ -11,7 +11,7 @@ use mio::net::{TcpListener, TcpStream};
 use mio::{Interest, Registry, Token};
 use socket2::{Domain, Protocol, Socket, Type};
 
-use super::Door;
+use super::ListenerKind;
 use crate::{limits, machine};
 
 /// A listening socket.
@@ -68,7 +68,7 @@ impl Listener {
 
     /// Accepts one connection.
     pub fn accept(&mut self) -> Accepted {
-        let mut lost = 0;
+        let mut failures = 0;
         loop {
             match self.socket.accept() {
                 Ok((stream, address)) => return Accepted::One(stream, address),
@@ -78,9 +78,9 @@ impl Listener {
                 }
                 Err(error) if out_of_descriptors(&error) => return Accepted::Exhausted(error),
                 // A denial by a security module leaves the connection in the backlog and would repeat forever.
-                Err(error) if lost == limits::ACCEPTS_PER_TURN => return Accepted::Exhausted(error),
+                Err(error) if failures == limits::ACCEPTS_PER_ITERATION => return Accepted::Exhausted(error),
                 // The connection or its network failed before it was accepted. Others may be queued behind it.
-                Err(_) => lost += 1,
+                Err(_) => failures += 1,
             }
         }
     }
@@ -95,36 +95,36 @@ fn out_of_descriptors(error: &io::Error) -> bool {
 
 /// Counts client connections and enforces the total, per-address and per-network limits.
 #[derive(Debug)]
-pub struct Census {
+pub struct ConnectionCounter {
     max: usize,
     total: usize,
-    by_place: HashMap<Place, usize>,
+    by_prefix: HashMap<IpPrefix, usize>,
 }
 
-impl Census {
+impl ConnectionCounter {
     /// Creates a counter that allows `max` connections in total.
     #[must_use]
-    pub fn new(max: usize) -> Census {
-        Census { max, total: 0, by_place: HashMap::new() }
+    pub fn new(max: usize) -> ConnectionCounter {
+        ConnectionCounter { max, total: 0, by_prefix: HashMap::new() }
     }
 
     /// Counts a new connection.
     ///
     /// # Errors
     /// Returns a message for the client if a limit is reached.
-    pub fn enter(&mut self, address: IpAddr) -> Result<(), String> {
+    pub fn acquire(&mut self, address: IpAddr) -> Result<(), String> {
         if self.total >= self.max {
             return Err(format!("this server is full ({} connections); try another server", self.total));
         }
-        for (from, max) in places(address) {
-            let here = self.by_place.get(&from).copied().unwrap_or(0);
-            if !address.to_canonical().is_loopback() && here >= max {
+        for (from, max) in prefixes(address) {
+            let count = self.by_prefix.get(&from).copied().unwrap_or(0);
+            if !address.to_canonical().is_loopback() && count >= max {
                 let (address, bits) = from;
-                return Err(format!("too many connections from {address}/{bits} ({here} open); close some of them"));
+                return Err(format!("too many connections from {address}/{bits} ({count} open); close some of them"));
             }
         }
-        for (from, _) in places(address) {
-            *self.by_place.entry(from).or_insert(0) += 1;
+        for (from, _) in prefixes(address) {
+            *self.by_prefix.entry(from).or_insert(0) += 1;
         }
         self.total += 1;
         Ok(())
@@ -132,18 +132,18 @@ impl Census {
 
     /// Returns the fraction of the total limit that is in use.
     #[must_use]
-    pub fn fullness(&self) -> f64 {
+    pub fn utilization(&self) -> f64 {
         self.total as f64 / self.max as f64
     }
 
     /// Releases a connection.
-    pub fn leave(&mut self, address: IpAddr) {
+    pub fn release(&mut self, address: IpAddr) {
         self.total -= 1;
-        for (from, _) in places(address) {
-            if let Some(here) = self.by_place.get_mut(&from) {
-                *here -= 1;
-                if *here == 0 {
-                    self.by_place.remove(&from);
+        for (from, _) in prefixes(address) {
+            if let Some(count) = self.by_prefix.get_mut(&from) {
+                *count -= 1;
+                if *count == 0 {
+                    self.by_prefix.remove(&from);
                 }
             }
         }
@@ -151,10 +151,10 @@ impl Census {
 }
 
 /// An address and a prefix length.
-type Place = (IpAddr, u8);
+type IpPrefix = (IpAddr, u8);
 
 /// Returns the prefixes that a connection from `address` counts toward, each with its limit.
-fn places(address: IpAddr) -> impl Iterator<Item = (Place, usize)> {
+fn prefixes(address: IpAddr) -> impl Iterator<Item = (IpPrefix, usize)> {
     let (address, network) = match address.to_canonical() {
         IpAddr::V4(ip) => ((ip.into(), 32), None),
         IpAddr::V6(ip) => {
@@ -172,7 +172,7 @@ pub fn connections_max() -> usize {
     let wanted = (limits::CONNECTIONS_MAX + limits::DESCRIPTORS_RESERVED) as u64;
     let descriptors = usize::try_from(machine::raise_descriptors(wanted)).unwrap_or(usize::MAX);
     let connections = descriptors.saturating_sub(limits::DESCRIPTORS_RESERVED).clamp(1, limits::CONNECTIONS_MAX);
-    if connections < limits::CONNECTIONS_FEW {
+    if connections < limits::CONNECTIONS_WARNING_THRESHOLD {
         log::warn!("the open file limit is {descriptors}, which allows only {connections} client connections");
     }
     connections
@@ -189,11 +189,11 @@ pub(super) struct Listeners {
 }
 
 impl Listeners {
-    pub(super) fn get(&mut self, kind: Door) -> Option<&mut Listener> {
+    pub(super) fn get(&mut self, kind: ListenerKind) -> Option<&mut Listener> {
         match kind {
-            Door::Peer => Some(&mut self.peer),
-            Door::Client => self.client.as_mut(),
-            Door::Web => self.http.as_mut(),
+            ListenerKind::Peer => Some(&mut self.peer),
+            ListenerKind::Client => self.client.as_mut(),
+            ListenerKind::Web => self.http.as_mut(),
         }
     }
 
@@ -226,42 +226,42 @@ mod tests {
 
     #[test]
     fn one_address_cannot_take_all_connections() {
-        let mut census = Census::new(limits::CONNECTIONS_PER_ADDRESS_MAX + 10);
+        let mut counter = ConnectionCounter::new(limits::CONNECTIONS_PER_ADDRESS_MAX + 10);
         let greedy = IpAddr::from([192, 0, 2, 1]);
         for _ in 0..limits::CONNECTIONS_PER_ADDRESS_MAX {
-            census.enter(greedy).unwrap();
+            counter.acquire(greedy).unwrap();
         }
-        assert!(census.enter(greedy).is_err());
+        assert!(counter.acquire(greedy).is_err());
         let mapped = IpAddr::from(Ipv4Addr::new(192, 0, 2, 1).to_ipv6_mapped());
-        assert!(census.enter(mapped).is_err(), "an IPv4-mapped address counts as the same address");
-        census.enter(IpAddr::from([192, 0, 2, 2])).unwrap();
-        census.leave(greedy);
-        census.enter(greedy).unwrap();
+        assert!(counter.acquire(mapped).is_err(), "an IPv4-mapped address counts as the same address");
+        counter.acquire(IpAddr::from([192, 0, 2, 2])).unwrap();
+        counter.release(greedy);
+        counter.acquire(greedy).unwrap();
     }
 
     #[test]
     fn one_network_cannot_take_all_connections() {
-        let most = limits::CONNECTIONS_PER_NETWORK_MAX;
-        let mut census = Census::new(most + 10);
+        let max = limits::CONNECTIONS_PER_NETWORK_MAX;
+        let mut counter = ConnectionCounter::new(max + 10);
         let at = |network: u16, host: usize| IpAddr::from([0x2001, 0xdb8, 0, network, 0, 0, 0, host as u16]);
-        for n in 0..most {
-            census.enter(at(1, n % 10)).unwrap();
+        for n in 0..max {
+            counter.acquire(at(1, n % 10)).unwrap();
         }
-        assert!(census.enter(at(1, 99)).is_err());
-        census.enter(at(2, 1)).unwrap();
-        census.leave(at(1, 5));
-        census.enter(at(1, 99)).unwrap();
+        assert!(counter.acquire(at(1, 99)).is_err());
+        counter.acquire(at(2, 1)).unwrap();
+        counter.release(at(1, 5));
+        counter.acquire(at(1, 99)).unwrap();
     }
 
     #[test]
     fn total_limit_includes_loopback() {
-        let mut census = Census::new(3);
+        let mut counter = ConnectionCounter::new(3);
         let local = IpAddr::from(Ipv4Addr::LOCALHOST);
         for _ in 0..3 {
-            census.enter(local).unwrap();
+            counter.acquire(local).unwrap();
         }
-        assert!(census.enter(local).unwrap_err().contains("full"));
-        census.leave(local);
-        census.enter(local).unwrap();
+        assert!(counter.acquire(local).unwrap_err().contains("full"));
+        counter.release(local);
+        counter.acquire(local).unwrap();
     }
 }

@@ -49,9 +49,9 @@ use crate::log::CORRUPTION_PREFIX;
 use crate::types::{ConnId, Now, ServerId};
 use timers::Timers;
 
-/// A fatal server error. [`Failure::code`] maps it to the exit code of `syncnetd`.
+/// A fatal server error. [`ServerError::code`] maps it to the exit code of `syncnetd`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Failure {
+pub enum ServerError {
     /// The configuration does not match the cluster or cannot work on this machine.
     Misconfigured(String),
     /// An address or directory is in use or not permitted, or the server's own host cannot be resolved.
@@ -64,42 +64,46 @@ pub enum Failure {
     Failed(String),
 }
 
-impl Failure {
+impl ServerError {
     /// Returns the exit code.
     #[must_use]
     pub fn code(&self) -> u8 {
         match self {
-            Failure::Misconfigured(_) => 2,
-            Failure::Taken(_) => 3,
-            Failure::Damaged(_) => 5,
-            Failure::Full(_) | Failure::Failed(_) => 6,
+            ServerError::Misconfigured(_) => 2,
+            ServerError::Taken(_) => 3,
+            ServerError::Damaged(_) => 5,
+            ServerError::Full(_) | ServerError::Failed(_) => 6,
         }
     }
 
     /// Classifies a storage worker's error message. `CORRUPTION_PREFIX` indicates corruption.
     #[must_use]
-    pub fn of_disk(what: String) -> Failure {
-        if what.starts_with(CORRUPTION_PREFIX) { Failure::Damaged(what) } else { Failure::Failed(what) }
-    }
-}
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Failure::Misconfigured(text)
-            | Failure::Taken(text)
-            | Failure::Damaged(text)
-            | Failure::Full(text)
-            | Failure::Failed(text) => f.write_str(text),
+    pub fn from_storage(message: String) -> ServerError {
+        if message.starts_with(CORRUPTION_PREFIX) {
+            ServerError::Damaged(message)
+        } else {
+            ServerError::Failed(message)
         }
     }
 }
 
-impl std::error::Error for Failure {}
+impl fmt::Display for ServerError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ServerError::Misconfigured(text)
+            | ServerError::Taken(text)
+            | ServerError::Damaged(text)
+            | ServerError::Full(text)
+            | ServerError::Failed(text) => f.write_str(text),
+        }
+    }
+}
+
+impl std::error::Error for ServerError {}
 
 /// Identifies one of the server's listeners.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Door {
+pub enum ListenerKind {
     /// The native client protocol.
     Client,
     /// The HTTP API and web UI.
@@ -110,7 +114,7 @@ pub enum Door {
 
 /// Identifies a timer of the event loop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Alarm {
+pub enum TimerKey {
     /// Deadline for a client to send its hello or complete its request.
     Hello(ConnId),
     /// Deadline for a closing client connection to drain.
@@ -122,30 +126,30 @@ pub enum Alarm {
     /// Dial a server.
     Dial(ServerId),
     /// Resume a listener that ran out of file descriptors.
-    Accept(Door),
+    Accept(ListenerKind),
     /// Resume rate-limited clients.
-    Pace,
+    RateLimit,
     /// Run the periodic HTTP keepalive and ban check.
-    Pulse,
+    Keepalive,
     /// Stop waiting for blocked clients during a graceful shutdown.
-    Leave,
+    AbandonClients,
     /// Deadline for the whole graceful shutdown.
     Stop,
 }
 
 /// Allocates connection ids, which are never reused.
 #[derive(Debug)]
-pub struct Ids(u64);
+pub struct ConnIdAllocator(u64);
 
-impl Ids {
+impl ConnIdAllocator {
     /// Creates an allocator whose ids follow `last`, the highest fixed poll token.
     #[must_use]
-    pub fn after(last: u64) -> Ids {
-        Ids(last)
+    pub fn after(last: u64) -> ConnIdAllocator {
+        ConnIdAllocator(last)
     }
 
     /// Returns a new id.
-    pub fn fresh(&mut self) -> ConnId {
+    pub fn allocate(&mut self) -> ConnId {
         self.0 += 1;
         ConnId(self.0)
     }
@@ -153,15 +157,15 @@ impl Ids {
 
 /// State shared by all components during an iteration.
 #[derive(Debug)]
-pub struct Context<'a> {
+pub struct LoopContext<'a> {
     /// The current time.
     pub now: Now,
     /// This server's identity.
     pub sender: SenderIdentity,
     /// The event loop's timers.
-    pub timers: &'a mut Timers<Alarm>,
+    pub timers: &'a mut Timers<TimerKey>,
     /// The registry for new sockets.
     pub registry: &'a Registry,
     /// The allocator for connection ids.
-    pub ids: &'a mut Ids,
+    pub ids: &'a mut ConnIdAllocator,
 }

@@ -10,12 +10,12 @@ use mio::net::TcpStream;
 use mio::{Interest, Token};
 use socket2::SockRef;
 
-use super::complaints::Complaints;
-use super::connection::{Got, Sent};
-use super::handshake::{Identity, Linked, Shake};
-use super::link::{Link, Phase};
-use super::ready::Ready;
-use super::{Alarm, Context};
+use super::complaints::WarningLimiter;
+use super::connection::{ReadStatus, SendStatus};
+use super::handshake::{EstablishedLink, HandshakeParams, PeerHandshake};
+use super::link::{LinkState, PeerLink};
+use super::ready::ReadyList;
+use super::{LoopContext, TimerKey};
 use crate::cluster::message::SenderIdentity;
 use crate::config::{Secret, Timing};
 use crate::limits;
@@ -25,7 +25,7 @@ use crate::wire::frame::{Split, split};
 use crate::wire::peer::{Handshake, PeerMessage, VERSIONS, decode_message, encode_handshake, encode_message};
 
 /// Maximum number of distinct dial errors remembered per server, so that each is logged only once.
-const TROUBLES_MAX: usize = 16;
+const LOGGED_ERRORS_MAX: usize = 16;
 
 /// The connection state for another server.
 #[derive(Debug)]
@@ -38,13 +38,13 @@ struct Peer {
     /// The established link.
     up: Option<ConnId>,
     /// The outgoing link that is being established.
-    making: Option<ConnId>,
+    pending: Option<ConnId>,
     /// The delay before redialing after the next failure.
-    rest: Span,
+    backoff: Span,
     /// When the server was last dialed.
-    tried: Tick,
+    last_dial: Tick,
     /// Dial errors that have already been logged. Different addresses may fail for different reasons.
-    troubles: BTreeSet<String>,
+    logged_errors: BTreeSet<String>,
 }
 
 /// How to reach another server.
@@ -66,11 +66,11 @@ pub struct Peers {
     timing: Timing,
     ids: Vec<ServerId>,
     peers: BTreeMap<ServerId, Peer>,
-    links: HashMap<ConnId, Link>,
-    unread: Ready,
-    unsent: Ready,
+    links: HashMap<ConnId, PeerLink>,
+    unread: ReadyList,
+    unsent: ReadyList,
     inputs: VecDeque<Input>,
-    complaints: Complaints,
+    warnings: WarningLimiter,
 }
 
 impl Peers {
@@ -83,10 +83,10 @@ impl Peers {
             next: 0,
             dials: other.dials,
             up: None,
-            making: None,
-            rest: timing.heartbeat_interval,
-            tried: Tick(0),
-            troubles: BTreeSet::new(),
+            pending: None,
+            backoff: timing.heartbeat_interval,
+            last_dial: Tick(0),
+            logged_errors: BTreeSet::new(),
         };
         Peers {
             cluster_name: cluster_name.to_owned(),
@@ -95,15 +95,15 @@ impl Peers {
             ids,
             peers: others.into_iter().map(|other| (other.id, peer(other))).collect(),
             links: HashMap::new(),
-            unread: Ready::default(),
-            unsent: Ready::default(),
+            unread: ReadyList::default(),
+            unsent: ReadyList::default(),
             inputs: VecDeque::new(),
-            complaints: Complaints::default(),
+            warnings: WarningLimiter::default(),
         }
     }
 
     /// Replaces the cluster secrets. Established links are unaffected.
-    pub fn renew(&mut self, secrets: Vec<Secret>) {
+    pub fn set_secrets(&mut self, secrets: Vec<Secret>) {
         self.secrets = secrets;
     }
 
@@ -121,35 +121,35 @@ impl Peers {
     /// Returns whether all output has been written to the sockets.
     #[must_use]
     pub fn is_flushed(&self) -> bool {
-        self.links.values().all(Link::is_flushed)
+        self.links.values().all(PeerLink::is_flushed)
     }
 
     /// Dials every server for which this one is the initiator.
-    pub fn dial_all(&mut self, context: &mut Context<'_>) {
+    pub fn dial_all(&mut self, context: &mut LoopContext<'_>) {
         for id in self.ids.clone() {
             self.dial(id, context);
         }
     }
 
     /// Dials a server unless a link already exists or is being established.
-    pub fn dial(&mut self, server: ServerId, context: &mut Context<'_>) {
+    pub fn dial(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
         let Some(peer) = self.peers.get_mut(&server) else {
             return;
         };
-        if !peer.dials || peer.up.is_some() || peer.making.is_some() || peer.addresses.is_empty() {
+        if !peer.dials || peer.up.is_some() || peer.pending.is_some() || peer.addresses.is_empty() {
             return;
         }
         let Some(&address) = peer.addresses.get(peer.next % peer.addresses.len()) else {
             return;
         };
         peer.next = peer.next.wrapping_add(1);
-        peer.tried = context.now.tick;
-        context.timers.cancel(Alarm::Dial(server));
+        peer.last_dial = context.now.tick;
+        context.timers.cancel(TimerKey::Dial(server));
         match TcpStream::connect(address) {
             Ok(stream) => {
-                let id = self.add(stream, address, Phase::Connecting(server), context);
+                let id = self.add(stream, address, LinkState::Connecting(server), context);
                 if let (Some(peer), Some(id)) = (self.peers.get_mut(&server), id) {
-                    peer.making = Some(id);
+                    peer.pending = Some(id);
                 }
             }
             Err(error) => self.dial_failed(server, &format!("{address}: {error}"), context),
@@ -157,54 +157,55 @@ impl Peers {
     }
 
     /// Updates a server's addresses after its host was resolved or has changed.
-    pub fn locate(&mut self, server: ServerId, addresses: Vec<SocketAddr>) {
+    pub fn set_addresses(&mut self, server: ServerId, addresses: Vec<SocketAddr>) {
         if let Some(peer) = self.peers.get_mut(&server) {
             peer.addresses = addresses;
         }
     }
 
     /// Dials a server that a datagram has shown to be alive, at most twice per heartbeat interval.
-    pub fn seen(&mut self, server: ServerId, context: &mut Context<'_>) {
+    pub fn on_datagram(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
         let Some(peer) = self.peers.get(&server) else { return };
-        if context.now.tick.since(peer.tried).times(2) >= self.timing.heartbeat_interval {
+        if context.now.tick.since(peer.last_dial).times(2) >= self.timing.heartbeat_interval {
             self.dial(server, context);
         }
     }
 
-    fn dial_failed(&mut self, server: ServerId, why: &str, context: &mut Context<'_>) {
+    fn dial_failed(&mut self, server: ServerId, reason: &str, context: &mut LoopContext<'_>) {
         let Some(peer) = self.peers.get_mut(&server) else {
             return;
         };
-        context.timers.set(Alarm::Dial(server), context.now.tick.after(peer.rest));
-        peer.rest = peer.rest.times(2).min(limits::DIAL_REST_MAX.max(self.timing.heartbeat_interval));
-        if !peer.troubles.contains(why) {
-            log::info!("cannot connect to {server}: {why}");
-            if peer.troubles.len() >= TROUBLES_MAX {
-                peer.troubles.clear();
+        context.timers.set(TimerKey::Dial(server), context.now.tick.after(peer.backoff));
+        peer.backoff = peer.backoff.times(2).min(limits::DIAL_BACKOFF_MAX.max(self.timing.heartbeat_interval));
+        if !peer.logged_errors.contains(reason) {
+            log::info!("cannot connect to {server}: {reason}");
+            if peer.logged_errors.len() >= LOGGED_ERRORS_MAX {
+                peer.logged_errors.clear();
             }
-            peer.troubles.insert(why.to_owned());
+            peer.logged_errors.insert(reason.to_owned());
         }
     }
 
     /// Registers an incoming connection on the peer port.
-    pub fn accept(&mut self, stream: TcpStream, address: SocketAddr, context: &mut Context<'_>) {
-        self.make_room(context);
+    pub fn accept(&mut self, stream: TcpStream, address: SocketAddr, context: &mut LoopContext<'_>) {
+        self.evict_handshake(context);
         let Some(nonce) = nonce() else { return };
-        self.add(stream, address, Phase::Shaking(None, Shake::answer(nonce)), context);
+        self.add(stream, address, LinkState::Shaking(None, PeerHandshake::respond(nonce)), context);
     }
 
     /// Evicts an unfinished incoming handshake if the limit is reached. Rejecting the new connection instead would let
     /// idle, unauthenticated connections lock out real servers. Evicts the oldest connection without a valid hello, or
     /// the oldest overall if all have sent one.
-    fn make_room(&mut self, context: &mut Context<'_>) {
-        let unfinished = |link: &&Link| link.server().is_none() && link.dialled().is_none();
+    fn evict_handshake(&mut self, context: &mut LoopContext<'_>) {
+        let unfinished = |link: &&PeerLink| link.server().is_none() && link.dialed().is_none();
         if self.links.values().filter(unfinished).count() < limits::HANDSHAKES_MAX {
             return;
         }
-        let worth = |link: &Link| matches!(&link.phase, Phase::Shaking(_, shake) if shake.theirs().is_some());
-        let least = self.links.values().filter(unfinished).map(|link| (worth(link), link.id)).min();
-        if let Some((_, id)) = least {
-            self.complaints.warn(context.now.tick, "too many unfinished handshakes on the peer port");
+        let has_hello =
+            |link: &PeerLink| matches!(&link.phase, LinkState::Shaking(_, handshake) if handshake.theirs().is_some());
+        let victim = self.links.values().filter(unfinished).map(|link| (has_hello(link), link.id)).min();
+        if let Some((_, id)) = victim {
+            self.warnings.warn(context.now.tick, "too many unfinished handshakes on the peer port");
             self.drop_link(id, "evicted to make room for a new connection", context);
         }
     }
@@ -213,26 +214,26 @@ impl Peers {
         &mut self,
         mut stream: TcpStream,
         address: SocketAddr,
-        phase: Phase,
-        context: &mut Context<'_>,
+        phase: LinkState,
+        context: &mut LoopContext<'_>,
     ) -> Option<ConnId> {
-        let id = context.ids.fresh();
+        let id = context.ids.allocate();
         if let Err(error) = context.registry.register(&mut stream, token(id), Interest::READABLE | Interest::WRITABLE) {
             log::error!("cannot register the socket of the link to {address}: {error}");
             return None;
         }
         // If the network silently drops packets, fail the link after this timeout. A new dial then succeeds as soon as
         // the network recovers, whereas TCP retransmission could back off for minutes.
-        let timeout = std::time::Duration::from_micros(self.silence().0);
+        let timeout = std::time::Duration::from_micros(self.idle_timeout().0);
         let _ = SockRef::from(&stream).set_tcp_user_timeout(Some(timeout));
         let _ = stream.set_nodelay(true);
-        context.timers.set(Alarm::Shake(id), context.now.tick.after(self.timing.connect_timeout));
-        self.links.insert(id, Link::new(id, stream, address, phase, context.now.tick));
+        context.timers.set(TimerKey::Shake(id), context.now.tick.after(self.timing.connect_timeout));
+        self.links.insert(id, PeerLink::new(id, stream, address, phase, context.now.tick));
         Some(id)
     }
 
     /// Returns how long a link may be idle. A healthy link carries a frame in every heartbeat interval.
-    fn silence(&self) -> Span {
+    fn idle_timeout(&self) -> Span {
         self.timing.connect_timeout.max(self.timing.failure_timeout.times(2))
     }
 
@@ -251,57 +252,57 @@ impl Peers {
     }
 
     /// Reads a bounded amount from each ready link and queues the resulting inputs for the node.
-    pub fn read(&mut self, scratch: &mut [u8], context: &mut Context<'_>) {
+    pub fn read(&mut self, scratch: &mut [u8], context: &mut LoopContext<'_>) {
         for _ in 0..self.unread.len() {
             let Some(id) = self.unread.pop() else { break };
             let before = self.inputs.len();
             match self.read_link(id, scratch, context) {
-                Ok(came) => {
-                    let server = self.links.get(&id).and_then(Link::server);
-                    if let Some(server) = server.filter(|_| came && self.inputs.len() == before) {
+                Ok(received) => {
+                    let server = self.links.get(&id).and_then(PeerLink::server);
+                    if let Some(server) = server.filter(|_| received && self.inputs.len() == before) {
                         self.inputs.push_back(Input::Heard(server));
                     }
                 }
-                Err(end) => self.drop_link(id, &end, context),
+                Err(reason) => self.drop_link(id, &reason, context),
             }
         }
     }
 
     /// Returns whether any bytes were received.
-    fn read_link(&mut self, id: ConnId, scratch: &mut [u8], context: &mut Context<'_>) -> Result<bool, String> {
+    fn read_link(&mut self, id: ConnId, scratch: &mut [u8], context: &mut LoopContext<'_>) -> Result<bool, String> {
         self.connected(id, context)?;
-        let mut budget = limits::PEER_READ_BYTES_PER_TURN;
-        let mut came = false;
+        let mut budget = limits::PEER_READ_BYTES_PER_ITERATION;
+        let mut received = false;
         loop {
             let Some(link) = self.links.get_mut(&id) else {
-                return Ok(came);
+                return Ok(received);
             };
-            if !link.readable || matches!(link.phase, Phase::Connecting(_)) {
-                return Ok(came);
+            if !link.readable || matches!(link.phase, LinkState::Connecting(_)) {
+                return Ok(received);
             }
             if budget == 0 {
                 self.unread.push(id);
-                return Ok(came);
+                return Ok(received);
             }
             match link.read(scratch, context.now.tick) {
-                Got::Drained => return Ok(came),
-                Got::End => return Err("connection closed by peer".to_owned()),
-                Got::Bytes(n) => {
+                ReadStatus::Drained => return Ok(received),
+                ReadStatus::Closed => return Err("connection closed by peer".to_owned()),
+                ReadStatus::Bytes(n) => {
                     budget = budget.saturating_sub(n);
-                    link.take(scratch.get(..n).unwrap_or_default())?;
+                    link.receive(scratch.get(..n).unwrap_or_default())?;
                 }
             }
-            came = true;
-            self.take_frames(id, context)?;
+            received = true;
+            self.process_frames(id, context)?;
         }
     }
 
     /// Starts the handshake if a pending connect has completed.
-    fn connected(&mut self, id: ConnId, context: &mut Context<'_>) -> Result<(), String> {
+    fn connected(&mut self, id: ConnId, context: &mut LoopContext<'_>) -> Result<(), String> {
         let Some(link) = self.links.get_mut(&id) else {
             return Ok(());
         };
-        let Phase::Connecting(server) = link.phase else {
+        let LinkState::Connecting(server) = link.phase else {
             return Ok(());
         };
         if !link.connected().map_err(|error| format!("{}: {error}", link.address))? {
@@ -310,13 +311,13 @@ impl Peers {
         link.writable = true;
         let nonce = nonce().ok_or("cannot generate random bytes")?;
         let identity = identity(&self.cluster_name, &self.secrets, &self.ids, context.sender);
-        let shake = Shake::call(&identity, server, nonce, link.output.end());
-        link.phase = Phase::Shaking(Some(server), shake);
+        let handshake = PeerHandshake::initiate(&identity, server, nonce, link.output.append_target());
+        link.phase = LinkState::Shaking(Some(server), handshake);
         self.unsent.push(id);
         Ok(())
     }
 
-    fn take_frames(&mut self, id: ConnId, context: &mut Context<'_>) -> Result<(), String> {
+    fn process_frames(&mut self, id: ConnId, context: &mut LoopContext<'_>) -> Result<(), String> {
         loop {
             let Some(link) = self.links.get_mut(&id) else {
                 return Ok(());
@@ -330,16 +331,16 @@ impl Peers {
                 }
             };
             match &mut link.phase {
-                Phase::Up { server, .. } => {
+                LinkState::Up { server, .. } => {
                     let message = decode_message(body).map_err(|error| error.to_string())?;
                     self.inputs.push_back(Input::Peer(*server, message));
                     link.input.consume(consumed);
                 }
-                Phase::Shaking(_, shake) => {
+                LinkState::Shaking(_, handshake) => {
                     let identity = identity(&self.cluster_name, &self.secrets, &self.ids, context.sender);
-                    let mut answer = Vec::new();
-                    let mut result = shake.take(&identity, body, &mut answer).map_err(|r| (r.text, r.tell));
-                    let theirs = shake.theirs();
+                    let mut response = Vec::new();
+                    let mut result = handshake.receive(&identity, body, &mut response).map_err(|r| (r.text, r.tell));
+                    let theirs = handshake.theirs();
                     link.input.consume(consumed);
                     // Check before replying, so that the peer never considers a link established that this side
                     // rejects.
@@ -351,17 +352,17 @@ impl Peers {
                     match result {
                         Ok(up) => {
                             if let Some(link) = self.links.get_mut(&id) {
-                                link.output.extend(&answer);
+                                link.output.extend(&response);
                                 self.unsent.push(id);
                             }
-                            if let Some(linked) = up {
-                                self.establish(id, linked, context)?;
+                            if let Some(established) = up {
+                                self.establish(id, established, context)?;
                             }
                         }
-                        Err((text, tell)) => self.refuse(id, text, tell, context)?,
+                        Err((text, notify_peer)) => self.reject(id, text, notify_peer, context)?,
                     }
                 }
-                Phase::Connecting(_) | Phase::Closing => return Ok(()),
+                LinkState::Connecting(_) | LinkState::Closing => return Ok(()),
             }
         }
     }
@@ -370,7 +371,7 @@ impl Peers {
     /// earlier boot, or if two processes appear to use the same id.
     fn may_replace(&self, theirs: &SenderIdentity, now: Tick) -> Result<(), String> {
         let old = self.peers.get(&theirs.server).and_then(|peer| peer.up).and_then(|up| self.links.get(&up));
-        let Some(Link { phase: Phase::Up { directory, boot, .. }, heard, .. }) = old else {
+        let Some(PeerLink { phase: LinkState::Up { directory, boot, .. }, heard, .. }) = old else {
             return Ok(());
         };
         if *directory == theirs.directory {
@@ -389,28 +390,34 @@ impl Peers {
         Ok(())
     }
 
-    fn establish(&mut self, id: ConnId, linked: Linked, context: &mut Context<'_>) -> Result<(), String> {
-        let Linked { sender: SenderIdentity { server, directory, boot, .. }, version, seal } = linked;
+    fn establish(
+        &mut self,
+        id: ConnId,
+        established: EstablishedLink,
+        context: &mut LoopContext<'_>,
+    ) -> Result<(), String> {
+        let EstablishedLink { sender: SenderIdentity { server, directory, boot, .. }, version, seal: cipher } =
+            established;
         let Some(peer) = self.peers.get_mut(&server) else {
             return Ok(());
         };
         let old = peer.up.replace(id);
-        if peer.making == Some(id) {
-            peer.making = None;
+        if peer.pending == Some(id) {
+            peer.pending = None;
         }
-        peer.rest = self.timing.heartbeat_interval;
-        peer.troubles.clear();
-        context.timers.cancel(Alarm::Dial(server));
+        peer.backoff = self.timing.heartbeat_interval;
+        peer.logged_errors.clear();
+        context.timers.cancel(TimerKey::Dial(server));
         if let Some(old) = old
             && let Some(mut old) = self.links.remove(&old)
         {
             let _ = context.registry.deregister(&mut old.stream);
-            context.timers.cancel(Alarm::Silence(old.id));
+            context.timers.cancel(TimerKey::Silence(old.id));
             log::info!("replacing the link to {server} with a newer one");
             self.inputs.push_back(Input::LinkDown { server });
         }
         if let Some(link) = self.links.get_mut(&id) {
-            link.phase = Phase::Up { server, directory, boot };
+            link.phase = LinkState::Up { server, directory, boot };
             link.heard = context.now.tick;
             log::info!("link to {server} established at {}", link.address);
             // If the link breaks, try the address that worked first.
@@ -418,34 +425,40 @@ impl Peers {
                 peer.next = at;
             }
         }
-        context.timers.cancel(Alarm::Shake(id));
-        context.timers.set(Alarm::Silence(id), context.now.tick.after(self.silence()));
+        context.timers.cancel(TimerKey::Shake(id));
+        context.timers.set(TimerKey::Silence(id), context.now.tick.after(self.idle_timeout()));
         self.inputs.push_back(Input::LinkUp { server, directory, boot, version });
-        match (seal, self.links.get_mut(&id)) {
-            (Some(seal), Some(link)) => link.seal(seal),
+        match (cipher, self.links.get_mut(&id)) {
+            (Some(cipher), Some(link)) => link.enable_encryption(cipher),
             _ => Ok(()),
         }
     }
 
-    /// Aborts a handshake and, if `tell` is set, sends the reason to the peer.
-    fn refuse(&mut self, id: ConnId, text: String, tell: bool, context: &mut Context<'_>) -> Result<(), String> {
+    /// Aborts a handshake and, if `notify_peer` is set, sends the reason to the peer.
+    fn reject(
+        &mut self,
+        id: ConnId,
+        text: String,
+        notify_peer: bool,
+        context: &mut LoopContext<'_>,
+    ) -> Result<(), String> {
         let Some(link) = self.links.get_mut(&id) else {
             return Ok(());
         };
-        if link.dialled().is_none() {
-            self.complaints.warn(context.now.tick, &format!("rejected link from {}: {text}", link.address.ip()));
+        if link.dialed().is_none() {
+            self.warnings.warn(context.now.tick, &format!("rejected link from {}: {text}", link.address.ip()));
         }
-        if !tell {
+        if !notify_peer {
             return Err(format!("rejected by peer: {text}"));
         }
-        encode_handshake(&Handshake::Refused { text: text.clone() }, link.output.end());
-        let dialled = link.dialled();
-        link.phase = Phase::Closing;
+        encode_handshake(&Handshake::Refused { text: text.clone() }, link.output.append_target());
+        let dialed = link.dialed();
+        link.phase = LinkState::Closing;
         self.unsent.push(id);
-        context.timers.set(Alarm::Shake(id), context.now.tick.after(limits::LINGER_TIMEOUT));
-        if let Some(server) = dialled {
+        context.timers.set(TimerKey::Shake(id), context.now.tick.after(limits::LINGER_TIMEOUT));
+        if let Some(server) = dialed {
             if let Some(peer) = self.peers.get_mut(&server) {
-                peer.making = None;
+                peer.pending = None;
             }
             self.dial_failed(server, &text, context);
         }
@@ -453,12 +466,12 @@ impl Peers {
     }
 
     /// Queues a message for a server. The message is dropped if there is no established link.
-    pub fn send(&mut self, server: ServerId, message: &PeerMessage, context: &mut Context<'_>) {
+    pub fn send(&mut self, server: ServerId, message: &PeerMessage, context: &mut LoopContext<'_>) {
         let Some(id) = self.peers.get(&server).and_then(|peer| peer.up) else {
             return;
         };
         let Some(link) = self.links.get_mut(&id) else { return };
-        encode_message(message, link.output.end());
+        encode_message(message, link.output.append_target());
         if link.output.len() > limits::PEER_OUTPUT_BYTES_MAX {
             self.drop_link(id, "send buffer limit exceeded", context);
         } else {
@@ -467,64 +480,69 @@ impl Peers {
     }
 
     /// Sends pending output, with one write per link unless the socket accepts only part of it.
-    pub fn flush(&mut self, context: &mut Context<'_>) {
+    pub fn flush(&mut self, context: &mut LoopContext<'_>) {
         while let Some(id) = self.unsent.pop() {
             let Some(link) = self.links.get_mut(&id) else { continue };
             match link.send() {
-                Sent::Broken => self.drop_link(id, "write failed", context),
-                Sent::All if matches!(link.phase, Phase::Closing) => {
+                SendStatus::Broken => self.drop_link(id, "write failed", context),
+                SendStatus::All if matches!(link.phase, LinkState::Closing) => {
                     // Shut down the write side and wait for the peer or the timer to close the socket. Closing it now
                     // could make the kernel discard the rejection.
                     let _ = link.stream.shutdown(std::net::Shutdown::Write);
                 }
-                Sent::All | Sent::Blocked | Sent::More => {}
+                SendStatus::All | SendStatus::Blocked | SendStatus::More => {}
             }
         }
     }
 
     /// Closes a link whose handshake or linger period has timed out.
-    pub fn shake_timeout(&mut self, id: ConnId, context: &mut Context<'_>) {
+    pub fn handshake_timeout(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
         self.drop_link(id, "connection or handshake timed out", context);
     }
 
     /// Closes a link if it has been idle for too long.
-    pub fn check_silence(&mut self, id: ConnId, context: &mut Context<'_>) {
+    pub fn check_idle(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
         let Some(link) = self.links.get(&id) else { return };
-        let end = link.heard.after(self.silence());
-        if end <= context.now.tick {
+        let deadline = link.heard.after(self.idle_timeout());
+        if deadline <= context.now.tick {
             self.drop_link(id, "idle timeout", context);
         } else {
-            context.timers.set(Alarm::Silence(id), end);
+            context.timers.set(TimerKey::Silence(id), deadline);
         }
     }
 
-    fn drop_link(&mut self, id: ConnId, why: &str, context: &mut Context<'_>) {
+    fn drop_link(&mut self, id: ConnId, reason: &str, context: &mut LoopContext<'_>) {
         let Some(mut link) = self.links.remove(&id) else { return };
         let _ = context.registry.deregister(&mut link.stream);
-        context.timers.cancel(Alarm::Shake(id));
-        context.timers.cancel(Alarm::Silence(id));
-        if let Some(server) = link.dialled() {
+        context.timers.cancel(TimerKey::Shake(id));
+        context.timers.cancel(TimerKey::Silence(id));
+        if let Some(server) = link.dialed() {
             if let Some(peer) = self.peers.get_mut(&server) {
-                peer.making = None;
+                peer.pending = None;
             }
-            self.dial_failed(server, why, context);
+            self.dial_failed(server, reason, context);
         } else if let Some(server) = link.server() {
-            log::info!("link to {server} lost: {why}");
+            log::info!("link to {server} lost: {reason}");
             if let Some(peer) = self.peers.get_mut(&server) {
                 peer.up = None;
                 if peer.dials {
-                    context.timers.set(Alarm::Dial(server), context.now.tick.after(peer.rest));
+                    context.timers.set(TimerKey::Dial(server), context.now.tick.after(peer.backoff));
                 }
             }
             self.inputs.push_back(Input::LinkDown { server });
-        } else if !matches!(link.phase, Phase::Closing) {
-            log::debug!("closed connection from {} on the peer port: {why}", link.address);
+        } else if !matches!(link.phase, LinkState::Closing) {
+            log::debug!("closed connection from {} on the peer port: {reason}", link.address);
         }
     }
 }
 
-fn identity<'a>(name: &'a str, secrets: &'a [Secret], servers: &'a [ServerId], sender: SenderIdentity) -> Identity<'a> {
-    Identity { versions: VERSIONS, cluster_name: name, secrets, sender, servers }
+fn identity<'a>(
+    name: &'a str,
+    secrets: &'a [Secret],
+    servers: &'a [ServerId],
+    sender: SenderIdentity,
+) -> HandshakeParams<'a> {
+    HandshakeParams { versions: VERSIONS, cluster_name: name, secrets, sender, servers }
 }
 
 fn token(id: ConnId) -> Token {

@@ -11,37 +11,37 @@ use crossbeam_channel::Receiver;
 use mio::net::TcpStream;
 use mio::{Events, Poll, Token};
 
-use super::clients::{Clients, Errand, SendBudget};
+use super::clients::{Clients, LocalRequest, SendBudget};
 use super::clock::Clock;
-use super::complaints::Complaints;
-use super::datagrams::{Datagrams, Heard};
-use super::disk::{LogWorkers, Told};
-use super::hashing::Hashing;
+use super::complaints::WarningLimiter;
+use super::datagrams::{HeartbeatSocket, ReceivedDatagram};
+use super::disk::{StorageResult, StorageWorkers};
+use super::hashing::HashWorker;
 use super::listener::{Accepted, Listeners};
 use super::logging::Logging;
 use super::peers::Peers;
-use super::resolve::Found;
-use super::secrets::{Renewed, Secrets};
-use super::signals::{Signals, Wish};
+use super::resolve::ResolvedHost;
+use super::secrets::{ReloadedSecrets, SecretReloader};
+use super::signals::{SignalAction, Signals};
 use super::timers::Timers;
-use super::turns::Turns;
-use super::{Alarm, Context, Door, Failure, Ids};
-use crate::agent::resident::AgentWish;
-use crate::agent::residents::Residents;
-use crate::doors::{Conversation, native, web};
-use crate::figures::{Page, seconds};
+use super::turns::LoopStats;
+use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey};
+use crate::agent::resident::ProxyAction;
+use crate::agent::residents::ProxyPool;
+use crate::doors::{ClientProtocol, native, web};
+use crate::figures::{MetricsPage, seconds};
 use crate::limits;
 use crate::log::data_directory::DataDir;
 use crate::machine;
 use crate::node::{Effect, Input, Node};
-use crate::talk::{Answer, Auth};
-use crate::types::{AppendId, ConnId, Level, Now, Origin, ServerId, Tick, Usage};
+use crate::talk::{AuthMode, Response};
+use crate::types::{AppendId, ConnId, LogLevel, Now, Origin, ServerId, Tick, Usage};
 use crate::wire::auth::key_id;
 
 /// The native client listener. Connection tokens start after these fixed ones.
-pub const CLIENT_DOOR: Token = Token(0);
+pub const CLIENT_LISTENER: Token = Token(0);
 /// The peer listener.
-pub const PEER_DOOR: Token = Token(1);
+pub const PEER_LISTENER: Token = Token(1);
 /// The heartbeat socket.
 pub const DATAGRAMS: Token = Token(2);
 /// The waker used by worker threads.
@@ -49,9 +49,9 @@ pub const WAKER: Token = Token(3);
 /// The signal source.
 pub const SIGNALS: Token = Token(4);
 /// The HTTP listener.
-pub const WEB_DOOR: Token = Token(5);
+pub const HTTP_LISTENER: Token = Token(5);
 /// The highest token reserved for fixed sources.
-pub const LAST: Token = Token(15);
+pub const LAST_FIXED_TOKEN: Token = Token(15);
 
 /// Size of the shared read buffer.
 const SCRATCH_BYTES: usize = 256 * 1024;
@@ -59,26 +59,26 @@ const SCRATCH_BYTES: usize = 256 * 1024;
 /// disconnect. Any that remain are handled in the next iteration, which then does not block.
 const SETTLE_ROUNDS: usize = 4;
 /// How long to wait for the worker threads at shutdown.
-const WORKERS_END: Duration = Duration::from_millis(700);
+const WORKER_STOP_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// The progress of a graceful shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stage {
+enum ShutdownStage {
     /// No shutdown has been requested.
     Running,
     /// The node is transferring leadership.
-    HandingOver,
+    TransferringLeadership,
     /// The node has stopped. Appends up to this one are being persisted and pending output is being sent.
     Flushing(AppendId),
     /// Like `Flushing`, but no longer waiting for blocked clients.
-    Leaving(AppendId),
+    FlushingUnblocked(AppendId),
     /// The shutdown deadline has passed.
-    Over,
+    TimedOut,
 }
 
 /// Why the event loop exited without an error.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Ending {
+pub enum ExitReason {
     /// A shutdown was requested.
     Stopped,
     /// The data directory must be quarantined for the given reason, and the server restarted with an empty one.
@@ -90,35 +90,35 @@ pub struct Server {
     pub(super) poll: Poll,
     pub(super) clock: Clock,
     pub(super) now: Now,
-    pub(super) timers: Timers<Alarm>,
-    pub(super) ids: Ids,
+    pub(super) timers: Timers<TimerKey>,
+    pub(super) ids: ConnIdAllocator,
     pub(super) node: Node,
-    pub(super) disk: LogWorkers,
-    pub(super) hashing: Hashing,
+    pub(super) disk: StorageWorkers,
+    pub(super) hashing: HashWorker,
     pub(super) listeners: Listeners,
     pub(super) clients: Clients,
-    pub(super) agents: Residents,
+    pub(super) proxy_sessions: ProxyPool,
     /// The HTTP access settings.
-    pub(super) access: Arc<web::Access>,
+    pub(super) access: Arc<web::HttpAccess>,
     pub(super) peers: Peers,
-    pub(super) datagrams: Datagrams,
+    pub(super) datagrams: HeartbeatSocket,
     pub(super) signals: Signals,
-    pub(super) secrets: Secrets,
+    pub(super) secrets: SecretReloader,
     pub(super) logging: Logging,
-    pub(super) found: Option<Receiver<Found>>,
+    pub(super) resolved: Option<Receiver<ResolvedHost>>,
     pub(super) ports: Vec<(ServerId, u16, u16)>,
     /// Holds the data directory lock while the server runs.
     pub(super) _data: DataDir,
     pub(super) scratch: Vec<u8>,
-    pub(super) turns: Turns,
-    stage: Stage,
+    pub(super) loop_stats: LoopStats,
+    stage: ShutdownStage,
     /// The mode that HTTP connections were last given.
-    http_auth: Auth,
-    complaints: Complaints,
+    http_auth: AuthMode,
+    warnings: WarningLimiter,
     /// Whether storage results may be left over for the next iteration.
-    has_answers: bool,
+    has_storage_results: bool,
     /// Why the data directory can no longer be trusted, once that is known.
-    renounced: Option<String>,
+    quarantine_reason: Option<String>,
 }
 
 impl std::fmt::Debug for Server {
@@ -128,34 +128,34 @@ impl std::fmt::Debug for Server {
 }
 
 /// The components of a [`Server`], created by [`start`](super::start).
-pub(super) struct Parts {
+pub(super) struct ServerParts {
     pub(super) poll: Poll,
     pub(super) clock: Clock,
     pub(super) node: Node,
-    pub(super) disk: LogWorkers,
-    pub(super) hashing: Hashing,
+    pub(super) disk: StorageWorkers,
+    pub(super) hashing: HashWorker,
     pub(super) listeners: Listeners,
     pub(super) clients: Clients,
-    pub(super) agents: Residents,
+    pub(super) proxy_sessions: ProxyPool,
     /// The HTTP access settings.
-    pub(super) access: Arc<web::Access>,
+    pub(super) access: Arc<web::HttpAccess>,
     pub(super) peers: Peers,
-    pub(super) datagrams: Datagrams,
+    pub(super) datagrams: HeartbeatSocket,
     pub(super) signals: Signals,
-    pub(super) secrets: Secrets,
+    pub(super) secrets: SecretReloader,
     pub(super) logging: Logging,
-    pub(super) found: Option<Receiver<Found>>,
+    pub(super) resolved: Option<Receiver<ResolvedHost>>,
     pub(super) ports: Vec<(ServerId, u16, u16)>,
     pub(super) data: DataDir,
 }
 
-/// Builds a [`Context`] from individual fields. A method would borrow the whole server.
+/// Builds a [`LoopContext`] from individual fields. A method would borrow the whole server.
 macro_rules! context {
     ($server:ident) => {
         context!($server, $server.node.sender())
     };
     ($server:ident, $sender:expr) => {
-        &mut Context {
+        &mut LoopContext {
             now: $server.now,
             sender: $sender,
             timers: &mut $server.timers,
@@ -166,35 +166,35 @@ macro_rules! context {
 }
 
 impl Server {
-    pub(super) fn new(parts: Parts) -> Server {
+    pub(super) fn new(parts: ServerParts) -> Server {
         Server {
             now: parts.clock.now(),
             http_auth: parts.node.auth(),
             poll: parts.poll,
             clock: parts.clock,
             timers: Timers::default(),
-            ids: Ids::after(LAST.0 as u64),
+            ids: ConnIdAllocator::after(LAST_FIXED_TOKEN.0 as u64),
             node: parts.node,
             disk: parts.disk,
             hashing: parts.hashing,
             listeners: parts.listeners,
             clients: parts.clients,
-            agents: parts.agents,
+            proxy_sessions: parts.proxy_sessions,
             access: parts.access,
             peers: parts.peers,
             datagrams: parts.datagrams,
             signals: parts.signals,
             secrets: parts.secrets,
             logging: parts.logging,
-            found: parts.found,
+            resolved: parts.resolved,
             ports: parts.ports,
             _data: parts.data,
             scratch: vec![0; SCRATCH_BYTES],
-            turns: Turns::new(),
-            stage: Stage::Running,
-            complaints: Complaints::default(),
-            has_answers: false,
-            renounced: None,
+            loop_stats: LoopStats::new(),
+            stage: ShutdownStage::Running,
+            warnings: WarningLimiter::default(),
+            has_storage_results: false,
+            quarantine_reason: None,
         }
     }
 
@@ -202,32 +202,32 @@ impl Server {
     ///
     /// # Errors
     /// Returns the fatal error. The process must then exit without attempting further writes.
-    pub fn run(mut self) -> Result<Ending, Failure> {
-        let mut events = Events::with_capacity(limits::EVENTS_PER_TURN);
+    pub fn run(mut self) -> Result<ExitReason, ServerError> {
+        let mut events = Events::with_capacity(limits::EVENTS_PER_ITERATION);
         self.peers.dial_all(context!(self));
-        self.timers.set(Alarm::Pulse, self.now.tick.after(limits::PULSE));
+        self.timers.set(TimerKey::Keepalive, self.now.tick.after(limits::KEEPALIVE_TICK));
         self.settle()?;
-        while self.turn(&mut events)? {}
-        let failed = self.disk.stop(WORKERS_END);
-        match (failed, self.renounced) {
-            (Some(what), _) => Err(Failure::of_disk(what)),
-            (None, Some(why)) => Ok(Ending::Renounced(why)),
-            (None, None) => Ok(Ending::Stopped),
+        while self.run_iteration(&mut events)? {}
+        let failed = self.disk.stop(WORKER_STOP_TIMEOUT);
+        match (failed, self.quarantine_reason) {
+            (Some(what), _) => Err(ServerError::from_storage(what)),
+            (None, Some(reason)) => Ok(ExitReason::Renounced(reason)),
+            (None, None) => Ok(ExitReason::Stopped),
         }
     }
 
     /// Runs one iteration. Returns false if the loop should exit.
-    fn turn(&mut self, events: &mut Events) -> Result<bool, Failure> {
+    fn run_iteration(&mut self, events: &mut Events) -> Result<bool, ServerError> {
         let wake = self.wake_at();
         self.wait(events, wake)?;
-        let more = self.take_signals();
-        self.take_answers()?;
-        self.hear();
+        let keep_running = self.handle_signals();
+        self.collect_worker_results()?;
+        self.read_peers();
         if self.is_late(wake) {
             self.catch_up(events)?;
         }
-        while let Some(alarm) = self.timers.due(self.now.tick) {
-            self.alarm(alarm);
+        while let Some(timer) = self.timers.due(self.now.tick) {
+            self.on_timer(timer);
         }
         if self.node.deadline().is_some_and(|deadline| deadline <= self.now.tick) {
             self.node.step(self.now, Input::Timer);
@@ -239,17 +239,17 @@ impl Server {
             self.clients.read(&mut self.node, &mut self.scratch, context!(self, sender));
         }
         self.settle()?;
-        Ok(more && self.renounced.is_none() && !self.is_done())
+        Ok(keep_running && self.quarantine_reason.is_none() && !self.is_done())
     }
 
     /// Returns the latest time at which the next iteration must start.
     fn wake_at(&self) -> Option<Tick> {
-        [self.timers.next(), self.node.deadline(), self.agents.deadline()].into_iter().flatten().min()
+        [self.timers.next(), self.node.deadline(), self.proxy_sessions.deadline()].into_iter().flatten().min()
     }
 
     fn is_busy(&self) -> bool {
         self.peers.is_busy()
-            || self.has_answers
+            || self.has_storage_results
             || self.clients.has_unsent()
             || self.datagrams.ready
             || self.listeners.is_waiting()
@@ -258,29 +258,31 @@ impl Server {
 
     /// Waits for readiness events or until `wake`. The poll timeout is rounded up, so the deadline has passed when the
     /// wait times out.
-    fn wait(&mut self, events: &mut Events, wake: Option<Tick>) -> Result<(), Failure> {
+    fn wait(&mut self, events: &mut Events, wake: Option<Tick>) -> Result<(), ServerError> {
         let now = self.clock.now().tick;
-        self.turns.note(self.now.tick, now);
+        self.loop_stats.record(self.now.tick, now);
         let timeout = if self.is_busy() {
             Some(Duration::ZERO)
         } else {
             wake.map(|wake| Duration::from_micros(wake.since(now).0))
         };
-        self.look(events, timeout)
+        self.poll_events(events, timeout)
     }
 
-    fn look(&mut self, events: &mut Events, timeout: Option<Duration>) -> Result<(), Failure> {
+    fn poll_events(&mut self, events: &mut Events, timeout: Option<Duration>) -> Result<(), ServerError> {
         match self.poll.poll(events, timeout) {
             Ok(()) => {}
             Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            Err(error) => return Err(Failure::Failed(format!("cannot poll sockets: {error}"))),
+            Err(error) => return Err(ServerError::Failed(format!("cannot poll sockets: {error}"))),
         }
         self.now = self.clock.now();
         for event in events.iter() {
             match event.token() {
-                CLIENT_DOOR => self.listeners.get(Door::Client).map_or((), |door| door.ready = true),
-                WEB_DOOR => self.listeners.get(Door::Web).map_or((), |door| door.ready = true),
-                PEER_DOOR => self.listeners.peer.ready = true,
+                CLIENT_LISTENER => {
+                    self.listeners.get(ListenerKind::Client).map_or((), |listener| listener.ready = true)
+                }
+                HTTP_LISTENER => self.listeners.get(ListenerKind::Web).map_or((), |listener| listener.ready = true),
+                PEER_LISTENER => self.listeners.peer.ready = true,
                 DATAGRAMS => self.datagrams.ready = true,
                 SIGNALS => self.signals.set_ready(),
                 // Worker results are checked in every iteration anyway.
@@ -306,81 +308,81 @@ impl Server {
     }
 
     /// Reads what peers sent while this process was stalled, before any of them is suspected.
-    fn catch_up(&mut self, events: &mut Events) -> Result<(), Failure> {
+    fn catch_up(&mut self, events: &mut Events) -> Result<(), ServerError> {
         for _ in 0..limits::CATCH_UP_ROUNDS {
-            self.look(events, Some(Duration::ZERO))?;
-            self.take_answers()?;
+            self.poll_events(events, Some(Duration::ZERO))?;
+            self.collect_worker_results()?;
             if events.is_empty() && !self.peers.is_busy() && !self.datagrams.ready {
                 return Ok(());
             }
-            self.hear();
+            self.read_peers();
         }
         Ok(())
     }
 
     /// Reads datagrams and peer links and passes the results to the node.
-    fn hear(&mut self) {
-        for heard in self.datagrams.read(&self.node.sender(), self.now.tick) {
-            let server = match heard {
-                Heard::Datagram(server, directory, datagram) => {
+    fn read_peers(&mut self) {
+        for received in self.datagrams.read(&self.node.sender(), self.now.tick) {
+            let server = match received {
+                ReceivedDatagram::Datagram(server, directory, datagram) => {
                     self.node.step(self.now, Input::Datagram(server, directory, datagram));
                     server
                 }
-                Heard::Unknown(server) => server,
+                ReceivedDatagram::Unknown(server) => server,
             };
-            self.peers.seen(server, context!(self));
+            self.peers.on_datagram(server, context!(self));
         }
         self.peers.read(&mut self.scratch, context!(self));
-        self.tell_peers_news();
+        self.forward_peer_inputs();
     }
 
-    fn tell_peers_news(&mut self) -> bool {
-        let mut news = false;
+    fn forward_peer_inputs(&mut self) -> bool {
+        let mut forwarded = false;
         while let Some(input) = self.peers.take_input() {
-            news = true;
+            forwarded = true;
             if let Input::LinkUp { server, directory, boot, .. } = input {
-                self.datagrams.introduce(server, directory, boot);
+                self.datagrams.confirm_boot(server, directory, boot);
             }
             self.node.step(self.now, input);
         }
-        news
+        forwarded
     }
 
     /// Accepts a bounded number of pending connections from each listener.
     fn accept(&mut self) {
-        for (door, budget) in [
-            (Door::Peer, limits::PEER_ACCEPTS_PER_TURN),
-            (Door::Client, limits::ACCEPTS_PER_TURN),
-            (Door::Web, limits::ACCEPTS_PER_TURN),
+        for (kind, budget) in [
+            (ListenerKind::Peer, limits::PEER_ACCEPTS_PER_ITERATION),
+            (ListenerKind::Client, limits::ACCEPTS_PER_ITERATION),
+            (ListenerKind::Web, limits::ACCEPTS_PER_ITERATION),
         ] {
             for _ in 0..budget {
-                let Some(listener) = self.listeners.get(door).filter(|listener| listener.is_waiting()) else {
+                let Some(listener) = self.listeners.get(kind).filter(|listener| listener.is_waiting()) else {
                     break;
                 };
                 match listener.accept() {
                     Accepted::None => break,
                     Accepted::One(stream, address) => {
                         let from = (address, origin(&stream, address.ip()));
-                        match door {
-                            Door::Peer => self.peers.accept(stream, address, context!(self)),
-                            Door::Client => {
-                                let native = Conversation::Native(native::Conversation::default());
+                        match kind {
+                            ListenerKind::Peer => self.peers.accept(stream, address, context!(self)),
+                            ListenerKind::Client => {
+                                let native = ClientProtocol::Native(native::NativeProtocol::default());
                                 let sender = self.node.sender();
                                 self.clients.accept(stream, from, native, &self.node, context!(self, sender));
                             }
-                            Door::Web => {
+                            ListenerKind::Web => {
                                 let access = Arc::clone(&self.access);
-                                let web = web::Conversation::new(access, (address.ip(), from.1), self.node.auth());
-                                let (web, sender) = (Conversation::Web(web.into()), self.node.sender());
+                                let web = web::HttpProtocol::new(access, (address.ip(), from.1), self.node.auth());
+                                let (web, sender) = (ClientProtocol::Web(web.into()), self.node.sender());
                                 self.clients.accept(stream, from, web, &self.node, context!(self, sender));
                             }
                         }
                     }
                     Accepted::Exhausted(error) => {
                         listener.resting = true;
-                        self.complaints
+                        self.warnings
                             .warn(self.now.tick, &format!("temporarily unable to accept connections: {error}"));
-                        self.timers.set(Alarm::Accept(door), self.now.tick.after(limits::ACCEPT_REST));
+                        self.timers.set(TimerKey::Accept(kind), self.now.tick.after(limits::ACCEPT_RETRY_DELAY));
                     }
                 }
             }
@@ -399,45 +401,45 @@ impl Server {
         self.clients.reconfigure_http(&self.access, self.http_auth, context!(self));
     }
 
-    fn take_answers(&mut self) -> Result<(), Failure> {
+    fn collect_worker_results(&mut self) -> Result<(), ServerError> {
         // Bound the read results: clients that are catching up can produce them endlessly and would starve the others.
         let mut reads = 0;
-        while reads < limits::ANSWERS_MAX
-            && let Some(answer) = self.disk.answer(self.now.tick)
+        while reads < limits::LOG_RESPONSES_MAX
+            && let Some(result) = self.disk.next_result(self.now.tick)
         {
-            reads += usize::from(matches!(answer, Told::Read(_)));
-            match answer {
-                Told::Persisted(id) => self.node.step(self.now, Input::Persisted(id)),
-                Told::Read(answer) => self.node.step(self.now, Input::Read(answer)),
-                Told::Kept(kept) => self.node.step(self.now, Input::Kept(kept)),
+            reads += usize::from(matches!(result, StorageResult::Read(_)));
+            match result {
+                StorageResult::Persisted(id) => self.node.step(self.now, Input::Persisted(id)),
+                StorageResult::Read(result) => self.node.step(self.now, Input::Read(result)),
+                StorageResult::Kept(kept) => self.node.step(self.now, Input::Kept(kept)),
                 // Nothing written since the last successful sync can be trusted. The next start recovers from disk.
-                Told::Failed { what } => return Err(Failure::of_disk(what)),
+                StorageResult::Failed { what } => return Err(ServerError::from_storage(what)),
             }
         }
-        self.has_answers = reads == limits::ANSWERS_MAX;
-        while let Some((ticket, hashed)) = self.hashing.take() {
+        self.has_storage_results = reads == limits::LOG_RESPONSES_MAX;
+        while let Some((ticket, hashed)) = self.hashing.next_result() {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
         }
-        while let Some(renewed) = self.secrets.take() {
-            self.renew(renewed);
+        while let Some(reloaded) = self.secrets.next_result() {
+            self.apply_secrets(reloaded);
         }
-        while let Some((server, addresses)) = self.found.as_ref().and_then(|found| found.try_recv().ok()) {
-            self.located(server, &addresses);
+        while let Some((server, addresses)) = self.resolved.as_ref().and_then(|resolved| resolved.try_recv().ok()) {
+            self.update_addresses(server, &addresses);
         }
         Ok(())
     }
 
     /// Applies reloaded secrets and tokens. Peer links stay up, but streams that depend on a removed token are closed.
-    fn renew(&mut self, Renewed { secrets, tokens }: Renewed) {
+    fn apply_secrets(&mut self, ReloadedSecrets { secrets, tokens }: ReloadedSecrets) {
         log::info!("reloaded {} cluster secret(s) and {} token(s)", secrets.len(), tokens.len());
-        self.access = Arc::new(web::Access { tokens: web::Tokens(tokens), ..(*self.access).clone() });
+        self.access = Arc::new(web::HttpAccess { tokens: web::Tokens(tokens), ..(*self.access).clone() });
         self.reconfigure_http();
-        self.datagrams.renew(secrets.clone());
-        self.peers.renew(secrets.clone());
+        self.datagrams.set_secrets(secrets.clone());
+        self.peers.set_secrets(secrets.clone());
         self.node.step(self.now, Input::Secrets(secrets));
     }
 
-    fn located(&mut self, server: ServerId, addresses: &[std::net::SocketAddr]) {
+    fn update_addresses(&mut self, server: ServerId, addresses: &[std::net::SocketAddr]) {
         let Some(&(_, peer_port, heartbeat_port)) = self.ports.iter().find(|(id, ..)| *id == server) else {
             return;
         };
@@ -448,56 +450,56 @@ impl Server {
         if let Some(address) = addresses.first() {
             log::info!("resolved the host of {server} to {}", address.ip());
         }
-        self.datagrams.locate(server, &with(heartbeat_port));
-        self.peers.locate(server, with(peer_port));
+        self.datagrams.set_address(server, &with(heartbeat_port));
+        self.peers.set_addresses(server, with(peer_port));
         self.peers.dial(server, context!(self));
     }
 
-    fn alarm(&mut self, alarm: Alarm) {
-        match alarm {
-            Alarm::Hello(id) => self.clients.hello_timeout(id, context!(self)),
-            Alarm::Linger(id) => {
+    fn on_timer(&mut self, timer: TimerKey) {
+        match timer {
+            TimerKey::Hello(id) => self.clients.hello_timeout(id, context!(self)),
+            TimerKey::Linger(id) => {
                 let sender = self.node.sender();
-                self.clients.gone(id, &mut self.node, context!(self, sender));
+                self.clients.remove(id, &mut self.node, context!(self, sender));
             }
-            Alarm::Shake(id) => self.peers.shake_timeout(id, context!(self)),
-            Alarm::Silence(id) => self.peers.check_silence(id, context!(self)),
-            Alarm::Dial(server) => self.peers.dial(server, context!(self)),
-            Alarm::Pace => self.clients.go_on(),
-            Alarm::Pulse => {
-                self.clients.pulse(self.now);
+            TimerKey::Shake(id) => self.peers.handshake_timeout(id, context!(self)),
+            TimerKey::Silence(id) => self.peers.check_idle(id, context!(self)),
+            TimerKey::Dial(server) => self.peers.dial(server, context!(self)),
+            TimerKey::RateLimit => self.clients.resume_throttled(),
+            TimerKey::Keepalive => {
+                self.clients.keepalive(self.now);
                 self.clients.close_banned(&self.node, context!(self));
-                self.timers.set(Alarm::Pulse, self.now.tick.after(limits::PULSE));
+                self.timers.set(TimerKey::Keepalive, self.now.tick.after(limits::KEEPALIVE_TICK));
             }
-            Alarm::Accept(door) => self.listeners.get(door).map_or((), |door| door.resting = false),
-            Alarm::Leave => {
-                if let Stage::Flushing(last) = self.stage {
-                    self.stage = Stage::Leaving(last);
+            TimerKey::Accept(listener) => self.listeners.get(listener).map_or((), |listener| listener.resting = false),
+            TimerKey::AbandonClients => {
+                if let ShutdownStage::Flushing(last) = self.stage {
+                    self.stage = ShutdownStage::FlushingUnblocked(last);
                 }
             }
-            Alarm::Stop => {
+            TimerKey::Stop => {
                 log::warn!("graceful shutdown timed out; exiting with work pending");
-                self.stage = Stage::Over;
+                self.stage = ShutdownStage::TimedOut;
             }
         }
     }
 
     /// Carries out the node's effects and sends output until both are idle, for at most [`SETTLE_ROUNDS`] rounds.
-    fn settle(&mut self) -> Result<(), Failure> {
+    fn settle(&mut self) -> Result<(), ServerError> {
         let mut budget = SendBudget::default();
         for _ in 0..SETTLE_ROUNDS {
-            let mut quiet = true;
+            let mut idle = true;
             while let Some(effect) = self.node.poll() {
-                quiet = false;
-                self.carry_out(effect)?;
+                idle = false;
+                self.apply_effect(effect)?;
             }
             self.sync_http_auth();
-            self.disk.push();
+            self.disk.submit_queued();
             self.peers.flush(context!(self));
             let sender = self.node.sender();
             self.clients.flush(&mut self.node, &mut budget, context!(self, sender));
-            quiet &= !self.tell_peers_news() && !self.run_errands();
-            if quiet {
+            idle &= !self.forward_peer_inputs() && !self.run_local_requests();
+            if idle {
                 break;
             }
         }
@@ -505,51 +507,57 @@ impl Server {
     }
 
     /// Handles the clients' local requests and the proxy sessions' output. Returns whether the proxy sessions had any.
-    fn run_errands(&mut self) -> bool {
+    fn run_local_requests(&mut self) -> bool {
         let now = self.now.tick;
-        for (asker, errand) in std::mem::take(&mut self.clients.errands) {
-            match errand {
-                Errand::Post(posting) => {
-                    self.agents.forget_rooms_before(self.node.rooms_changed());
+        for (requester, local_request) in std::mem::take(&mut self.clients.errands) {
+            match local_request {
+                LocalRequest::Post(posting) => {
+                    self.proxy_sessions.forget_rooms_before(self.node.rooms_changed());
                     let key = self.node.state().accounts().key(&key_id(&posting.key.0));
-                    self.agents.post_as(now, asker, *posting, key.map(|key| key.account));
+                    self.proxy_sessions.post_as(now, requester, *posting, key.map(|key| key.account));
                 }
-                Errand::Figures => {
-                    let figures = self.figures();
-                    self.clients.show(asker, &figures);
+                LocalRequest::Metrics => {
+                    let metrics = self.render_metrics();
+                    self.clients.send_metrics(requester, &metrics);
                 }
             }
         }
-        self.agents.timer(now);
+        self.proxy_sessions.timer(now);
         let mut worked = false;
-        while let Some((which, wish)) = self.agents.poll() {
+        while let Some((session, output)) = self.proxy_sessions.poll() {
             worked = true;
-            match wish {
-                AgentWish::Connect(origin) => {
-                    let conn = self.ids.fresh();
-                    self.agents.connected(now, which, conn);
+            match output {
+                ProxyAction::Connect(origin) => {
+                    let conn = self.ids.allocate();
+                    self.proxy_sessions.connected(now, session, conn);
                     self.node.step(self.now, Input::AgentCame(conn, origin));
                 }
-                AgentWish::Ask(conn, ask) => self.node.step(self.now, Input::Client(conn, ask)),
-                AgentWish::Disconnect(conn) => self.node.step(self.now, Input::ClientGone(conn)),
-                AgentWish::Tell(asker, answer) => self.clients.reply(asker, &answer),
+                ProxyAction::Ask(conn, request) => self.node.step(self.now, Input::Client(conn, request)),
+                ProxyAction::Disconnect(conn) => self.node.step(self.now, Input::ClientGone(conn)),
+                ProxyAction::Tell(requester, response) => self.clients.reply(requester, &response),
             }
         }
         worked
     }
 
     /// Renders the Prometheus metrics of the node, the event loop and the process.
-    fn figures(&self) -> String {
-        let mut page = Page::default();
-        self.node.figures(&mut page);
-        self.disk.figures(&mut page);
-        self.turns.figures(&mut page);
+    fn render_metrics(&self) -> String {
+        let mut page = MetricsPage::default();
+        self.node.write_metrics(&mut page);
+        self.disk.write_metrics(&mut page);
+        self.loop_stats.write_metrics(&mut page);
         let help = "Number of open client connections.";
-        page.each("gauge", "syncnet_connections", help, "door", self.clients.by_door());
+        page.labeled("gauge", "syncnet_connections", help, "door", self.clients.count_by_protocol());
         let help = "Utilization of each bounded table and queue, from 0 to 1.";
-        page.each("gauge", "syncnet_used_ratio", help, "of", self.node.fullness().chain(self.clients.fullness()));
+        page.labeled(
+            "gauge",
+            "syncnet_used_ratio",
+            help,
+            "of",
+            self.node.fill_levels().chain(self.clients.utilization()),
+        );
         let version = [(env!("CARGO_PKG_VERSION"), 1)];
-        page.each("gauge", "syncnet_build_info", "Version of the running server.", "version", version);
+        page.labeled("gauge", "syncnet_build_info", "Version of the running server.", "version", version);
         let (usage, started_ms) =
             (machine::usage(), self.now.wall_ms.saturating_sub(self.now.tick.since(Tick(0)).as_ms()));
         let cpu = seconds(usage.user_us + usage.system_us);
@@ -563,65 +571,65 @@ impl Server {
         page.into_text()
     }
 
-    fn carry_out(&mut self, effect: Effect) -> Result<(), Failure> {
+    fn apply_effect(&mut self, effect: Effect) -> Result<(), ServerError> {
         match effect {
             Effect::Append(append) => self.disk.append(append, self.now.tick),
-            Effect::Index(items) => self.disk.index(items),
+            Effect::Index(events) => self.disk.index(events),
             Effect::Read(request) => self.disk.read(request),
             Effect::Peer(server, message) => self.peers.send(server, &message, context!(self)),
             Effect::Datagram(datagram) => self.datagrams.send(datagram, self.node.sender(), self.now.tick),
-            Effect::Reply(conn, answer) => {
-                if let Some(answer) = self.agents.hear(self.now.tick, conn, answer) {
-                    self.clients.reply(conn, &answer);
+            Effect::Reply(conn, response) => {
+                if let Some(response) = self.proxy_sessions.on_response(self.now.tick, conn, response) {
+                    self.clients.reply(conn, &response);
                 }
             }
             Effect::Usage(conn, id) => {
-                let (turn_most_us, turn_longest_us) = self.turns.lengths();
+                let (turn_most_us, turn_longest_us) = self.loop_stats.p999_and_max();
                 let usage = Usage { turn_most_us, turn_longest_us, ..machine::usage() };
-                self.clients.reply(conn, &Answer::Usage { id, usage });
+                self.clients.reply(conn, &Response::Usage { id, usage });
             }
             Effect::Deliver(conns) => conns.into_iter().for_each(|conn| self.clients.deliver(conn)),
-            Effect::Close(conn) => self.clients.closing(conn, context!(self)),
+            Effect::Close(conn) => self.clients.close_after_flush(conn, context!(self)),
             Effect::Event(event) => {
                 let level = match event.level {
-                    Level::Error => log::Level::Error,
-                    Level::Warn => log::Level::Warn,
-                    Level::Info => log::Level::Info,
-                    Level::Debug => log::Level::Debug,
+                    LogLevel::Error => log::Level::Error,
+                    LogLevel::Warn => log::Level::Warn,
+                    LogLevel::Info => log::Level::Info,
+                    LogLevel::Debug => log::Level::Debug,
                 };
                 log::log!(level, "{}", event.text);
             }
             Effect::Stopped => {
                 log::debug!("node stopped; flushing pending output");
                 // Wait only for the appends so far: the other servers keep running, so new ones keep arriving.
-                self.stage = Stage::Flushing(self.disk.wanted());
-                self.timers.set(Alarm::Leave, self.now.tick.after(limits::STOP_PATIENCE));
+                self.stage = ShutdownStage::Flushing(self.disk.last_sync_requested());
+                self.timers.set(TimerKey::AbandonClients, self.now.tick.after(limits::STOP_DRAIN_TIMEOUT));
             }
             Effect::Seed(rooms) => self.disk.seed(rooms),
             Effect::Trim(index) => self.disk.trim(index),
-            Effect::Keep(job) => self.disk.keep(job),
+            Effect::Keep(job) => self.disk.maintain(job),
             Effect::Hash(ticket, job) => self.hashing.push(ticket, job),
-            Effect::Renounce(why) => {
-                log::error!("{why}");
-                self.renounced.get_or_insert(why);
+            Effect::Renounce(reason) => {
+                log::error!("{reason}");
+                self.quarantine_reason.get_or_insert(reason);
             }
-            Effect::Misconfigured(text) => return Err(Failure::Misconfigured(text)),
+            Effect::Misconfigured(text) => return Err(ServerError::Misconfigured(text)),
         }
         Ok(())
     }
 
     /// Handles pending signals. Returns false to exit immediately.
-    fn take_signals(&mut self) -> bool {
-        for wish in self.signals.take() {
-            match (wish, self.stage) {
-                (Wish::Reopen, _) => {
+    fn handle_signals(&mut self) -> bool {
+        for action in self.signals.take() {
+            match (action, self.stage) {
+                (SignalAction::Reopen, _) => {
                     self.logging.reopen();
                     log::info!("reopened the log file");
-                    self.clients.certificates.look();
-                    self.secrets.look();
+                    self.clients.certificates.request_reload();
+                    self.secrets.request_reload();
                 }
-                (Wish::Stop, Stage::Running) => self.stop(),
-                (Wish::Stop, _) => {
+                (SignalAction::Stop, ShutdownStage::Running) => self.stop(),
+                (SignalAction::Stop, _) => {
                     log::warn!("received a second stop signal; exiting immediately");
                     return false;
                 }
@@ -636,23 +644,23 @@ impl Server {
         let _ = sd_notify::notify(&[sd_notify::NotifyState::Stopping]);
         // With the listeners closed, clients fail over to other servers immediately.
         self.listeners.close_to_clients();
-        self.stage = Stage::HandingOver;
-        self.timers.set(Alarm::Stop, self.now.tick.after(limits::STOP_TIMEOUT));
+        self.stage = ShutdownStage::TransferringLeadership;
+        self.timers.set(TimerKey::Stop, self.now.tick.after(limits::STOP_TIMEOUT));
         self.node.step(self.now, Input::Stop);
     }
 
     /// Returns whether shutdown is complete: everything pending is persisted and sent, or the deadline has passed.
     fn is_done(&self) -> bool {
         match self.stage {
-            Stage::Running | Stage::HandingOver => false,
-            Stage::Flushing(last) => self.is_flushed(last, true),
-            Stage::Leaving(last) => self.is_flushed(last, false),
-            Stage::Over => true,
+            ShutdownStage::Running | ShutdownStage::TransferringLeadership => false,
+            ShutdownStage::Flushing(last) => self.is_flushed(last, true),
+            ShutdownStage::FlushingUnblocked(last) => self.is_flushed(last, false),
+            ShutdownStage::TimedOut => true,
         }
     }
 
-    fn is_flushed(&self, last: AppendId, waits: bool) -> bool {
-        self.clients.is_flushed(waits) && self.peers.is_flushed() && self.disk.is_durable(last)
+    fn is_flushed(&self, last: AppendId, wait_for_blocked: bool) -> bool {
+        self.clients.is_flushed(wait_for_blocked) && self.peers.is_flushed() && self.disk.is_durable(last)
     }
 }
 

@@ -8,15 +8,15 @@ use crate::types::ConnId;
 
 /// A FIFO queue of connections with pending work, without duplicates.
 #[derive(Debug, Default)]
-pub struct Ready {
+pub struct ReadyList {
     queue: VecDeque<ConnId>,
-    known: OrderedTable<ConnId, ()>,
+    queued: OrderedTable<ConnId, ()>,
 }
 
-impl Ready {
+impl ReadyList {
     /// Appends a connection unless it is already queued.
     pub fn push(&mut self, conn: ConnId) {
-        if self.known.insert(conn, ()).is_none() {
+        if self.queued.insert(conn, ()).is_none() {
             self.queue.push_back(conn);
         }
     }
@@ -24,7 +24,7 @@ impl Ready {
     /// Removes and returns the first connection.
     pub fn pop(&mut self) -> Option<ConnId> {
         let conn = self.queue.pop_front()?;
-        self.known.remove(&conn);
+        self.queued.remove(&conn);
         Some(conn)
     }
 
@@ -52,7 +52,7 @@ mod tests {
 
     #[test]
     fn requeued_connection_goes_to_the_back() {
-        let mut ready = Ready::default();
+        let mut ready = ReadyList::default();
         for id in [1, 2, 2, 1, 3] {
             ready.push(ConnId(id));
         }

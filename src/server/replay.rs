@@ -9,18 +9,18 @@ const WINDOW: u64 = 64;
 
 /// The sequence numbers seen from one boot of one data directory.
 #[derive(Clone, Copy, Debug)]
-pub struct Window {
+pub struct ReplayWindow {
     /// The sender. A new directory or boot gets a new window.
     pub of: (DirectoryId, Boot),
     highest: u64,
     seen: u64,
 }
 
-impl Window {
+impl ReplayWindow {
     /// Creates an empty window.
     #[must_use]
-    pub fn new(directory: DirectoryId, boot: Boot) -> Window {
-        Window { of: (directory, boot), highest: 0, seen: 0 }
+    pub fn new(directory: DirectoryId, boot: Boot) -> ReplayWindow {
+        ReplayWindow { of: (directory, boot), highest: 0, seen: 0 }
     }
 
     /// Marks a sequence number as seen and returns whether it was new. Numbers start at 1.
@@ -45,8 +45,8 @@ impl Window {
 mod tests {
     use super::*;
 
-    fn window() -> Window {
-        Window::new(DirectoryId(7), Boot(1))
+    fn window() -> ReplayWindow {
+        ReplayWindow::new(DirectoryId(7), Boot(1))
     }
 
     #[test]

@@ -16,16 +16,16 @@ use crate::limits;
 use crate::types::ServerId;
 
 /// Interval between re-resolutions.
-const AGAIN: Duration = Duration::from_secs(5);
+const RESOLVE_INTERVAL: Duration = Duration::from_secs(5);
 /// How long startup waits for the other servers' hosts. An unresponsive DNS server costs ten seconds per name.
-const PATIENCE: Duration = Duration::from_secs(1);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Resolves a host to socket addresses, in order of preference for binding and dialing.
 ///
 /// # Errors
 /// Fails if the name cannot be resolved.
 pub fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
-    let addresses = in_order((host, port).to_socket_addrs()?.collect());
+    let addresses = sort_by_preference((host, port).to_socket_addrs()?.collect());
     if addresses.is_empty() {
         return Err(io::Error::new(io::ErrorKind::NotFound, "the host name has no addresses"));
     }
@@ -34,21 +34,21 @@ pub fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
 
 /// Sorts loopback last: Debian maps the machine's own name to 127.0.1.1, which the resolver returns first and other
 /// machines cannot reach. Sorts IPv4 before IPv6, so that `localhost` is bound and dialed consistently.
-fn in_order(mut addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
+fn sort_by_preference(mut addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
     addresses.sort_by_key(|address| (address.ip().is_loopback(), address.is_ipv6()));
     addresses.dedup();
     addresses
 }
 
-/// Resolves the other servers' hosts in parallel. Lookups that time out yield errors and are retried by [`Names`].
-pub fn look_up<R>(
+/// Resolves the other servers' hosts in parallel. Lookups that time out yield errors and are retried by [`HostWatcher`].
+pub fn resolve_all<R>(
     hosts: impl Iterator<Item = (ServerId, String)>,
     resolve: R,
 ) -> BTreeMap<ServerId, io::Result<Vec<SocketAddr>>>
 where
     R: Fn(&str) -> io::Result<Vec<SocketAddr>> + Clone + Send + 'static,
 {
-    let (sender, answers) = bounded(limits::SERVERS_MAX);
+    let (sender, results) = bounded(limits::SERVERS_MAX);
     let mut found = BTreeMap::new();
     for (id, host) in hosts {
         if host.parse::<IpAddr>().is_ok() {
@@ -57,36 +57,36 @@ where
         }
         found.insert(id, Err(io::Error::new(io::ErrorKind::TimedOut, "DNS lookup timed out")));
         let (sender, resolve) = (sender.clone(), resolve.clone());
-        let look = move || sender.send((id, resolve(&host)));
-        if let Err(error) = thread::Builder::new().name("resolve".to_owned()).spawn(look) {
+        let lookup = move || sender.send((id, resolve(&host)));
+        if let Err(error) = thread::Builder::new().name("resolve".to_owned()).spawn(lookup) {
             found.insert(id, Err(error));
         }
     }
     drop(sender);
-    let end = Instant::now() + PATIENCE;
-    while let Ok((id, addresses)) = answers.recv_deadline(end) {
+    let end = Instant::now() + STARTUP_TIMEOUT;
+    while let Ok((id, addresses)) = results.recv_deadline(end) {
         found.insert(id, addresses);
     }
     found
 }
 
 /// A server whose host resolves to new addresses, given with port 0.
-pub type Found = (ServerId, Vec<SocketAddr>);
+pub type ResolvedHost = (ServerId, Vec<SocketAddr>);
 
 /// The host names that are re-resolved periodically, with their last known addresses.
 #[derive(Debug)]
-pub struct Names(Vec<(ServerId, String, Vec<SocketAddr>)>);
+pub struct HostWatcher(Vec<(ServerId, String, Vec<SocketAddr>)>);
 
-impl Names {
+impl HostWatcher {
     /// Takes each host with its current addresses, which are empty if unresolved. IP literals never change and are
     /// skipped.
     #[must_use]
-    pub fn of(hosts: impl Iterator<Item = (ServerId, String, Vec<SocketAddr>)>) -> Names {
-        Names(hosts.filter(|(_, host, _)| host.parse::<IpAddr>().is_err()).collect())
+    pub fn of(hosts: impl Iterator<Item = (ServerId, String, Vec<SocketAddr>)>) -> HostWatcher {
+        HostWatcher(hosts.filter(|(_, host, _)| host.parse::<IpAddr>().is_err()).collect())
     }
 
     /// Resolves all names once and returns those that changed. A failed lookup keeps the previous addresses.
-    fn look(&mut self, resolve: impl Fn(&str) -> io::Result<Vec<SocketAddr>>) -> Vec<Found> {
+    fn refresh(&mut self, resolve: impl Fn(&str) -> io::Result<Vec<SocketAddr>>) -> Vec<ResolvedHost> {
         // DNS servers rotate the order of addresses.
         let sorted = |addresses: &[SocketAddr]| addresses.iter().copied().collect::<BTreeSet<_>>();
         let mut found = Vec::new();
@@ -106,7 +106,7 @@ impl Names {
     ///
     /// # Errors
     /// Fails if the thread cannot be spawned.
-    pub fn watch(mut self, waker: &Arc<Waker>) -> io::Result<Option<Receiver<Found>>> {
+    pub fn watch(mut self, waker: &Arc<Waker>) -> io::Result<Option<Receiver<ResolvedHost>>> {
         if self.0.is_empty() {
             return Ok(None);
         }
@@ -115,13 +115,13 @@ impl Names {
         thread::Builder::new().name("resolve".to_owned()).spawn(move || {
             // Run until the event loop is dropped.
             while let Some(waker) = loop_waker.upgrade() {
-                for found in self.look(|host| resolve(host, 0)) {
+                for found in self.refresh(|host| resolve(host, 0)) {
                     // Both calls fail only if the event loop is gone.
                     let _ = sender.send(found);
                     let _ = waker.wake();
                 }
                 drop(waker);
-                thread::sleep(AGAIN);
+                thread::sleep(RESOLVE_INTERVAL);
             }
         })?;
         Ok(Some(receiver))
@@ -137,8 +137,8 @@ mod tests {
         let ends = |ips: &[&str]| -> Vec<SocketAddr> {
             ips.iter().map(|ip| SocketAddr::new(ip.parse().unwrap(), 8030)).collect()
         };
-        assert_eq!(in_order(ends(&["127.0.1.1", "10.0.0.1"])), ends(&["10.0.0.1", "127.0.1.1"]));
-        assert_eq!(in_order(ends(&["::1", "127.0.0.1"])), ends(&["127.0.0.1", "::1"]));
+        assert_eq!(sort_by_preference(ends(&["127.0.1.1", "10.0.0.1"])), ends(&["10.0.0.1", "127.0.1.1"]));
+        assert_eq!(sort_by_preference(ends(&["::1", "127.0.0.1"])), ends(&["127.0.0.1", "::1"]));
     }
 
     #[test]
@@ -146,7 +146,7 @@ mod tests {
         let server = |n: u8| ServerId::new(&format!("server{n}")).unwrap();
         let hosts = [(server(1), "silent.example".to_owned()), (server(2), "192.0.2.2".to_owned())];
         let (over, started) = bounded::<()>(0);
-        let found = look_up(hosts.into_iter(), move |host| {
+        let found = resolve_all(hosts.into_iter(), move |host| {
             if host == "silent.example" {
                 let _ = started.recv();
             }
@@ -166,14 +166,14 @@ mod tests {
             (server(2), "two.example".to_owned(), Vec::new()),
             (server(3), "192.0.2.3".to_owned(), at(&[3])),
         ];
-        let mut names = Names::of(hosts.into_iter());
+        let mut names = HostWatcher::of(hosts.into_iter());
         let unknown = || Err(io::Error::from(io::ErrorKind::NotFound));
-        assert!(names.look(|_| unknown()).is_empty());
-        let turned = |host: &str| {
+        assert!(names.refresh(|_| unknown()).is_empty());
+        let rotated = |host: &str| {
             if host == "one.example" { Ok(at(&[2, 1])) } else { unknown() }
         };
-        assert!(names.look(turned).is_empty(), "only the order changed");
-        assert_eq!(names.look(|_| Ok(at(&[9]))), [(server(1), at(&[9])), (server(2), at(&[9]))]);
-        assert!(names.look(|_| Ok(at(&[9]))).is_empty(), "a change is reported once");
+        assert!(names.refresh(rotated).is_empty(), "only the order changed");
+        assert_eq!(names.refresh(|_| Ok(at(&[9]))), [(server(1), at(&[9])), (server(2), at(&[9]))]);
+        assert!(names.refresh(|_| Ok(at(&[9]))).is_empty(), "a change is reported once");
     }
 }

@@ -22,15 +22,15 @@ const MESSAGE_BYTES: usize = 32 + TAG_BYTES;
 const RECORDS_PER_KEY: u64 = 1 << 16;
 
 /// The error for a record that cannot be decrypted.
-const SPOILT: &str = "decryption failed: a record was modified, replayed or lost in transit";
+const DECRYPTION_FAILED: &str = "decryption failed: a record was modified, replayed or lost in transit";
 
-fn begin(secret: &Secret, hellos: &[u8], is_caller: bool) -> Option<HandshakeState> {
+fn new_handshake(secret: &Secret, hellos: &[u8], is_initiator: bool) -> Option<HandshakeState> {
     let key = link_key(secret);
     let builder = Builder::new(PATTERN.parse().ok()?).psk(0, &key).ok()?.prologue(hellos).ok()?;
-    if is_caller { builder.build_initiator().ok() } else { builder.build_responder().ok() }
+    if is_initiator { builder.build_initiator().ok() } else { builder.build_responder().ok() }
 }
 
-fn say(state: &mut HandshakeState) -> Option<Vec<u8>> {
+fn write_handshake_message(state: &mut HandshakeState) -> Option<Vec<u8>> {
     let mut message = vec![0; MESSAGE_BYTES];
     let n = state.write_message(&[], &mut message).ok()?;
     message.truncate(n);
@@ -39,102 +39,102 @@ fn say(state: &mut HandshakeState) -> Option<Vec<u8>> {
 
 /// The initiator's pending handshakes. There is one per secret, since it does not know which one the peer has.
 #[derive(Debug)]
-pub struct Offers(Vec<HandshakeState>);
+pub struct NoiseOffers(Vec<HandshakeState>);
 
-impl Offers {
+impl NoiseOffers {
     /// Starts the handshakes and returns their first messages. `hellos` holds both hello bodies, the initiator's first.
     /// It is the Noise prologue, so the handshake fails if the peer sent or received different hellos.
     #[must_use]
-    pub fn make(secrets: &[Secret], hellos: &[u8]) -> (Offers, Vec<Vec<u8>>) {
-        let begun = secrets.iter().filter_map(|secret| {
-            let mut state = begin(secret, hellos, true)?;
-            let message = say(&mut state)?;
+    pub fn create(secrets: &[Secret], hellos: &[u8]) -> (NoiseOffers, Vec<Vec<u8>>) {
+        let started = secrets.iter().filter_map(|secret| {
+            let mut state = new_handshake(secret, hellos, true)?;
+            let message = write_handshake_message(&mut state)?;
             Some((state, message))
         });
-        let (states, messages) = begun.unzip();
-        (Offers(states), messages)
+        let (states, messages) = started.unzip();
+        (NoiseOffers(states), messages)
     }
 
     /// Completes the handshake with the responder's reply. Returns `None` if the reply matches none of the secrets.
     #[must_use]
-    pub fn take_answer(self, answer: &[u8]) -> Option<Seal> {
+    pub fn finish(self, response: &[u8]) -> Option<LinkCipher> {
         let mut states = self.0.into_iter();
-        states.find_map(|mut state| state.read_message(answer, &mut []).ok().and_then(|_| Seal::new(state)))
+        states.find_map(|mut state| state.read_message(response, &mut []).ok().and_then(|_| LinkCipher::new(state)))
     }
 }
 
 /// Accepts the first offer that matches one of the responder's secrets, and returns the reply and the cipher. Returns
 /// `None`, before any expensive computation, if no offer matches.
 #[must_use]
-pub fn accept(secrets: &[Secret], hellos: &[u8], offers: &[Vec<u8>]) -> Option<(Vec<u8>, Seal)> {
+pub fn accept(secrets: &[Secret], hellos: &[u8], offers: &[Vec<u8>]) -> Option<(Vec<u8>, LinkCipher)> {
     let mut offers = offers.iter().take(limits::SECRETS_MAX);
     let mut state = offers.find_map(|offer| {
-        let mut states = secrets.iter().filter_map(|secret| begin(secret, hellos, false));
+        let mut states = secrets.iter().filter_map(|secret| new_handshake(secret, hellos, false));
         states.find_map(|mut state| state.read_message(offer, &mut []).ok().map(|_| state))
     })?;
-    let answer = say(&mut state)?;
-    Some((answer, Seal::new(state)?))
+    let response = write_handshake_message(&mut state)?;
+    Some((response, LinkCipher::new(state)?))
 }
 
 /// Encrypts and decrypts the records of one link.
 #[derive(Debug)]
-pub struct Seal {
+pub struct LinkCipher {
     noise: TransportState,
     /// The start of an incomplete incoming record.
-    begun: Buffer,
+    partial: Buffer,
 }
 
-impl Seal {
-    fn new(state: HandshakeState) -> Option<Seal> {
-        Some(Seal { noise: state.into_transport_mode().ok()?, begun: Buffer::default() })
+impl LinkCipher {
+    fn new(state: HandshakeState) -> Option<LinkCipher> {
+        Some(LinkCipher { noise: state.into_transport_mode().ok()?, partial: Buffer::default() })
     }
 
     /// Encrypts as much of `bytes` as fits into one record and appends it to `out`. Returns the number of bytes
     /// consumed, or `None` if the cipher can no longer be used.
-    pub fn seal(&mut self, bytes: &[u8], out: &mut Vec<u8>) -> Option<usize> {
+    pub fn encrypt(&mut self, bytes: &[u8], out: &mut Vec<u8>) -> Option<usize> {
         let n = bytes.len().min(limits::RECORD_BYTES_MAX - TAG_BYTES);
-        let mut sealed = None;
+        let mut encrypted = None;
         frame(out, |out| {
             let start = out.len();
             out.resize(start + n + TAG_BYTES, 0);
-            sealed = self.noise.write_message(&bytes[..n], &mut out[start..]).ok();
+            encrypted = self.noise.write_message(&bytes[..n], &mut out[start..]).ok();
         });
         if self.noise.sending_nonce().is_multiple_of(RECORDS_PER_KEY) {
             self.noise.rekey_outgoing();
         }
-        sealed.map(|_| n)
+        encrypted.map(|_| n)
     }
 
     /// Decrypts all records that `bytes` completes and appends the plaintext to `out`.
     ///
     /// # Errors
     /// Returns the reason if the link must be closed.
-    pub fn open(&mut self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), String> {
+    pub fn decrypt(&mut self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), String> {
         // Only a record that arrives in pieces is copied.
-        if self.begun.is_empty() {
-            let used = open_whole(&mut self.noise, bytes, out)?;
-            self.begun.extend(bytes.get(used..).unwrap_or_default());
+        if self.partial.is_empty() {
+            let used = decrypt_complete(&mut self.noise, bytes, out)?;
+            self.partial.extend(bytes.get(used..).unwrap_or_default());
         } else {
-            self.begun.extend(bytes);
-            let used = open_whole(&mut self.noise, self.begun.pending(), out)?;
-            self.begun.consume(used);
+            self.partial.extend(bytes);
+            let used = decrypt_complete(&mut self.noise, self.partial.pending(), out)?;
+            self.partial.consume(used);
         }
         Ok(())
     }
 }
 
 /// Decrypts the complete records in `bytes` and returns the number of bytes consumed.
-fn open_whole(noise: &mut TransportState, bytes: &[u8], out: &mut Vec<u8>) -> Result<usize, String> {
+fn decrypt_complete(noise: &mut TransportState, bytes: &[u8], out: &mut Vec<u8>) -> Result<usize, String> {
     let mut used = 0;
     loop {
         let (record, consumed) = match split(bytes.get(used..).unwrap_or_default(), limits::RECORD_BYTES_MAX) {
             Split::Complete { body, consumed } => (body, consumed),
             Split::Incomplete => return Ok(used),
-            Split::TooLong(_) => return Err(SPOILT.to_owned()),
+            Split::TooLong(_) => return Err(DECRYPTION_FAILED.to_owned()),
         };
         let start = out.len();
         out.resize(start + record.len(), 0);
-        let n = noise.read_message(record, &mut out[start..]).map_err(|_| SPOILT.to_owned())?;
+        let n = noise.read_message(record, &mut out[start..]).map_err(|_| DECRYPTION_FAILED.to_owned())?;
         out.truncate(start + n);
         if noise.receiving_nonce().is_multiple_of(RECORDS_PER_KEY) {
             noise.rekey_incoming();
@@ -152,16 +152,16 @@ mod tests {
         Secret(vec![byte; 32])
     }
 
-    fn pair() -> (Seal, Seal) {
-        let (offers, messages) = Offers::make(&[secret(7)], b"hellos");
-        let (answer, called) = accept(&[secret(7)], b"hellos", &messages).unwrap();
-        (offers.take_answer(&answer).unwrap(), called)
+    fn pair() -> (LinkCipher, LinkCipher) {
+        let (offers, messages) = NoiseOffers::create(&[secret(7)], b"hellos");
+        let (response, responder) = accept(&[secret(7)], b"hellos", &messages).unwrap();
+        (offers.finish(&response).unwrap(), responder)
     }
 
-    fn seal_all(seal: &mut Seal, mut bytes: &[u8]) -> Vec<u8> {
+    fn encrypt_all(cipher: &mut LinkCipher, mut bytes: &[u8]) -> Vec<u8> {
         let mut out = Vec::new();
         while !bytes.is_empty() {
-            let n = seal.seal(bytes, &mut out).unwrap();
+            let n = cipher.encrypt(bytes, &mut out).unwrap();
             bytes = &bytes[n..];
         }
         out
@@ -172,23 +172,23 @@ mod tests {
         for seed in 0..50 {
             let mut rng = Rng::new(seed);
             let (mut one, mut two) = pair();
-            let (mut sent, mut came) = (Vec::new(), Vec::new());
+            let (mut sent, mut received) = (Vec::new(), Vec::new());
             for _ in 0..10 {
                 // Most batches are short, and some are longer than a record.
-                let most = if rng.chance(30) { 200_000 } else { 500 };
-                let batch: Vec<u8> = (0..=rng.below(most)).map(|n| (n * 7 + seed) as u8).collect();
+                let max = if rng.chance(30) { 200_000 } else { 500 };
+                let batch: Vec<u8> = (0..=rng.below(max)).map(|n| (n * 7 + seed) as u8).collect();
                 sent.extend_from_slice(&batch);
-                let sealed = seal_all(&mut one, &batch);
-                let mut rest = &sealed[..];
+                let encrypted = encrypt_all(&mut one, &batch);
+                let mut rest = &encrypted[..];
                 while !rest.is_empty() {
-                    let most = if rng.chance(50) { 30 } else { 300_000 };
-                    let n = (1 + rng.below(most) as usize).min(rest.len());
-                    two.open(&rest[..n], &mut came).unwrap();
+                    let max = if rng.chance(50) { 30 } else { 300_000 };
+                    let n = (1 + rng.below(max) as usize).min(rest.len());
+                    two.decrypt(&rest[..n], &mut received).unwrap();
                     rest = &rest[n..];
                 }
             }
-            assert!(sent == came, "seed {seed}");
-            assert!(two.begun.is_empty());
+            assert!(sent == received, "seed {seed}");
+            assert!(two.partial.is_empty());
             std::mem::swap(&mut one, &mut two);
         }
     }
@@ -196,29 +196,29 @@ mod tests {
     #[test]
     fn burst_uses_as_few_records_as_possible() {
         let (mut one, _) = pair();
-        let sealed = seal_all(&mut one, &[7; 200_000]);
-        assert_eq!(sealed.len(), 200_000 + 4 * (4 + TAG_BYTES));
+        let encrypted = encrypt_all(&mut one, &[7; 200_000]);
+        assert_eq!(encrypted.len(), 200_000 + 4 * (4 + TAG_BYTES));
     }
 
     #[test]
     fn modified_replayed_or_lost_record_fails() {
-        let whole = seal_all(&mut pair().0, b"hello").len();
+        let whole = encrypt_all(&mut pair().0, b"hello").len();
         for at in 0..whole {
             let (mut one, mut two) = pair();
-            let mut record = seal_all(&mut one, b"hello");
+            let mut record = encrypt_all(&mut one, b"hello");
             record[at] ^= 1;
-            let (mut out, more) = (Vec::new(), seal_all(&mut one, &[0; 1000]));
+            let (mut out, more) = (Vec::new(), encrypt_all(&mut one, &[0; 1000]));
             // A modified length may extend into the next record.
-            let opened = two.open(&record, &mut out).and_then(|()| two.open(&more, &mut out));
-            assert_eq!(opened, Err(SPOILT.to_owned()), "byte {at}");
+            let decrypted = two.decrypt(&record, &mut out).and_then(|()| two.decrypt(&more, &mut out));
+            assert_eq!(decrypted, Err(DECRYPTION_FAILED.to_owned()), "byte {at}");
         }
         let (mut one, mut two) = pair();
-        let [first, second, third] = [b"1", b"2", b"3"].map(|text| seal_all(&mut one, text));
-        two.open(&first, &mut Vec::new()).unwrap();
-        assert!(two.open(&first, &mut Vec::new()).is_err(), "replayed");
-        assert!(two.open(&third, &mut Vec::new()).is_err(), "a record is missing");
-        assert!(one.open(&second, &mut Vec::new()).is_err(), "reflected");
-        assert!(pair().1.open(&first, &mut Vec::new()).is_err(), "from another link");
+        let [first, second, third] = [b"1", b"2", b"3"].map(|text| encrypt_all(&mut one, text));
+        two.decrypt(&first, &mut Vec::new()).unwrap();
+        assert!(two.decrypt(&first, &mut Vec::new()).is_err(), "replayed");
+        assert!(two.decrypt(&third, &mut Vec::new()).is_err(), "a record is missing");
+        assert!(one.decrypt(&second, &mut Vec::new()).is_err(), "reflected");
+        assert!(pair().1.decrypt(&first, &mut Vec::new()).is_err(), "from another link");
     }
 
     #[test]
@@ -226,8 +226,8 @@ mod tests {
         let (mut one, mut two) = pair();
         for n in 0..2 * RECORDS_PER_KEY + 10 {
             let (mut record, mut out) = (Vec::new(), Vec::new());
-            one.seal(b"x", &mut record).unwrap();
-            two.open(&record, &mut out).unwrap_or_else(|error| panic!("record {n}: {error}"));
+            one.encrypt(b"x", &mut record).unwrap();
+            two.decrypt(&record, &mut out).unwrap_or_else(|error| panic!("record {n}: {error}"));
             assert_eq!(out, b"x");
         }
     }
@@ -236,19 +236,19 @@ mod tests {
     #[test]
     fn golden_bytes() {
         let key = link_key(&secret(7));
-        let state = |own: &[u8], is_caller: bool| {
+        let state = |own: &[u8], is_initiator: bool| {
             let builder = Builder::new(PATTERN.parse().unwrap()).psk(0, &key).unwrap().prologue(b"hellos").unwrap();
             let builder = builder.fixed_ephemeral_key_for_testing_only(own);
-            if is_caller { builder.build_initiator().unwrap() } else { builder.build_responder().unwrap() }
+            if is_initiator { builder.build_initiator().unwrap() } else { builder.build_responder().unwrap() }
         };
-        let (mut caller, mut called) = (state(&[1; 32], true), state(&[2; 32], false));
-        let offer = say(&mut caller).unwrap();
-        called.read_message(&offer, &mut []).unwrap();
-        let answer = say(&mut called).unwrap();
-        caller.read_message(&answer, &mut []).unwrap();
-        let record = seal_all(&mut Seal::new(caller).unwrap(), b"abc");
+        let (mut initiator, mut responder) = (state(&[1; 32], true), state(&[2; 32], false));
+        let offer = write_handshake_message(&mut initiator).unwrap();
+        responder.read_message(&offer, &mut []).unwrap();
+        let response = write_handshake_message(&mut responder).unwrap();
+        initiator.read_message(&response, &mut []).unwrap();
+        let record = encrypt_all(&mut LinkCipher::new(initiator).unwrap(), b"abc");
         assert_eq!(
-            [hex::encode(key), hex::encode(&offer), hex::encode(&answer), hex::encode(&record)],
+            [hex::encode(key), hex::encode(&offer), hex::encode(&response), hex::encode(&record)],
             [
                 "360cd083e341829c3c15c791ff9e6c66dc80ec742c10d9f41efae13b12581f44",
                 "a4e09292b651c278b9772c569f5fa9bb13d906b46ab68c9df9dc2b4409f8a209f5e667afb75a01144edd84580a7bb012",

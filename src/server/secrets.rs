@@ -11,31 +11,31 @@ use crate::config::{self, Config, Secret};
 
 /// The result of a reload.
 #[derive(Debug)]
-pub struct Renewed {
+pub struct ReloadedSecrets {
     pub secrets: Vec<Secret>,
     pub tokens: Vec<Secret>,
 }
 
 /// Starts reloads and collects their results.
-pub struct Secrets {
-    configuration: PathBuf,
-    news: (Sender<Renewed>, Receiver<Renewed>),
+pub struct SecretReloader {
+    config_path: PathBuf,
+    results: (Sender<ReloadedSecrets>, Receiver<ReloadedSecrets>),
     notify: Arc<dyn Fn() + Send + Sync>,
 }
 
-impl Secrets {
-    /// Creates a reloader for the files named in `configuration`. `notify` wakes the event loop after a reload.
+impl SecretReloader {
+    /// Creates a reloader for the files named in `config_path`. `notify` wakes the event loop after a reload.
     #[must_use]
-    pub fn new(configuration: &Path, notify: Arc<dyn Fn() + Send + Sync>) -> Secrets {
-        Secrets { configuration: configuration.to_path_buf(), news: unbounded(), notify }
+    pub fn new(config_path: &Path, notify: Arc<dyn Fn() + Send + Sync>) -> SecretReloader {
+        SecretReloader { config_path: config_path.to_path_buf(), results: unbounded(), notify }
     }
 
     /// Starts a reload. If it fails, the current secrets and tokens stay in use.
-    pub fn look(&self) {
-        let (path, news, notify) = (self.configuration.clone(), self.news.0.clone(), Arc::clone(&self.notify));
+    pub fn request_reload(&self) {
+        let (path, results, notify) = (self.config_path.clone(), self.results.0.clone(), Arc::clone(&self.notify));
         let read = move || match config::load(&path) {
             Ok(Config { secrets, http, .. }) => {
-                let _ = news.send(Renewed { secrets, tokens: http.tokens });
+                let _ = results.send(ReloadedSecrets { secrets, tokens: http.tokens });
                 notify();
             }
             Err(error) => log::error!("{error}; keeping the current secrets and tokens"),
@@ -46,7 +46,7 @@ impl Secrets {
     }
 
     /// Returns the next finished reload, if any.
-    pub fn take(&self) -> Option<Renewed> {
-        self.news.1.try_recv().ok()
+    pub fn next_result(&self) -> Option<ReloadedSecrets> {
+        self.results.1.try_recv().ok()
     }
 }

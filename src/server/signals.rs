@@ -10,7 +10,7 @@ use signal_hook_mio::v1_0::Signals as Source;
 
 /// The action that a signal requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wish {
+pub enum SignalAction {
     /// Shut down gracefully, or immediately if repeated.
     Stop,
     /// Reopen the log file and reload the certificate and secrets.
@@ -42,10 +42,13 @@ impl Signals {
     }
 
     /// Returns the actions requested since the last call.
-    pub fn take(&mut self) -> Vec<Wish> {
+    pub fn take(&mut self) -> Vec<SignalAction> {
         if !std::mem::take(&mut self.ready) {
             return Vec::new();
         }
-        self.source.pending().map(|signal| if signal == SIGHUP { Wish::Reopen } else { Wish::Stop }).collect()
+        self.source
+            .pending()
+            .map(|signal| if signal == SIGHUP { SignalAction::Reopen } else { SignalAction::Stop })
+            .collect()
     }
 }

@@ -10,21 +10,21 @@ use std::time::Duration;
 
 use mio::{Poll, Waker};
 
-use super::Failure;
+use super::ServerError;
 use super::certificates::Certificates;
 use super::clients::Clients;
 use super::clock::Clock;
-use super::datagrams::{Datagrams, Route, reachable};
-use super::disk::LogWorkers;
-use super::hashing::Hashing;
+use super::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
+use super::disk::StorageWorkers;
+use super::hashing::HashWorker;
 use super::listener::{Listener, Listeners, connections_max};
 use super::logging::Logging;
 use super::peers::{PeerAddress, Peers};
-use super::poll::{CLIENT_DOOR, DATAGRAMS, PEER_DOOR, Parts, SIGNALS, Server, WAKER, WEB_DOOR};
-use super::resolve::{Names, look_up, resolve};
-use super::secrets::Secrets;
-use super::signals::{Signals, Wish};
-use crate::agent::residents::Residents;
+use super::poll::{CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, SIGNALS, Server, ServerParts, WAKER};
+use super::resolve::{HostWatcher, resolve, resolve_all};
+use super::secrets::SecretReloader;
+use super::signals::{SignalAction, Signals};
+use crate::agent::residents::ProxyPool;
 use crate::config::{Config, ServerConfig};
 use crate::doors::web;
 use crate::keep::open::OpenedData;
@@ -40,7 +40,7 @@ use crate::types::{GroupId, ServerId};
 
 impl Server {
     /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. If
-    /// `renounced` is set, the data directory is first quarantined for that reason. Returns `None` if a stop signal
+    /// `quarantine_reason` is set, the data directory is first quarantined for that reason. Returns `None` if a stop signal
     /// arrived while waiting for disk space.
     ///
     /// # Errors
@@ -49,24 +49,25 @@ impl Server {
         config: Config,
         me: ServerId,
         (path, data): (&Path, &Path),
-        renounced: Option<&str>,
+        quarantine_reason: Option<&str>,
         logging: Logging,
-    ) -> Result<Option<Server>, Failure> {
+    ) -> Result<Option<Server>, ServerError> {
         let config = Arc::new(config);
         let own =
-            config.server(me).ok_or_else(|| Failure::Misconfigured(format!("{me} is not in the configuration")))?;
+            config.server(me).ok_or_else(|| ServerError::Misconfigured(format!("{me} is not in the configuration")))?;
         let clock = Clock::start();
-        let poll = Poll::new().map_err(system("cannot create poll instance"))?;
+        let poll = Poll::new().map_err(system_error("cannot create poll instance"))?;
         let registry = poll.registry();
-        let waker = Arc::new(Waker::new(registry, WAKER).map_err(system("cannot create event loop waker"))?);
+        let waker = Arc::new(Waker::new(registry, WAKER).map_err(system_error("cannot create event loop waker"))?);
         // Install the handlers before any slow step, so that no stop signal is missed, and before spawning threads,
         // so that they inherit no earlier signal settings.
-        let mut signals = Signals::register(registry, SIGNALS).map_err(system("cannot install signal handlers"))?;
+        let mut signals =
+            Signals::register(registry, SIGNALS).map_err(system_error("cannot install signal handlers"))?;
         let clients_max = connections_max();
 
         // Do the slow steps before binding, because connections would not be served yet.
-        let hosts = Hosts::look_up(&config, me);
-        hosts.reach(own)?;
+        let hosts = ResolvedHosts::lookup(&config, me);
+        hosts.check_reachable(own)?;
         let certificates = Certificates::load(&config.tls)?;
 
         // Bind before opening the data: a second process with the same ports must not touch the directory.
@@ -74,43 +75,46 @@ impl Server {
         let listeners = bind_listeners(own, listen, registry)?;
         let datagrams = open_heartbeat_socket(&config, &route(&config, own, listen, &hosts), registry)?;
 
-        let Some((dir, opened)) = open_data_when_space_allows(&config, me, data, renounced, &mut signals)? else {
+        let Some((dir, opened)) = open_data_when_space_allows(&config, me, data, quarantine_reason, &mut signals)?
+        else {
             return Ok(None);
         };
-        report(&opened.report);
+        log_recovery(&opened.report);
 
-        let seed = getrandom::u64().map_err(system("cannot generate random bytes"))?;
+        let seed = getrandom::u64().map_err(system_error("cannot generate random bytes"))?;
         let (directory, boot, replaced) = (dir.directory, dir.boot, dir.replaced);
         let (recovered, state) = (opened.recovered, opened.state);
         let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
-        let node = Node::new(setup, clock.now()).map_err(Failure::Misconfigured)?;
+        let node = Node::new(setup, clock.now()).map_err(ServerError::Misconfigured)?;
 
         let notify = Arc::new(notifier(&waker));
-        let workers = spawn(opened.log, opened.reader, notify.clone()).map_err(system("cannot spawn log threads"))?;
-        let keeper =
-            keeper_thread::spawn(opened.keeper, notify.clone()).map_err(system("cannot spawn maintenance thread"))?;
-        let secrets = Secrets::new(path, notify.clone());
-        let hashing = Hashing::spawn(move || notify()).map_err(system("cannot spawn password hashing thread"))?;
-        let found = hosts.names(&config, me).watch(&waker).map_err(system("cannot spawn resolver thread"))?;
+        let workers =
+            spawn(opened.log, opened.reader, notify.clone()).map_err(system_error("cannot spawn log threads"))?;
+        let maintenance = keeper_thread::spawn(opened.keeper, notify.clone())
+            .map_err(system_error("cannot spawn maintenance thread"))?;
+        let secrets = SecretReloader::new(path, notify.clone());
+        let hashing =
+            HashWorker::spawn(move || notify()).map_err(system_error("cannot spawn password hashing thread"))?;
+        let resolved = hosts.names(&config, me).watch(&waker).map_err(system_error("cannot spawn resolver thread"))?;
         let peers = Peers::new(&config.name, config.secrets.clone(), config.timing, hosts.peers(&config, own));
         log_addresses(&config, own, &listeners)?;
         log::info!("data directory id {:016x}, boot {}, client limit {clients_max}", dir.directory.0, dir.boot);
-        Ok(Some(Server::new(Parts {
+        Ok(Some(Server::new(ServerParts {
             poll,
             clock,
             node,
-            disk: LogWorkers::new(workers, keeper),
+            disk: StorageWorkers::new(workers, maintenance),
             hashing,
             listeners,
             clients: Clients::new(clients_max, config.chat.messages_per_second, certificates),
-            agents: agents(seed)?,
+            proxy_sessions: proxy_sessions(seed)?,
             access: Arc::new(http_access(&config)),
             peers,
             datagrams,
             signals,
             secrets,
             logging,
-            found,
+            resolved,
             ports: config.servers.iter().map(|s| (s.id, s.peer_port, s.heartbeat_port)).collect(),
             data: dir,
         })))
@@ -126,29 +130,33 @@ fn notifier(waker: &Arc<Waker>) -> impl Fn() + Send + Sync + use<> {
     }
 }
 
-fn bind_listeners(own: &ServerConfig, listen: SocketAddr, registry: &mio::Registry) -> Result<Listeners, Failure> {
-    let client = bind(listen, own.client_port, "client_port", registry, CLIENT_DOOR)?;
+fn bind_listeners(own: &ServerConfig, listen: SocketAddr, registry: &mio::Registry) -> Result<Listeners, ServerError> {
+    let client = bind(listen, own.client_port, "client_port", registry, CLIENT_LISTENER)?;
     // The first release ignored this port, so a configuration in which it is unavailable must keep working.
     let http = own.http_port.and_then(|port| {
-        let door = bind(listen, port, "http_port", registry, WEB_DOOR);
+        let door = bind(listen, port, "http_port", registry, HTTP_LISTENER);
         door.map_err(|error| log::warn!("HTTP is disabled: {error}")).ok()
     });
-    let peer = bind(listen, own.peer_port, "peer_port", registry, PEER_DOOR)?;
+    let peer = bind(listen, own.peer_port, "peer_port", registry, PEER_LISTENER)?;
     Ok(Listeners { peer, client: Some(client), http })
 }
 
-fn open_heartbeat_socket(config: &Config, route: &Route, registry: &mio::Registry) -> Result<Datagrams, Failure> {
+fn open_heartbeat_socket(
+    config: &Config,
+    route: &DatagramRoute,
+    registry: &mio::Registry,
+) -> Result<HeartbeatSocket, ServerError> {
     let ids: Vec<ServerId> = config.servers.iter().map(|server| server.id).collect();
-    Datagrams::open(route.clone(), config.secrets.clone(), ids, registry, DATAGRAMS)
-        .map_err(|error| datagram_failure(route, &error))
+    HeartbeatSocket::open(route.clone(), config.secrets.clone(), ids, registry, DATAGRAMS)
+        .map_err(|error| datagram_error(route, &error))
 }
 
-fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> Result<(), Failure> {
+fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> Result<(), ServerError> {
     let me = own.id;
     let http = own.http_port.filter(|_| listeners.http.is_some()).map_or("none".to_string(), |port| port.to_string());
     let heartbeats =
         config.multicast.map_or_else(|| own.heartbeat_port.to_string(), |group| format!("multicast {group}"));
-    let address = listeners.peer.address().map_err(system("cannot get the peer listener's address"))?.ip();
+    let address = listeners.peer.address().map_err(system_error("cannot get the peer listener's address"))?.ip();
     log::info!(
         "{me} listening on {address}: clients {}, HTTP {http}, peers {}, heartbeats {heartbeats}",
         own.client_port,
@@ -157,15 +165,15 @@ fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> 
     Ok(())
 }
 
-fn http_access(config: &Config) -> web::Access {
+fn http_access(config: &Config) -> web::HttpAccess {
     let hosts = config.servers.iter().map(|server| &*server.host);
     let pages = config.servers.iter().filter_map(|server| Some((server.id, server.address(server.http_port?))));
     let pages: Vec<_> = pages.collect();
-    let names = web::Names::new(
+    let names = web::AllowedHosts::new(
         hosts.chain(config.http.names.iter().map(String::as_str)),
         pages.iter().map(|(_, address)| address.as_str()),
     );
-    web::Access {
+    web::HttpAccess {
         names,
         tokens: web::Tokens(config.http.tokens.clone()),
         message_bytes_max: config.chat.message_size_max,
@@ -182,12 +190,12 @@ fn open_data_when_space_allows(
     data: &Path,
     renounced: Option<&str>,
     signals: &mut Signals,
-) -> Result<Option<(DataDir, OpenedData<RealDisk>)>, Failure> {
+) -> Result<Option<(DataDir, OpenedData<RealDisk>)>, ServerError> {
     let mut renounced = renounced.map(ToOwned::to_owned);
     let mut is_told = false;
     loop {
         match open_data(config, me, data, &mut renounced) {
-            Err(Failure::Full(what)) => {
+            Err(ServerError::Full(what)) => {
                 // Wait instead of exiting, since a restart would fail in the same way.
                 if !std::mem::replace(&mut is_told, true) {
                     log::error!("{what}: startup is waiting for free disk space");
@@ -195,18 +203,18 @@ fn open_data_when_space_allows(
             }
             opened => return opened.map(Some),
         }
-        std::thread::sleep(Duration::from_micros(limits::DISK_FULL_REST.0));
-        if signals.take().contains(&Wish::Stop) {
+        std::thread::sleep(Duration::from_micros(limits::DISK_FULL_RETRY_DELAY.0));
+        if signals.take().contains(&SignalAction::Stop) {
             return Ok(None);
         }
     }
 }
 
 /// Creates the proxy sessions that post on behalf of HTTP clients.
-fn agents(seed: u64) -> Result<Residents, Failure> {
+fn proxy_sessions(seed: u64) -> Result<ProxyPool, ServerError> {
     let mut secret = [0; 16];
-    getrandom::fill(&mut secret).map_err(system("cannot generate random bytes"))?;
-    Ok(Residents::new(secret, seed))
+    getrandom::fill(&mut secret).map_err(system_error("cannot generate random bytes"))?;
+    Ok(ProxyPool::new(secret, seed))
 }
 
 /// Opens the data directory and its contents. Untrustworthy data is quarantined if other servers can replace it.
@@ -215,11 +223,11 @@ fn open_data(
     me: ServerId,
     data: &Path,
     why: &mut Option<String>,
-) -> Result<(DataDir, OpenedData<RealDisk>), Failure> {
+) -> Result<(DataDir, OpenedData<RealDisk>), ServerError> {
     let is_alone = config.servers.len() == 1;
     loop {
         if let Some(reason) = why.clone() {
-            let place = DataDir::set_aside(data, me, &reason).map_err(dir_failure)?;
+            let place = DataDir::quarantine(data, me, &reason).map_err(directory_error)?;
             *why = None;
             log::error!(
                 "{reason}; moved the old data to {}; this server restarts empty and does not vote until it \
@@ -237,7 +245,7 @@ fn open_data(
                 *why = Some(error.to_string());
                 continue;
             }
-            Err(error) => return Err(dir_failure(error)),
+            Err(error) => return Err(directory_error(error)),
         };
         let options = LogOptions {
             segment_size: config.log.segment_size,
@@ -253,15 +261,15 @@ fn open_data(
                     if is_alone {
                         // There is no other server to repair from.
                         let text = format!("{text} (in {})", data.display());
-                        return Err(damage(&dir.disk(), file, text));
+                        return Err(corruption_error(&dir.disk(), file, text));
                     }
                     log::error!("{text}; fetching the missing data from the other servers");
                 }
-                dir.log_reached(opened.log.end()).map_err(dir_failure)?;
+                dir.record_log_end(opened.log.end()).map_err(directory_error)?;
                 return Ok((dir, opened));
             }
             Err(error @ OpenError::Untrusted { .. }) if !is_alone => *why = Some(error.to_string()),
-            Err(error) => return Err(open_failure(&dir.disk(), data, &error)),
+            Err(error) => return Err(open_error(&dir.disk(), data, &error)),
         }
     }
 }
@@ -283,23 +291,23 @@ fn open_log(dir: &DataDir, options: &LogOptions, is_alone: bool) -> Result<Opene
 }
 
 /// Classifies corruption that cannot be repaired. A read error may be transient, so a restart is worth trying then.
-fn damage(disk: &RealDisk, file: &str, text: String) -> Failure {
-    if has_unreadable(disk, file) { Failure::Failed(text) } else { Failure::Damaged(text) }
+fn corruption_error(disk: &RealDisk, file: &str, text: String) -> ServerError {
+    if has_unreadable(disk, file) { ServerError::Failed(text) } else { ServerError::Damaged(text) }
 }
 
 /// The addresses that the servers' hosts resolve to on this machine.
-struct Hosts {
+struct ResolvedHosts {
     /// This server's addresses. Empty if its host does not resolve.
     own: Vec<IpAddr>,
     known: Vec<(ServerId, Vec<IpAddr>)>,
 }
 
-impl Hosts {
-    fn look_up(config: &Config, me: ServerId) -> Hosts {
+impl ResolvedHosts {
+    fn lookup(config: &Config, me: ServerId) -> ResolvedHosts {
         let own = config.server(me).and_then(|own| resolve(&own.host, 0).ok());
-        let mut hosts = Hosts { own: own.iter().flatten().map(SocketAddr::ip).collect(), known: Vec::new() };
+        let mut hosts = ResolvedHosts { own: own.iter().flatten().map(SocketAddr::ip).collect(), known: Vec::new() };
         let others = config.servers.iter().filter(|server| server.id != me);
-        for (id, found) in look_up(others.map(|server| (server.id, server.host.clone())), |host| resolve(host, 0)) {
+        for (id, found) in resolve_all(others.map(|server| (server.id, server.host.clone())), |host| resolve(host, 0)) {
             match found {
                 Ok(addresses) => hosts.known.push((id, addresses.iter().map(SocketAddr::ip).collect())),
                 Err(error) => {
@@ -312,16 +320,18 @@ impl Hosts {
     }
 
     /// Returns whether any other server is known to be on another machine.
-    fn are_elsewhere(&self) -> bool {
+    fn has_remote_server(&self) -> bool {
         let mut ips = self.known.iter().flat_map(|(_, ips)| ips);
         ips.any(|ip| !ip.is_loopback())
     }
 
     /// Checks that the other servers can reach this one. Many systems resolve their own name to 127.0.1.1.
-    fn reach(&self, own: &ServerConfig) -> Result<(), Failure> {
+    fn check_reachable(&self, own: &ServerConfig) -> Result<(), ServerError> {
         match self.own.first() {
-            Some(first) if own.listen.is_none() && self.are_elsewhere() && self.own.iter().all(IpAddr::is_loopback) => {
-                Err(Failure::Misconfigured(format!(
+            Some(first)
+                if own.listen.is_none() && self.has_remote_server() && self.own.iter().all(IpAddr::is_loopback) =>
+            {
+                Err(ServerError::Misconfigured(format!(
                     "{}: host \"{}\" resolves to {} on this machine, which other machines cannot reach: set \
                          host to an external address, or set listen to the address to bind",
                     own.id, own.host, first
@@ -332,15 +342,15 @@ impl Hosts {
     }
 
     /// Returns the resolved addresses of another server.
-    fn of(&self, server: ServerId) -> impl Iterator<Item = IpAddr> {
+    fn addresses_of(&self, server: ServerId) -> impl Iterator<Item = IpAddr> {
         let known = self.known.iter().filter(move |(id, _)| *id == server);
         known.flat_map(|(_, ips)| ips).copied()
     }
 
     /// Returns the host names of the other servers with their current addresses, for periodic re-resolution.
-    fn names(&self, config: &Config, me: ServerId) -> Names {
-        Names::of(config.servers.iter().filter(|server| server.id != me).map(|server| {
-            let known = self.of(server.id).map(|ip| SocketAddr::new(ip, 0)).collect();
+    fn names(&self, config: &Config, me: ServerId) -> HostWatcher {
+        HostWatcher::of(config.servers.iter().filter(|server| server.id != me).map(|server| {
+            let known = self.addresses_of(server.id).map(|ip| SocketAddr::new(ip, 0)).collect();
             (server.id, server.host.clone(), known)
         }))
     }
@@ -348,7 +358,7 @@ impl Hosts {
     fn peers(&self, config: &Config, own: &ServerConfig) -> Vec<PeerAddress> {
         let others = config.servers.iter().filter(|server| server.id != own.id);
         let addresses = |server: &ServerConfig| {
-            let ips = self.of(server.id);
+            let ips = self.addresses_of(server.id);
             ips.map(|ip| SocketAddr::new(ip, server.peer_port)).collect()
         };
         others
@@ -360,19 +370,23 @@ impl Hosts {
 /// Checks that this machine can run server `me`, beyond what the configuration file alone shows.
 ///
 /// # Errors
-/// Returns [`Failure::Misconfigured`] if the other servers could not reach it.
-pub fn check(config: &Config, me: ServerId) -> Result<(), Failure> {
+/// Returns [`ServerError::Misconfigured`] if the other servers could not reach it.
+pub fn check(config: &Config, me: ServerId) -> Result<(), ServerError> {
     let own = config.server(me);
-    own.map_or(Ok(()), |own| Hosts::look_up(config, me).reach(own))
+    own.map_or(Ok(()), |own| ResolvedHosts::lookup(config, me).check_reachable(own))
 }
 
 /// Returns the address on which a server binds its ports.
-fn listen_address(own: &ServerConfig) -> Result<SocketAddr, Failure> {
+fn listen_address(own: &ServerConfig) -> Result<SocketAddr, ServerError> {
     let host = own.listen.as_deref().unwrap_or(&own.host);
     // After a power failure the DNS server may come up later than this machine, so a restart is worth trying.
-    let addresses = resolve(host, 0)
-        .map_err(|error| Failure::Taken(format!("{}: cannot resolve listen address \"{host}\": {error}", own.id)))?;
-    addresses.first().copied().ok_or_else(|| Failure::Misconfigured(format!("{}: \"{host}\" has no addresses", own.id)))
+    let addresses = resolve(host, 0).map_err(|error| {
+        ServerError::Taken(format!("{}: cannot resolve listen address \"{host}\": {error}", own.id))
+    })?;
+    addresses
+        .first()
+        .copied()
+        .ok_or_else(|| ServerError::Misconfigured(format!("{}: \"{host}\" has no addresses", own.id)))
 }
 
 fn bind(
@@ -381,12 +395,12 @@ fn bind(
     what: &str,
     registry: &mio::Registry,
     token: mio::Token,
-) -> Result<Listener, Failure> {
+) -> Result<Listener, ServerError> {
     address.set_port(port);
-    Listener::bind(address, registry, token).map_err(|error| bind_failure(address, what, &error))
+    Listener::bind(address, registry, token).map_err(|error| bind_error(address, what, &error))
 }
 
-fn bind_failure(address: SocketAddr, what: &str, error: &io::Error) -> Failure {
+fn bind_error(address: SocketAddr, what: &str, error: &io::Error) -> ServerError {
     let advice = match error.kind() {
         ErrorKind::AddrInUse => {
             "another process is using this port (see ss -ltnup): stop it, or change the port in the \
@@ -399,10 +413,10 @@ fn bind_failure(address: SocketAddr, what: &str, error: &io::Error) -> Failure {
         ErrorKind::PermissionDenied => "ports below 1024 require privileges: choose a higher port".to_owned(),
         _ => format!("check this server's {what} in the configuration"),
     };
-    Failure::Taken(format!("cannot bind {address} ({what}): {error}; {advice}"))
+    ServerError::Taken(format!("cannot bind {address} ({what}): {error}; {advice}"))
 }
 
-fn route(config: &Config, own: &ServerConfig, mut address: SocketAddr, hosts: &Hosts) -> Route {
+fn route(config: &Config, own: &ServerConfig, mut address: SocketAddr, hosts: &ResolvedHosts) -> DatagramRoute {
     let Some(group) = config.multicast else {
         address.set_port(own.heartbeat_port);
         let target = |(id, ips): &(ServerId, Vec<IpAddr>)| {
@@ -410,53 +424,53 @@ fn route(config: &Config, own: &ServerConfig, mut address: SocketAddr, hosts: &H
             let ends: Vec<SocketAddr> = ips.iter().map(|ip| SocketAddr::new(*ip, port)).collect();
             Some((*id, reachable(&address, &ends)?))
         };
-        return Route::Unicast(address, hosts.known.iter().filter_map(target).collect());
+        return DatagramRoute::Unicast(address, hosts.known.iter().filter_map(target).collect());
     };
     let host = hosts.own.iter().find_map(|ip| match ip {
         // Multicast on loopback would not reach other machines.
-        IpAddr::V4(ip) if !(ip.is_loopback() && hosts.are_elsewhere()) => Some(*ip),
+        IpAddr::V4(ip) if !(ip.is_loopback() && hosts.has_remote_server()) => Some(*ip),
         _ => None,
     });
     let interface = config.interface.or(host).unwrap_or(Ipv4Addr::UNSPECIFIED);
-    Route::Multicast(group, interface)
+    DatagramRoute::Multicast(group, interface)
 }
 
-fn datagram_failure(route: &Route, error: &io::Error) -> Failure {
+fn datagram_error(route: &DatagramRoute, error: &io::Error) -> ServerError {
     match route {
-        Route::Unicast(address, _) => bind_failure(*address, "heartbeat_port", error),
-        Route::Multicast(group, interface) => Failure::Taken(format!(
+        DatagramRoute::Unicast(address, _) => bind_error(*address, "heartbeat_port", error),
+        DatagramRoute::Multicast(group, interface) => ServerError::Taken(format!(
             "cannot join multicast group {group} on interface {interface}: {error}; set heartbeat.interface \
                  to an address of this machine, or remove heartbeat.multicast to use unicast"
         )),
     }
 }
 
-fn system<E: Display>(what: &'static str) -> impl FnOnce(E) -> Failure {
-    move |error| Failure::Failed(format!("{what}: {error}"))
+fn system_error<E: Display>(what: &'static str) -> impl FnOnce(E) -> ServerError {
+    move |error| ServerError::Failed(format!("{what}: {error}"))
 }
 
-fn dir_failure(error: DirError) -> Failure {
+fn directory_error(error: DirError) -> ServerError {
     let text = error.to_string();
     match error {
-        DirError::Taken { .. } | DirError::NotPermitted { .. } => Failure::Taken(text),
-        DirError::OtherServer { .. } => Failure::Misconfigured(text),
-        DirError::Damaged { .. } => Failure::Damaged(text),
-        DirError::Io { error, .. } if is_full(&error) => Failure::Full(text),
-        DirError::Unreadable { .. } | DirError::Io { .. } => Failure::Failed(text),
+        DirError::Taken { .. } | DirError::NotPermitted { .. } => ServerError::Taken(text),
+        DirError::OtherServer { .. } => ServerError::Misconfigured(text),
+        DirError::Damaged { .. } => ServerError::Damaged(text),
+        DirError::Io { error, .. } if is_full(&error) => ServerError::Full(text),
+        DirError::Unreadable { .. } | DirError::Io { .. } => ServerError::Failed(text),
     }
 }
 
-fn open_failure(disk: &RealDisk, data: &Path, error: &OpenError) -> Failure {
+fn open_error(disk: &RealDisk, data: &Path, error: &OpenError) -> ServerError {
     let text = format!("{error} (in {})", data.display());
     match error {
-        OpenError::Untrusted { file, .. } => damage(disk, file, text),
-        OpenError::Newer { .. } => Failure::Damaged(text),
-        OpenError::Io { error, .. } if is_full(error) => Failure::Full(text),
-        OpenError::Io { .. } => Failure::Failed(text),
+        OpenError::Untrusted { file, .. } => corruption_error(disk, file, text),
+        OpenError::Newer { .. } => ServerError::Damaged(text),
+        OpenError::Io { error, .. } if is_full(error) => ServerError::Full(text),
+        OpenError::Io { .. } => ServerError::Failed(text),
     }
 }
 
-fn report(report: &crate::log::recovery::RecoveryReport) {
+fn log_recovery(report: &crate::log::recovery::RecoveryReport) {
     // Earlier segments are covered by the checkpoint and the index files.
     log::info!("the log has {} segments; verified the last {} records", report.segments, report.records);
     if let Some((file, offset)) = &report.cut_at {

@@ -11,7 +11,7 @@ use crate::tls;
 
 /// The TLS settings for client connections.
 #[derive(Clone, Debug)]
-pub struct Encryption {
+pub struct TlsSettings {
     /// The TLS server configuration. `None` if TLS is disabled.
     pub identity: Option<Arc<ServerConfig>>,
     pub plain: PlainFrom,
@@ -19,24 +19,24 @@ pub struct Encryption {
 
 /// A client socket that detects whether the client uses TLS.
 #[derive(Debug)]
-pub struct Stream<S> {
-    inner: tls::stream::Stream<S>,
+pub struct DetectingStream<S> {
+    inner: tls::stream::MaybeTlsStream<S>,
     /// Present until TLS or plaintext has been detected.
-    newcomer: Option<Box<Newcomer>>,
+    detection: Option<Box<Detection>>,
 }
 
 /// Detection state for a client that has not sent enough bytes yet.
 #[derive(Debug)]
-struct Newcomer {
+struct Detection {
     identity: Option<Arc<ServerConfig>>,
-    may_be_plain: bool,
+    allows_plaintext: bool,
     /// Buffered until TLS or plaintext is detected.
-    held: Vec<u8>,
+    buffered: Vec<u8>,
 }
 
 /// The transport that a client's first bytes indicate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Speech {
+enum Transport {
     /// More bytes are needed.
     Unknown,
     Tls,
@@ -45,22 +45,23 @@ enum Speech {
 
 /// A TLS record starts with 22, 3 and a small nonzero number. A native client starts with the length of its hello as
 /// four little-endian bytes, and a hello is so short that the third is 0. HTTP starts with a letter.
-fn speech(bytes: &[u8]) -> Speech {
+fn detect_transport(bytes: &[u8]) -> Transport {
     match bytes {
-        [] | [22] | [22, 3] => Speech::Unknown,
-        [22, 3, 1..=4, ..] => Speech::Tls,
-        _ => Speech::Plain,
+        [] | [22] | [22, 3] => Transport::Unknown,
+        [22, 3, 1..=4, ..] => Transport::Tls,
+        _ => Transport::Plain,
     }
 }
 
-impl<S> Stream<S> {
+impl<S> DetectingStream<S> {
     /// Wraps a socket newly accepted from `from`.
-    pub fn new(socket: S, from: IpAddr, encryption: &Encryption) -> Stream<S> {
-        let (identity, may_be_plain) = (encryption.identity.clone(), encryption.plain.allows(from));
+    pub fn new(socket: S, from: IpAddr, encryption: &TlsSettings) -> DetectingStream<S> {
+        let (identity, allows_plaintext) = (encryption.identity.clone(), encryption.plain.allows(from));
         // Skip detection if plaintext is the only option.
-        let is_open = identity.is_none() && may_be_plain;
-        let newcomer = (!is_open).then(|| Newcomer { identity, may_be_plain, held: Vec::new() }.into());
-        Stream { inner: tls::stream::Stream::plain(socket), newcomer }
+        let is_plaintext_only = identity.is_none() && allows_plaintext;
+        let detection =
+            (!is_plaintext_only).then(|| Detection { identity, allows_plaintext, buffered: Vec::new() }.into());
+        DetectingStream { inner: tls::stream::MaybeTlsStream::plain(socket), detection }
     }
 
     pub fn socket(&mut self) -> &mut S {
@@ -69,61 +70,61 @@ impl<S> Stream<S> {
 
     /// Returns whether the next read may have to do the work of a TLS handshake.
     #[must_use]
-    pub fn is_shaking(&self) -> bool {
-        self.newcomer.is_some() || self.inner.is_shaking()
+    pub fn is_handshaking(&self) -> bool {
+        self.detection.is_some() || self.inner.is_handshaking()
     }
 
     /// Returns whether written bytes are still buffered. [`Write::flush`] sends them.
     #[must_use]
-    pub fn holds(&self) -> bool {
-        self.inner.holds()
+    pub fn has_buffered_output(&self) -> bool {
+        self.inner.has_buffered_output()
     }
 }
 
-impl<S: Read + Write> Stream<S> {
+impl<S: Read + Write> DetectingStream<S> {
     /// Signals the end of output.
     pub fn finish(&mut self) {
         self.inner.finish();
     }
 }
 
-impl<S: Read + Write> Read for Stream<S> {
+impl<S: Read + Write> Read for DetectingStream<S> {
     /// Reads like the socket, with two special errors. [`ErrorKind::Interrupted`] means that the received bytes were
     /// not application data. [`ErrorKind::PermissionDenied`] means that the client must use TLS.
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        let Some(newcomer) = &mut self.newcomer else { return self.inner.read(out) };
-        let held = newcomer.held.len();
-        let Some((front, room)) = out.split_at_mut_checked(held).filter(|(_, room)| !room.is_empty()) else {
+        let Some(detection) = &mut self.detection else { return self.inner.read(out) };
+        let buffered = detection.buffered.len();
+        let Some((front, rest)) = out.split_at_mut_checked(buffered).filter(|(_, rest)| !rest.is_empty()) else {
             return Err(ErrorKind::InvalidInput.into());
         };
-        front.copy_from_slice(&newcomer.held);
-        let came = match self.inner.socket.read(room)? {
+        front.copy_from_slice(&detection.buffered);
+        let len = match self.inner.socket.read(rest)? {
             0 => return Ok(0),
-            read => held + read,
+            read => buffered + read,
         };
-        let bytes = out.get(..came).unwrap_or_default();
-        match (speech(bytes), newcomer.identity.take()) {
-            (Speech::Unknown, identity) => {
-                newcomer.identity = identity;
-                newcomer.held = bytes.to_vec();
+        let bytes = out.get(..len).unwrap_or_default();
+        match (detect_transport(bytes), detection.identity.take()) {
+            (Transport::Unknown, identity) => {
+                detection.identity = identity;
+                detection.buffered = bytes.to_vec();
                 return Err(ErrorKind::Interrupted.into());
             }
-            (Speech::Tls, Some(identity)) => {
-                self.newcomer = None;
-                self.inner.begin(identity)?;
+            (Transport::Tls, Some(identity)) => {
+                self.detection = None;
+                self.inner.accept_tls(identity)?;
                 self.inner.feed(bytes)?;
                 return Err(ErrorKind::Interrupted.into());
             }
             // Without a certificate, TLS bytes go to the protocol parser, which rejects them.
-            (Speech::Plain | Speech::Tls, _) => {}
+            (Transport::Plain | Transport::Tls, _) => {}
         }
-        let may_be_plain = newcomer.may_be_plain;
-        self.newcomer = None;
-        if may_be_plain { Ok(came) } else { Err(ErrorKind::PermissionDenied.into()) }
+        let allows_plaintext = detection.allows_plaintext;
+        self.detection = None;
+        if allows_plaintext { Ok(len) } else { Err(ErrorKind::PermissionDenied.into()) }
     }
 }
 
-impl<S: Read + Write> Write for Stream<S> {
+impl<S: Read + Write> Write for DetectingStream<S> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.inner.write(bytes)
     }

@@ -10,19 +10,19 @@ use crate::types::Tick;
 #[derive(Debug)]
 pub struct Timers<K> {
     order: BTreeSet<(Tick, K)>,
-    when: HashMap<K, Tick>,
+    deadlines: HashMap<K, Tick>,
 }
 
 impl<K: Copy + Ord + Hash> Default for Timers<K> {
     fn default() -> Self {
-        Timers { order: BTreeSet::new(), when: HashMap::new() }
+        Timers { order: BTreeSet::new(), deadlines: HashMap::new() }
     }
 }
 
 impl<K: Copy + Ord + Hash> Timers<K> {
     /// Sets or reschedules the timer for `key`.
     pub fn set(&mut self, key: K, at: Tick) {
-        if let Some(before) = self.when.insert(key, at) {
+        if let Some(before) = self.deadlines.insert(key, at) {
             self.order.remove(&(before, key));
         }
         self.order.insert((at, key));
@@ -30,7 +30,7 @@ impl<K: Copy + Ord + Hash> Timers<K> {
 
     /// Cancels the timer for `key`, if any.
     pub fn cancel(&mut self, key: K) {
-        if let Some(before) = self.when.remove(&key) {
+        if let Some(before) = self.deadlines.remove(&key) {
             self.order.remove(&(before, key));
         }
     }
@@ -38,7 +38,7 @@ impl<K: Copy + Ord + Hash> Timers<K> {
     /// Returns whether a timer is set for `key`.
     #[must_use]
     pub fn is_set(&self, key: K) -> bool {
-        self.when.contains_key(&key)
+        self.deadlines.contains_key(&key)
     }
 
     /// Returns the earliest deadline.
@@ -54,7 +54,7 @@ impl<K: Copy + Ord + Hash> Timers<K> {
             return None;
         }
         self.order.pop_first();
-        self.when.remove(&key);
+        self.deadlines.remove(&key);
         Some(key)
     }
 }

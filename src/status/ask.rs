@@ -7,17 +7,17 @@ use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
-use super::health::Row;
-use crate::doors::native::{Decoded, decode_answer, encode_ask};
+use super::health::ServerRow;
+use crate::doors::native::{ResponseFrame, decode_response, encode_request};
 use crate::limits;
-use crate::talk::{Answer, Ask, Auth, Happening, KeySecret, Role, ServerAddress, StatusRow};
-use crate::tls::trust::Trust;
+use crate::talk::{AuthMode, ClusterEvent, KeySecret, Request, Response, Role, ServerAddress, StatusRow};
+use crate::tls::trust::TlsConnector;
 use crate::types::{FeatureLevel, ServerId, Span, Usage};
 use crate::wire::frame::{Split, split};
 
 /// A server's response to a status query.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Report {
+pub struct StatusResponse {
     /// The server's own status.
     pub row: StatusRow,
     /// All servers of the cluster, including this one.
@@ -28,7 +28,7 @@ pub struct Report {
 
 /// Why a query failed. `syncnetctl check` prints these errors for monitoring systems, so their wording must not change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AskError {
+pub enum QueryError {
     /// The connection failed or was lost.
     Unreachable(String),
     /// No response before the deadline.
@@ -39,47 +39,47 @@ pub enum AskError {
     Refused(String),
 }
 
-impl fmt::Display for AskError {
+impl fmt::Display for QueryError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            AskError::Unreachable(why) => write!(f, "no connection: {why}"),
-            AskError::Timeout => f.write_str("no answer in time"),
-            AskError::NotOurs(why) => write!(f, "not a SyncNet server: {why}"),
-            AskError::Refused(why) => write!(f, "refused: {why}"),
+            QueryError::Unreachable(reason) => write!(f, "no connection: {reason}"),
+            QueryError::Timeout => f.write_str("no answer in time"),
+            QueryError::NotOurs(reason) => write!(f, "not a SyncNet server: {reason}"),
+            QueryError::Refused(reason) => write!(f, "refused: {reason}"),
         }
     }
 }
 
-impl std::error::Error for AskError {}
+impl std::error::Error for QueryError {}
 
-impl From<std::io::Error> for AskError {
-    fn from(error: std::io::Error) -> AskError {
+impl From<std::io::Error> for QueryError {
+    fn from(error: std::io::Error) -> QueryError {
         match error.kind() {
-            ErrorKind::TimedOut | ErrorKind::WouldBlock => AskError::Timeout,
-            _ => AskError::Unreachable(error.to_string()),
+            ErrorKind::TimedOut | ErrorKind::WouldBlock => QueryError::Timeout,
+            _ => QueryError::Unreachable(error.to_string()),
         }
     }
 }
 
-const QUESTION: u64 = 1;
+const REQUEST_ID: u64 = 1;
 /// The feature level from which servers keep a cluster history.
-const REMEMBERS: FeatureLevel = FeatureLevel(5);
+const HISTORY_LEVEL: FeatureLevel = FeatureLevel(5);
 /// How often to poll for the completion of a leadership transfer.
-const HAND_OVER_LOOK: Duration = Duration::from_millis(20);
+const TRANSFER_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Credentials and TLS trust for status queries.
 #[derive(Clone, Debug)]
-pub struct Asker {
-    pub trust: Trust,
+pub struct StatusClient {
+    pub trust: TlsConnector,
     /// Presented to servers that require authentication.
     pub key: KeySecret,
 }
 
-impl Asker {
+impl StatusClient {
     /// Creates an unauthenticated client.
     #[must_use]
-    pub fn guest(trust: Trust) -> Asker {
-        Asker { trust, key: KeySecret::default() }
+    pub fn guest(trust: TlsConnector) -> StatusClient {
+        StatusClient { trust, key: KeySecret::default() }
     }
 }
 
@@ -87,20 +87,20 @@ impl Asker {
 ///
 /// # Errors
 /// Fails if the server is unreachable, times out or rejects the query.
-pub fn ask(address: &str, timeout: Span, asker: &Asker) -> Result<Report, AskError> {
-    put(address, timeout, asker, &Ask::Status { id: QUESTION }, |response| match response {
-        Answer::Status { id: QUESTION, row, servers, cluster } => Some(Report { row, servers, cluster }),
+pub fn query_status(address: &str, timeout: Span, client: &StatusClient) -> Result<StatusResponse, QueryError> {
+    round_trip(address, timeout, client, &Request::Status { id: REQUEST_ID }, |response| match response {
+        Response::Status { id: REQUEST_ID, row, servers, cluster } => Some(StatusResponse { row, servers, cluster }),
         _ => None,
     })
 }
 
-/// Queries the resource usage of the server at `host:port`. Older servers respond with [`AskError::Refused`].
+/// Queries the resource usage of the server at `host:port`. Older servers respond with [`QueryError::Refused`].
 ///
 /// # Errors
 /// Fails if the server is unreachable, times out or rejects the query.
-pub fn ask_usage(address: &str, timeout: Span, asker: &Asker) -> Result<Usage, AskError> {
-    put(address, timeout, asker, &Ask::Usage { id: QUESTION }, |response| match response {
-        Answer::Usage { id: QUESTION, usage } => Some(usage),
+pub fn query_usage(address: &str, timeout: Span, client: &StatusClient) -> Result<Usage, QueryError> {
+    round_trip(address, timeout, client, &Request::Usage { id: REQUEST_ID }, |response| match response {
+        Response::Usage { id: REQUEST_ID, usage } => Some(usage),
         _ => None,
     })
 }
@@ -108,104 +108,120 @@ pub fn ask_usage(address: &str, timeout: Span, asker: &Asker) -> Result<Usage, A
 /// Returns the cluster events since `since_ms` from the longest-running server, preferring those in the majority.
 /// Returns none if the query fails or all servers are too old to keep a history.
 #[must_use]
-pub fn happenings(survey: &Survey, since_ms: u64, timeout: Span, asker: &Asker) -> Vec<Happening> {
-    let online = survey.rows.iter().filter_map(|row| row.answer.as_ref()).filter(|row| row.supports >= REMEMBERS);
+pub fn cluster_events(survey: &Survey, since_ms: u64, timeout: Span, client: &StatusClient) -> Vec<ClusterEvent> {
+    let online = survey.rows.iter().filter_map(|row| row.answer.as_ref()).filter(|row| row.supports >= HISTORY_LEVEL);
     let Some(oldest) = online.max_by_key(|row| (row.serves, row.uptime_ms)) else { return Vec::new() };
-    let told = put(&oldest.address, timeout, asker, &Ask::Past { id: QUESTION, since_ms }, |response| match response {
-        Answer::Past { id: QUESTION, past } => Some(past.events),
-        _ => None,
-    });
-    told.unwrap_or_default()
+    let events =
+        round_trip(&oldest.address, timeout, client, &Request::Past { id: REQUEST_ID, since_ms }, |response| {
+            match response {
+                Response::Past { id: REQUEST_ID, past } => Some(past.events),
+                _ => None,
+            }
+        });
+    events.unwrap_or_default()
 }
 
 /// Asks the leader in `survey` to transfer leadership to `to` and waits for the transfer to complete.
 ///
 /// # Errors
-/// Returns [`AskError::Refused`] if the transfer fails, or another error if the leader does not respond.
-pub fn hand_over(survey: &Survey, to: ServerId, timeout: Span, asker: &Asker) -> Result<(), AskError> {
-    let leads = |row: &&StatusRow| row.role == Role::Leader;
+/// Returns [`QueryError::Refused`] if the transfer fails, or another error if the leader does not respond.
+pub fn transfer_leadership(
+    survey: &Survey,
+    to: ServerId,
+    timeout: Span,
+    client: &StatusClient,
+) -> Result<(), QueryError> {
+    let is_leader = |row: &&StatusRow| row.role == Role::Leader;
     let online = || survey.rows.iter().filter_map(|row| row.answer.as_ref());
-    let Some(leader) = online().filter(leads).max_by_key(|row| row.term) else {
-        return Err(AskError::Refused("the cluster has no leader; run `syncnetctl status` for details".to_string()));
+    let Some(leader) = online().filter(is_leader).max_by_key(|row| row.term) else {
+        return Err(QueryError::Refused("the cluster has no leader; run `syncnetctl status` for details".to_string()));
     };
     if leader.id == to {
         return Ok(());
     }
-    put(&leader.address, timeout, asker, &Ask::HandOver { id: QUESTION, to }, |response| match response {
-        Answer::Done { id: QUESTION } => Some(()),
-        _ => None,
-    })?;
+    round_trip(
+        &leader.address,
+        timeout,
+        client,
+        &Request::HandOver { id: REQUEST_ID, to },
+        |response| match response {
+            Response::Done { id: REQUEST_ID } => Some(()),
+            _ => None,
+        },
+    )?;
     let deadline = Instant::now() + Duration::from_micros(timeout.0);
     while Instant::now() < deadline {
-        if ask(&leader.address, timeout, asker)?.row.leader == Some(to) {
+        if query_status(&leader.address, timeout, client)?.row.leader == Some(to) {
             return Ok(());
         }
-        std::thread::sleep(HAND_OVER_LOOK);
+        std::thread::sleep(TRANSFER_POLL_INTERVAL);
     }
-    Err(AskError::Refused(format!("{to} did not become the leader in time")))
+    Err(QueryError::Refused(format!("{to} did not become the leader in time")))
 }
 
 /// Sends one request and returns the first response that `pick` accepts.
-fn put<T>(
+fn round_trip<T>(
     address: &str,
     timeout: Span,
-    asker: &Asker,
-    request: &Ask,
-    pick: impl Fn(Answer) -> Option<T>,
-) -> Result<T, AskError> {
+    client: &StatusClient,
+    request: &Request,
+    pick: impl Fn(Response) -> Option<T>,
+) -> Result<T, QueryError> {
     let deadline = Instant::now() + Duration::from_micros(timeout.0);
-    let mut stream = asker.trust.connect(connect(address, deadline)?, address)?;
-    let mut question = Vec::new();
-    let hello = Ask::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
+    let mut stream = client.trust.connect(connect(address, deadline)?, address)?;
+    let mut outgoing = Vec::new();
+    let hello = Request::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
     // Pipeline the request with the hello, since it does not depend on the welcome.
-    encode_ask(&hello, &mut question);
-    encode_ask(request, &mut question);
-    stream.socket.set_write_timeout(Some(left(deadline)?))?;
-    stream.write_all(&question)?;
+    encode_request(&hello, &mut outgoing);
+    encode_request(request, &mut outgoing);
+    stream.socket.set_write_timeout(Some(time_left(deadline)?))?;
+    stream.write_all(&outgoing)?;
 
-    let (mut bytes, mut version, mut is_stranger) = (Vec::new(), 1, true);
-    let (mut chunk, mut refusals) = ([0; 16 * 1024], 0);
+    let (mut bytes, mut version, mut is_unauthenticated) = (Vec::new(), 1, true);
+    let (mut chunk, mut rejections_to_skip) = ([0; 16 * 1024], 0);
     loop {
         let body = match split(&bytes, limits::CLIENT_FRAME_BYTES_MAX) {
-            Split::Complete { body, consumed } => Some((decode_answer(version, body), consumed)),
+            Split::Complete { body, consumed } => Some((decode_response(version, body), consumed)),
             Split::Incomplete => None,
-            Split::TooLong(length) => return Err(AskError::NotOurs(format!("it announced {length} bytes"))),
+            Split::TooLong(length) => return Err(QueryError::NotOurs(format!("it announced {length} bytes"))),
         };
         if let Some((response, consumed)) = body {
             bytes.drain(..consumed);
-            match response.map_err(|e| AskError::NotOurs(e.to_string()))? {
-                Decoded::Welcome(chosen, welcome) => {
+            match response.map_err(|e| QueryError::NotOurs(e.to_string()))? {
+                ResponseFrame::Welcome(chosen, welcome) => {
                     version = chosen;
-                    let is_guarded =
-                        matches!(welcome, Answer::Welcome { auth: Some(Auth::Accounts | Auth::Closed), .. });
-                    if is_guarded && is_stranger && !asker.key.is_none() {
-                        is_stranger = false;
-                        let mut again = Vec::new();
-                        encode_ask(&Ask::Identify { key: asker.key }, &mut again);
-                        encode_ask(request, &mut again);
-                        stream.write_all(&again)?;
+                    let requires_auth =
+                        matches!(welcome, Response::Welcome { auth: Some(AuthMode::Accounts | AuthMode::Closed), .. });
+                    if requires_auth && is_unauthenticated && !client.key.is_none() {
+                        is_unauthenticated = false;
+                        let mut retry = Vec::new();
+                        encode_request(&Request::Identify { key: client.key }, &mut retry);
+                        encode_request(request, &mut retry);
+                        stream.write_all(&retry)?;
                         stream.flush()?;
-                        refusals = 1;
+                        rejections_to_skip = 1;
                     }
                 }
                 // Ignore the rejection of the request that was sent before authenticating.
-                Decoded::Answer(Answer::Refused { id: QUESTION, .. }) if refusals > 0 => refusals -= 1,
-                Decoded::Answer(Answer::Refused { id: QUESTION, text, .. } | Answer::Fatal { text }) => {
-                    return Err(AskError::Refused(text));
+                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
+                    rejections_to_skip -= 1
+                }
+                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, text, .. } | Response::Fatal { text }) => {
+                    return Err(QueryError::Refused(text));
                 }
                 // Skip unsolicited messages.
-                Decoded::Answer(answer) => {
+                ResponseFrame::Answer(answer) => {
                     if let Some(answer) = pick(answer) {
                         return Ok(answer);
                     }
                 }
-                Decoded::Unknown(_) => {}
+                ResponseFrame::Unknown(_) => {}
             }
             continue;
         }
-        stream.socket.set_read_timeout(Some(left(deadline)?))?;
+        stream.socket.set_read_timeout(Some(time_left(deadline)?))?;
         match stream.read(&mut chunk) {
-            Ok(0) => return Err(AskError::Unreachable("the server closed the connection".to_string())),
+            Ok(0) => return Err(QueryError::Unreachable("the server closed the connection".to_string())),
             Ok(n) => bytes.extend(chunk.iter().take(n)),
             Err(e) if e.kind() == ErrorKind::Interrupted => {}
             Err(e) => return Err(e.into()),
@@ -213,15 +229,15 @@ fn put<T>(
     }
 }
 
-fn connect(address: &str, deadline: Instant) -> Result<TcpStream, AskError> {
+fn connect(address: &str, deadline: Instant) -> Result<TcpStream, QueryError> {
     connect_to_one(&address.to_socket_addrs()?.collect::<Vec<_>>(), deadline)
 }
 
 /// Tries each address in turn, dividing the remaining time so that an unresponsive one does not use it all.
-fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStream, AskError> {
-    let mut last = AskError::Unreachable("the name has no address".to_string());
+fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStream, QueryError> {
+    let mut last = QueryError::Unreachable("the name has no address".to_string());
     for (address, untried) in addresses.iter().zip((1..=addresses.len() as u32).rev()) {
-        match TcpStream::connect_timeout(address, left(deadline)? / untried) {
+        match TcpStream::connect_timeout(address, time_left(deadline)? / untried) {
             Ok(stream) => {
                 stream.set_nodelay(true)?;
                 return Ok(stream);
@@ -232,9 +248,9 @@ fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStre
     Err(last)
 }
 
-fn left(deadline: Instant) -> Result<Duration, AskError> {
+fn time_left(deadline: Instant) -> Result<Duration, QueryError> {
     let left = deadline.saturating_duration_since(Instant::now());
-    if left.is_zero() { Err(AskError::Timeout) } else { Ok(left) }
+    if left.is_zero() { Err(QueryError::Timeout) } else { Ok(left) }
 }
 
 /// The status of all servers.
@@ -243,84 +259,90 @@ pub struct Survey {
     /// The cluster name, if any server responded.
     pub cluster: Option<String>,
     /// One row per server in ring order, or one per queried address if no server responded.
-    pub rows: Vec<Row>,
+    pub rows: Vec<ServerRow>,
     /// The addresses that failed, with their errors.
-    pub failures: Vec<(String, AskError)>,
+    pub failures: Vec<(String, QueryError)>,
 }
 
-type Reply = (String, Result<Report, AskError>);
+type Reply = (String, Result<StatusResponse, QueryError>);
 
 /// Queries `addresses` in parallel, plus the servers listed in the first response. Takes at most about twice `timeout`:
 /// the first response may arrive at the last moment and list an unresponsive server.
 #[must_use]
-pub fn survey(addresses: &[String], timeout: Span, asker: &Asker) -> Survey {
+pub fn survey(addresses: &[String], timeout: Span, client: &StatusClient) -> Survey {
     let (sender, receiver) = channel();
-    let mut asked: Vec<String> = Vec::new();
+    let mut queried: Vec<String> = Vec::new();
     for address in addresses {
-        start(address, timeout, asker, &mut asked, &sender);
+        spawn_query(address, timeout, client, &mut queried, &sender);
     }
-    gather(&mut asked, timeout, asker, &sender, &receiver)
+    collect_replies(&mut queried, timeout, client, &sender, &receiver)
 }
 
-fn start(address: &str, timeout: Span, asker: &Asker, asked: &mut Vec<String>, sender: &Sender<Reply>) {
-    if asked.iter().any(|other| other == address) {
+fn spawn_query(address: &str, timeout: Span, client: &StatusClient, queried: &mut Vec<String>, sender: &Sender<Reply>) {
+    if queried.iter().any(|other| other == address) {
         return;
     }
-    asked.push(address.to_string());
-    let (thread_address, thread_sender, asker) = (address.to_string(), sender.clone(), asker.clone());
+    queried.push(address.to_string());
+    let (thread_address, thread_sender, client) = (address.to_string(), sender.clone(), client.clone());
     let started = std::thread::Builder::new().name(format!("query {address}")).spawn(move || {
-        let result = ask(&thread_address, timeout, &asker);
+        let result = query_status(&thread_address, timeout, &client);
         // The receiver is gone if DNS resolution took too long.
         let _ = thread_sender.send((thread_address, result));
     });
     if let Err(e) = started {
-        let result = Err(AskError::Unreachable(format!("cannot spawn thread: {e}")));
+        let result = Err(QueryError::Unreachable(format!("cannot spawn thread: {e}")));
         let _ = sender.send((address.to_string(), result));
     }
 }
 
-fn gather(
-    asked: &mut Vec<String>,
+fn collect_replies(
+    queried: &mut Vec<String>,
     timeout: Span,
-    asker: &Asker,
+    client: &StatusClient,
     sender: &Sender<Reply>,
     receiver: &Receiver<Reply>,
 ) -> Survey {
     // Slightly longer than the timeout of the query threads.
-    let patience = Duration::from_micros(timeout.0) + Duration::from_millis(200);
-    let mut deadline = Instant::now() + patience;
-    let mut first: Option<Report> = None;
-    let mut answers: Vec<StatusRow> = Vec::new();
+    let wait = Duration::from_micros(timeout.0) + Duration::from_millis(200);
+    let mut deadline = Instant::now() + wait;
+    let mut first: Option<StatusResponse> = None;
+    let mut responses: Vec<StatusRow> = Vec::new();
     let mut failures = Vec::new();
     let mut replies = 0;
-    while replies < asked.len() {
+    while replies < queried.len() {
         let Ok((address, result)) = receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())) else {
             break;
         };
         replies += 1;
         match result {
             Err(error) => failures.push((address, error)),
-            Ok(answer) => {
+            Ok(response) => {
                 if first.is_none() {
-                    deadline = Instant::now() + patience;
-                    for server in answer.servers.iter().filter(|s| s.id != answer.row.id).take(limits::SERVERS_MAX) {
-                        start(&server.address, timeout, asker, asked, sender);
+                    deadline = Instant::now() + wait;
+                    for server in response.servers.iter().filter(|s| s.id != response.row.id).take(limits::SERVERS_MAX)
+                    {
+                        spawn_query(&server.address, timeout, client, queried, sender);
                     }
                 }
-                let first = first.get_or_insert_with(|| answer.clone());
+                let first = first.get_or_insert_with(|| response.clone());
                 // Skip duplicates (one server with two addresses) and servers of other clusters.
-                let known = answers.iter().any(|row| row.id == answer.row.id);
-                if first.cluster == answer.cluster && !known {
-                    answers.push(answer.row);
+                let known = responses.iter().any(|row| row.id == response.row.id);
+                if first.cluster == response.cluster && !known {
+                    responses.push(response.row);
                 }
             }
         }
     }
     let Some(first) = first else {
-        return Survey { cluster: None, rows: asked.iter().map(|address| Row::unknown(address)).collect(), failures };
+        return Survey {
+            cluster: None,
+            rows: queried.iter().map(|address| ServerRow::unknown(address)).collect(),
+            failures,
+        };
     };
-    let said = |id: ServerId| answers.iter().find(|row| row.id == id).cloned();
-    let mut rows: Vec<Row> = first.servers.iter().map(|server| Row::of(server, said(server.id))).collect();
+    let status_of = |id: ServerId| responses.iter().find(|row| row.id == id).cloned();
+    let mut rows: Vec<ServerRow> =
+        first.servers.iter().map(|server| ServerRow::known(server, status_of(server.id))).collect();
     rows.sort_by_key(|row| row.ring);
     Survey { cluster: Some(first.cluster), rows, failures }
 }
@@ -328,7 +350,7 @@ fn gather(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::doors::native::{decode_ask, encode_answer};
+    use crate::doors::native::{decode_request, encode_response};
     use crate::types::ServerId;
     use std::net::TcpListener;
 
@@ -346,7 +368,7 @@ mod tests {
     }
 
     /// Returns an address where nothing listens, because its port was just released.
-    fn nobody() -> String {
+    fn unused_address() -> String {
         listener().1
     }
 
@@ -361,7 +383,7 @@ mod tests {
     }
 
     /// Serves these bytes to one client on a background thread, then closes the connection.
-    fn serve(listener: TcpListener, answer: Vec<u8>) {
+    fn serve(listener: TcpListener, response: Vec<u8>) {
         std::thread::spawn(move || {
             let (mut stream, _) = listener.accept().unwrap();
             let mut bytes = Vec::new();
@@ -371,13 +393,13 @@ mod tests {
                 let n = stream.read(&mut chunk).unwrap();
                 bytes.extend(&chunk[..n]);
                 while let Split::Complete { body, consumed } = split(&bytes, 1 << 16) {
-                    requests.push(format!("{:?}", decode_ask(1, body).unwrap()));
+                    requests.push(format!("{:?}", decode_request(1, body).unwrap()));
                     bytes.drain(..consumed);
                 }
             }
             assert!(requests[0].starts_with("Hello") && requests[1].starts_with("Ask(Status"), "{requests:?}");
             // Write in small chunks to simulate fragmentation.
-            for piece in answer.chunks(100) {
+            for piece in response.chunks(100) {
                 stream.write_all(piece).unwrap();
             }
         });
@@ -404,20 +426,20 @@ mod tests {
             configured_auth: None,
         };
         let mut bytes = Vec::new();
-        let quorum = Answer::Quorum { available: true, leader: None };
-        encode_answer(1, &quorum, &mut bytes);
-        let status = Answer::Status { id: QUESTION, row, servers: servers.to_vec(), cluster: cluster.to_string() };
-        encode_answer(1, &status, &mut bytes);
+        let quorum = Response::Quorum { available: true, leader: None };
+        encode_response(1, &quorum, &mut bytes);
+        let status = Response::Status { id: REQUEST_ID, row, servers: servers.to_vec(), cluster: cluster.to_string() };
+        encode_response(1, &status, &mut bytes);
         bytes
     }
 
     #[test]
     fn servers_are_discovered_from_the_first_response() {
-        let ((one, a), (two, b), c) = (listener(), listener(), nobody());
+        let ((one, a), (two, b), c) = (listener(), listener(), unused_address());
         let servers = addresses(&[&a, &b, &c]);
         serve(one, status("x", 1, &servers));
         serve(two, status("x", 2, &servers));
-        let survey = survey(&[nobody(), b], TIMEOUT, &Asker::guest(Trust::off()));
+        let survey = survey(&[unused_address(), b], TIMEOUT, &StatusClient::guest(TlsConnector::off()));
         assert_eq!(survey.cluster.as_deref(), Some("x"));
         let rows: Vec<(&str, bool)> = survey.rows.iter().map(|row| (row.name.as_str(), row.answer.is_some())).collect();
         assert_eq!(rows, [("server1", true), ("server2", true), ("server3", false)]);
@@ -425,11 +447,11 @@ mod tests {
 
     #[test]
     fn server_with_two_addresses_is_counted_once() {
-        let ((one, a), (again, alias)) = (listener(), listener());
+        let ((one, a), (retry, alias)) = (listener(), listener());
         let servers = addresses(&[&a]);
         serve(one, status("x", 1, &servers));
-        serve(again, status("x", 1, &servers));
-        let survey = survey(&[alias, a], TIMEOUT, &Asker::guest(Trust::off()));
+        serve(retry, status("x", 1, &servers));
+        let survey = survey(&[alias, a], TIMEOUT, &StatusClient::guest(TlsConnector::off()));
         assert_eq!(survey.rows.len(), 1);
     }
 
@@ -439,14 +461,14 @@ mod tests {
         let servers = addresses(&[&a, &b]);
         serve(two, status("y", 2, &servers));
         serve(one, status("x", 1, &servers));
-        let survey = survey(&[a], TIMEOUT, &Asker::guest(Trust::off()));
+        let survey = survey(&[a], TIMEOUT, &StatusClient::guest(TlsConnector::off()));
         assert_eq!(survey.rows.iter().filter(|row| row.answer.is_some()).count(), 1);
     }
 
     #[test]
     fn every_address_gets_a_row_if_no_server_responds() {
-        let asked = [nobody(), nobody()];
-        let survey = survey(&asked, TIMEOUT, &Asker::guest(Trust::off()));
+        let queried = [unused_address(), unused_address()];
+        let survey = survey(&queried, TIMEOUT, &StatusClient::guest(TlsConnector::off()));
         assert_eq!((survey.cluster, survey.rows.len(), survey.failures.len()), (None, 2, 2));
     }
 
@@ -467,25 +489,31 @@ mod tests {
 
     #[test]
     fn failures_are_classified() {
-        assert!(matches!(ask(&nobody(), TIMEOUT, &Asker::guest(Trust::off())), Err(AskError::Unreachable(_))));
+        assert!(matches!(
+            query_status(&unused_address(), TIMEOUT, &StatusClient::guest(TlsConnector::off())),
+            Err(QueryError::Unreachable(_))
+        ));
         // The kernel accepts the connection, but nothing responds.
         let (silent, address) = listener();
-        assert_eq!(ask(&address, SHORT, &Asker::guest(Trust::off())), Err(AskError::Timeout));
+        assert_eq!(query_status(&address, SHORT, &StatusClient::guest(TlsConnector::off())), Err(QueryError::Timeout));
         drop(silent);
-        let mut refusal = Vec::new();
+        let mut rejection = Vec::new();
         let text = "too old".to_string();
-        encode_answer(1, &Answer::Fatal { text: text.clone() }, &mut refusal);
+        encode_response(1, &Response::Fatal { text: text.clone() }, &mut rejection);
         for (bytes, error) in [
-            (refusal, AskError::Refused(text)),
-            (b"HTTP/1.1 400".to_vec(), AskError::NotOurs("it announced 1347703880 bytes".to_string())),
-            (vec![], AskError::Unreachable("the server closed the connection".to_string())),
+            (rejection, QueryError::Refused(text)),
+            (b"HTTP/1.1 400".to_vec(), QueryError::NotOurs("it announced 1347703880 bytes".to_string())),
+            (vec![], QueryError::Unreachable("the server closed the connection".to_string())),
         ] {
             let (one, address) = listener();
             serve(one, bytes);
-            assert_eq!(ask(&address, TIMEOUT, &Asker::guest(Trust::off())), Err(error));
+            assert_eq!(query_status(&address, TIMEOUT, &StatusClient::guest(TlsConnector::off())), Err(error));
         }
         let (one, address) = listener();
         serve(one, vec![3, 0, 0, 0, 255, 255, 255]);
-        assert!(matches!(ask(&address, TIMEOUT, &Asker::guest(Trust::off())), Err(AskError::NotOurs(_))));
+        assert!(matches!(
+            query_status(&address, TIMEOUT, &StatusClient::guest(TlsConnector::off())),
+            Err(QueryError::NotOurs(_))
+        ));
     }
 }

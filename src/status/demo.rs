@@ -11,18 +11,18 @@ use std::time::{Duration, Instant};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use super::ask::{Asker, survey};
+use super::ask::{StatusClient, survey};
 use super::health::Health;
-use super::report::Report;
+use super::report::ClusterReport;
 use crate::config;
 use crate::programs::time::now_ms;
-use crate::tls::trust::Trust;
+use crate::tls::trust::TlsConnector;
 use crate::types::{ServerId, Span};
 
 const CONFIG: &str = include_str!("../../conf/cluster.toml");
 /// How long to wait for the cluster to become healthy before showing its status anyway.
-const PATIENCE: Duration = Duration::from_secs(30);
-const LOOK: Duration = Duration::from_millis(100);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const TIMEOUT: Span = Span::from_ms(1_000);
 
 /// A running demo. Dropping it kills the servers and removes their directory.
@@ -31,11 +31,11 @@ struct Demo {
     servers: Vec<(ServerId, Child)>,
 }
 
-/// Runs the demo until a signal arrives. `say` prints output; `usual` lists the clients' default servers.
+/// Runs the demo until a signal arrives. `print` prints output; `default_servers` lists the clients' default servers.
 ///
 /// # Errors
 /// Returns a message if the servers fail to start.
-pub fn run(usual: &[String], mut say: impl FnMut(&str)) -> Result<(), String> {
+pub fn run(default_servers: &[String], mut print: impl FnMut(&str)) -> Result<(), String> {
     // Handle SIGHUP too, or closing the terminal would leave the servers running.
     let mut signals =
         Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(|error| format!("cannot install signal handler: {error}"))?;
@@ -50,10 +50,10 @@ pub fn run(usual: &[String], mut say: impl FnMut(&str)) -> Result<(), String> {
     for server in &config.servers {
         demo.launch(server.id)?;
     }
-    say(&format!("Starting {} servers; logs are in {}\n", addresses.len(), demo.directory.display()));
-    let deadline = Instant::now() + PATIENCE;
+    print(&format!("Starting {} servers; logs are in {}\n", addresses.len(), demo.directory.display()));
+    let deadline = Instant::now() + STARTUP_TIMEOUT;
     let report = loop {
-        let report = Report::new(survey(&addresses, TIMEOUT, &Asker::guest(Trust::off())));
+        let report = ClusterReport::new(survey(&addresses, TIMEOUT, &StatusClient::guest(TlsConnector::off())));
         if report.verdict.health == Health::Healthy || Instant::now() > deadline {
             break report;
         }
@@ -61,12 +61,12 @@ pub fn run(usual: &[String], mut say: impl FnMut(&str)) -> Result<(), String> {
             return Ok(());
         }
         demo.check()?;
-        std::thread::sleep(LOOK);
+        std::thread::sleep(POLL_INTERVAL);
     };
-    say(&format!(
+    print(&format!(
         "\n{}\n{}",
         report.table(now_ms()),
-        demo.hints(&report, if addresses == usual { None } else { addresses.first() })
+        demo.hints(&report, if addresses == default_servers { None } else { addresses.first() })
     ));
     signals.forever().next();
     Ok(())
@@ -76,7 +76,7 @@ pub fn run(usual: &[String], mut say: impl FnMut(&str)) -> Result<(), String> {
 ///
 /// # Errors
 /// Fails if there is none.
-pub fn daemon() -> Result<PathBuf, String> {
+pub fn daemon_path() -> Result<PathBuf, String> {
     let program = std::env::current_exe().map_err(|error| format!("cannot locate the current executable: {error}"))?;
     let daemon = program.with_file_name("syncnetd");
     if daemon.exists() {
@@ -100,7 +100,7 @@ impl Demo {
     }
 
     fn launch(&mut self, id: ServerId) -> Result<(), String> {
-        let daemon = daemon()?;
+        let daemon = daemon_path()?;
         let child = File::create(self.log(id)).and_then(|log| {
             Command::new(&daemon)
                 .current_dir(&self.directory)
@@ -116,18 +116,18 @@ impl Demo {
 
     /// Fails if a server has exited, quoting the last line of its log.
     fn check(&mut self) -> Result<(), String> {
-        let mut ended = self.servers.iter_mut().filter_map(|(id, child)| child.try_wait().ok()?.map(|_| *id));
-        let Some(id) = ended.next() else { return Ok(()) };
+        let mut exited = self.servers.iter_mut().filter_map(|(id, child)| child.try_wait().ok()?.map(|_| *id));
+        let Some(id) = exited.next() else { return Ok(()) };
         let log = fs::read_to_string(self.log(id)).unwrap_or_default();
         Err(format!("{id} exited: {}", log.lines().last().unwrap_or("its log is empty")))
     }
 
     /// Returns example commands, with `-s` if `address` is given.
-    fn hints(&self, report: &Report, address: Option<&String>) -> String {
+    fn hints(&self, report: &ClusterReport, address: Option<&String>) -> String {
         // Use the path that this program was invoked by, since the others are in the same directory.
-        let called = std::env::args_os().next().map(PathBuf::from).unwrap_or_default();
+        let invoked_as = std::env::args_os().next().map(PathBuf::from).unwrap_or_default();
         let option = address.map_or(String::new(), |address| format!(" -s {address}"));
-        let program = |name: &str| format!("{}{option}", called.with_file_name(name).display());
+        let program = |name: &str| format!("{}{option}", invoked_as.with_file_name(name).display());
         let mut hints = vec![
             (program("syncnet") + " lobby", "chat (/help lists the commands, /quit exits)"),
             (program("syncnet") + " send ops 'hello'", "send a message, or each line of stdin if no text is given"),
@@ -138,7 +138,8 @@ impl Demo {
             hints.push((format!("kill -9 {}", child.id()), "kill the leader; the chat keeps working"));
         }
         let width = hints.iter().map(|(command, _)| command.len()).max().unwrap_or(0);
-        let lines: String = hints.iter().map(|(command, what)| format!("  {command:width$}  {what}\n")).collect();
+        let lines: String =
+            hints.iter().map(|(command, description)| format!("  {command:width$}  {description}\n")).collect();
         format!("Try in a second terminal:\n{lines}\nCtrl-C stops the servers and removes their data.\n")
     }
 }

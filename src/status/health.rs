@@ -8,11 +8,11 @@ use crate::talk::{Role, ServerAddress, StatusRow};
 use crate::types::ServerId;
 
 /// Number of log entries by which a server may trail the leader and still count as caught up.
-pub const BEHIND_MAX: u64 = 1000;
+pub const LAG_MAX: u64 = 1000;
 
 /// The known state of one server.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Row {
+pub struct ServerRow {
     /// The server ID, or the queried address if the ID is unknown.
     pub name: String,
     /// `host:port` for clients.
@@ -25,23 +25,29 @@ pub struct Row {
     pub answer: Option<StatusRow>,
 }
 
-impl Row {
+impl ServerRow {
     /// Creates a row for a known member of the cluster.
     #[must_use]
-    pub fn of(server: &ServerAddress, answer: Option<StatusRow>) -> Row {
-        Row {
+    pub fn known(server: &ServerAddress, response: Option<StatusRow>) -> ServerRow {
+        ServerRow {
             name: server.id.to_string(),
             address: server.address.clone(),
             ring: Some(server.ring),
             heartbeat_port: Some(server.heartbeat_port),
-            answer,
+            answer: response,
         }
     }
 
     /// Creates a row for an unresponsive address that is not known to be a member.
     #[must_use]
-    pub fn unknown(address: &str) -> Row {
-        Row { name: address.to_string(), address: address.to_string(), ring: None, heartbeat_port: None, answer: None }
+    pub fn unknown(address: &str) -> ServerRow {
+        ServerRow {
+            name: address.to_string(),
+            address: address.to_string(),
+            ring: None,
+            heartbeat_port: None,
+            answer: None,
+        }
     }
 }
 
@@ -120,7 +126,7 @@ impl std::fmt::Display for Verdict {
 
 /// Evaluates cluster health. If any server responded, `rows` must list all servers of the cluster.
 #[must_use]
-pub fn judge(rows: &[Row]) -> Verdict {
+pub fn evaluate(rows: &[ServerRow]) -> Verdict {
     let verdict = |health, reason: String| Verdict { health, reason };
     let online: Vec<&StatusRow> = rows.iter().filter_map(|row| row.answer.as_ref()).collect();
     if online.is_empty() {
@@ -152,12 +158,12 @@ pub fn judge(rows: &[Row]) -> Verdict {
 }
 
 /// Lists the problems of a cluster whose majority follows `leader`.
-fn faults(rows: &[Row], online: &[&StatusRow], leader: ServerId) -> Vec<String> {
+fn faults(rows: &[ServerRow], online: &[&StatusRow], leader: ServerId) -> Vec<String> {
     let mut faults = Vec::new();
-    let mut fault = |who: Vec<String>, what: &str, all: &str| match who.as_slice() {
+    let mut fault = |servers: Vec<String>, singular: &str, plural: &str| match servers.as_slice() {
         [] => {}
-        [one] => faults.push(format!("{one} {what}")),
-        more => faults.push(format!("{} {all}", more.join(", "))),
+        [one] => faults.push(format!("{one} {singular}")),
+        more => faults.push(format!("{} {plural}", more.join(", "))),
     };
     let names = |select: &dyn Fn(&StatusRow) -> bool| -> Vec<String> {
         let selected = online.iter().filter(|row| select(row));
@@ -175,18 +181,22 @@ fn faults(rows: &[Row], online: &[&StatusRow], leader: ServerId) -> Vec<String> 
     let other = names(&|row| row.leader.is_some_and(|other| other != leader));
     fault(other, &format!("doesn't follow {leader}"), &format!("don't follow {leader}"));
 
-    let said = online.iter().find(|row| row.id == leader);
-    if let Some(said) = said {
-        if said.role != Role::Leader {
+    let leader_status = online.iter().find(|row| row.id == leader);
+    if let Some(leader_status) = leader_status {
+        if leader_status.role != Role::Leader {
             fault(vec![leader.to_string()], "doesn't say that it leads", "");
         }
-        let elsewhere = names(&|row| row.leader == Some(leader) && row.term != said.term);
-        fault(elsewhere, &format!("is in another term than {leader}"), &format!("are in another term than {leader}"));
+        let in_other_term = names(&|row| row.leader == Some(leader) && row.term != leader_status.term);
+        fault(
+            in_other_term,
+            &format!("is in another term than {leader}"),
+            &format!("are in another term than {leader}"),
+        );
         for row in online {
-            let behind = said.last_log.saturating_sub(row.last_log);
-            if behind > BEHIND_MAX {
-                let what = format!("is {behind} entries behind");
-                fault(vec![row.id.to_string()], &what, "");
+            let behind = leader_status.last_log.saturating_sub(row.last_log);
+            if behind > LAG_MAX {
+                let singular = format!("is {behind} entries behind");
+                fault(vec![row.id.to_string()], &singular, "");
             }
         }
     }
@@ -216,7 +226,7 @@ mod tests {
     }
 
     /// Returns `n` healthy servers, of which the last is the leader.
-    fn cluster(n: usize) -> Vec<Row> {
+    fn cluster(n: usize) -> Vec<ServerRow> {
         let rows = (1..=n).map(|i| {
             let server = ServerAddress {
                 id: id(i),
@@ -224,7 +234,7 @@ mod tests {
                 ring: i as u16 - 1,
                 heartbeat_port: 8019 + i as u16,
             };
-            let answer = StatusRow {
+            let response = StatusRow {
                 id: server.id,
                 role: if i == n { Role::Leader } else { Role::Follower },
                 leader: Some(id(n)),
@@ -243,25 +253,25 @@ mod tests {
                 serves: true,
                 configured_auth: None,
             };
-            Row::of(&server, Some(answer))
+            ServerRow::known(&server, Some(response))
         });
         rows.collect()
     }
 
-    fn change(rows: &mut [Row], n: usize, change: impl FnOnce(&mut StatusRow)) {
+    fn change(rows: &mut [ServerRow], n: usize, change: impl FnOnce(&mut StatusRow)) {
         change(rows[n - 1].answer.as_mut().expect("online"));
     }
 
     #[track_caller]
-    fn expect(rows: &[Row], health: Health, reason: &str) {
-        let verdict = judge(rows);
+    fn expect(rows: &[ServerRow], health: Health, reason: &str) {
+        let verdict = evaluate(rows);
         assert_eq!((verdict.health, verdict.reason.as_str()), (health, reason));
     }
 
     #[test]
     fn healthy_when_all_online_with_one_leader() {
         for n in 1..=5 {
-            let verdict = judge(&cluster(n));
+            let verdict = evaluate(&cluster(n));
             assert_eq!(verdict.to_string(), "HEALTHY - All servers online with single leader");
             assert_eq!(verdict.health.exit_code(), 0);
         }
@@ -321,12 +331,12 @@ mod tests {
     fn server_within_1000_entries_of_the_leader_is_caught_up() {
         let mut rows = cluster(3);
         change(&mut rows, 1, |row| row.last_log = 4000);
-        assert_eq!(judge(&rows).health, Health::Healthy);
+        assert_eq!(evaluate(&rows).health, Health::Healthy);
         change(&mut rows, 1, |row| row.last_log = 3999);
         expect(&rows, Health::Degraded, "server1 is 1001 entries behind");
         // A follower of a failed leader may have a longer log than the new leader.
         change(&mut rows, 1, |row| row.last_log = 9000);
-        assert_eq!(judge(&rows).health, Health::Healthy);
+        assert_eq!(evaluate(&rows).health, Health::Healthy);
     }
 
     #[test]

@@ -3,10 +3,10 @@
 use serde::Serialize;
 
 use super::ask::Survey;
-use super::health::{Row, Verdict, judge};
-use crate::programs::render::{clean, columns};
+use super::health::{ServerRow, Verdict, evaluate};
+use crate::programs::render::{columns, sanitize};
 use crate::programs::time;
-use crate::talk::{Happening, Role, StatusRow};
+use crate::talk::{ClusterEvent, Role, StatusRow};
 use crate::types::FeatureLevel;
 
 /// Number of events shown below the table, chosen to fit a 24-line screen.
@@ -16,30 +16,30 @@ const COLUMNS: [&str; 7] = ["Server", "Status", "Leader", "Uptime", "Clients", "
 
 /// A survey with its health verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Report {
+pub struct ClusterReport {
     /// The servers' responses.
     pub survey: Survey,
     /// The health derived from them.
     pub verdict: Verdict,
 }
 
-impl Report {
+impl ClusterReport {
     /// Evaluates a survey.
     #[must_use]
-    pub fn new(survey: Survey) -> Report {
-        let verdict = judge(&survey.rows);
-        Report { survey, verdict }
+    pub fn new(survey: Survey) -> ClusterReport {
+        let verdict = evaluate(&survey.rows);
+        ClusterReport { survey, verdict }
     }
 
     /// Evaluates a follow-up survey. If no server responded, the previously known servers are listed as offline.
     #[must_use]
-    pub fn next(survey: Survey, before: Option<&Report>) -> Report {
-        let known = before.map(|before| &before.survey).filter(|before| before.cluster.is_some());
+    pub fn next(survey: Survey, previous: Option<&ClusterReport>) -> ClusterReport {
+        let known = previous.map(|previous| &previous.survey).filter(|previous| previous.cluster.is_some());
         let Some(known) = known.filter(|_| survey.cluster.is_none()) else {
-            return Report::new(survey);
+            return ClusterReport::new(survey);
         };
-        let rows = known.rows.iter().map(|row| Row { answer: None, ..row.clone() });
-        Report::new(Survey { cluster: known.cluster.clone(), rows: rows.collect(), failures: survey.failures })
+        let rows = known.rows.iter().map(|row| ServerRow { answer: None, ..row.clone() });
+        ClusterReport::new(Survey { cluster: known.cluster.clone(), rows: rows.collect(), failures: survey.failures })
     }
 
     /// Returns the `host:port` of each server.
@@ -60,8 +60,8 @@ impl Report {
         cells.extend(rows.iter().map(table_row));
         let (lines, width) = columns(&cells);
 
-        let cluster = self.survey.cluster.as_deref().map_or(String::new(), |name| format!(": {}", clean(name)));
-        let mut text = format!("SyncNet cluster status{cluster}\n{}\n\n", time::for_people(now_ms));
+        let cluster = self.survey.cluster.as_deref().map_or(String::new(), |name| format!(": {}", sanitize(name)));
+        let mut text = format!("SyncNet cluster status{cluster}\n{}\n\n", time::format_utc(now_ms));
         for (n, line) in lines.iter().enumerate() {
             text += line;
             text.push('\n');
@@ -86,27 +86,28 @@ impl Report {
         let online = || rows.iter().filter_map(|row| row.answer.as_ref());
         let level = online().map(|row| row.level).max()?;
         let newest = online().map(|row| row.supports).max()?;
-        let names = |waits: fn(&Row, FeatureLevel) -> bool| {
-            let names: Vec<String> = rows.iter().filter(|row| waits(row, newest)).map(|row| clean(&row.name)).collect();
+        let names = |is_blocking: fn(&ServerRow, FeatureLevel) -> bool| {
+            let names: Vec<String> =
+                rows.iter().filter(|row| is_blocking(row, newest)).map(|row| sanitize(&row.name)).collect();
             names.join(", ")
         };
-        let older = names(|row, newest| row.answer.as_ref().is_some_and(|answer| answer.supports < newest));
+        let older = names(|row, newest| row.answer.as_ref().is_some_and(|response| response.supports < newest));
         let absent = names(|row, _| row.answer.is_none());
-        let why = match (older.as_str(), absent.as_str()) {
+        let reason = match (older.as_str(), absent.as_str()) {
             ("", _) if level >= newest => return None,
             ("", "") => "the leader is about to raise it".to_string(),
             ("", absent) => format!("not seen since the upgrade: {absent}"),
             (older, _) => format!("still to upgrade: {older}"),
         };
-        Some(format!("Feature level {level} of {newest}; {why}"))
+        Some(format!("Feature level {level} of {newest}; {reason}"))
     }
 
     /// Formats one line per server with its role, or `offline`.
     #[must_use]
     pub fn simple(&self) -> String {
-        let line = |row: &Row| match &row.answer {
-            None => format!("{} offline\n", clean(&row.name)),
-            Some(answer) => format!("{} online {}\n", clean(&row.name), answer.role.name()),
+        let line = |row: &ServerRow| match &row.answer {
+            None => format!("{} offline\n", sanitize(&row.name)),
+            Some(response) => format!("{} online {}\n", sanitize(&row.name), response.role.name()),
         };
         self.survey.rows.iter().map(line).collect()
     }
@@ -116,7 +117,7 @@ impl Report {
     #[must_use]
     pub fn check(&self) -> String {
         // Another `|` would start more performance data.
-        let line = |text: &str| clean(text).replace('|', "/");
+        let line = |text: &str| sanitize(text).replace('|', "/");
         let Verdict { health, reason } = &self.verdict;
         let mut text = format!("SYNCNET {} - {}", health.state(), line(reason));
         let rows = &self.survey.rows;
@@ -146,25 +147,25 @@ impl Report {
         serde_json::to_string(&report).unwrap_or_default()
     }
 
-    /// Returns one line per change since `before`, giving its kind and the new value. Without `before`, returns the
+    /// Returns one line per change since `previous`, giving its kind and the new value. Without `previous`, returns the
     /// full state.
     #[must_use]
-    pub fn changes(&self, before: Option<&Report>) -> Vec<String> {
+    pub fn changes(&self, previous: Option<&ClusterReport>) -> Vec<String> {
         let mut lines = Vec::new();
         for row in &self.survey.rows {
-            let old = before.and_then(|report| report.survey.rows.iter().find(|old| old.name == row.name));
+            let old = previous.and_then(|report| report.survey.rows.iter().find(|old| old.name == row.name));
             if old.map(|old| old.answer.is_some()) != Some(row.answer.is_some()) {
                 let status = if row.answer.is_some() { "online" } else { "offline" };
-                lines.push(format!("server {} {status} ({})", clean(&row.name), clean(&row.address)));
+                lines.push(format!("server {} {status} ({})", sanitize(&row.name), sanitize(&row.address)));
             } else if let (Some(old), Some(new)) = (old.and_then(|old| old.answer.as_ref()), &row.answer)
                 && new.uptime_ms < old.uptime_ms
             {
                 // The server restarted between two polls.
-                let since = time::span(new.uptime_ms);
+                let since = time::format_duration(new.uptime_ms);
                 lines.push(format!("server {} restarted ({since} ago)", row.name));
             }
         }
-        let old = before.map(Report::leader);
+        let old = previous.map(ClusterReport::leader);
         let new = self.leader();
         if old.as_ref() != Some(&new) {
             lines.push(match &new {
@@ -172,11 +173,11 @@ impl Report {
                 None => "leader none".to_string(),
             });
         }
-        if before.map(|report| &report.verdict) != Some(&self.verdict) {
+        if previous.map(|report| &report.verdict) != Some(&self.verdict) {
             lines.push(format!("health {}", self.verdict));
         }
         let upgrade = self.upgrade();
-        if before.and_then(Report::upgrade) != upgrade {
+        if previous.and_then(ClusterReport::upgrade) != upgrade {
             lines.push(format!("upgrade {}", upgrade.as_deref().unwrap_or("finished")));
         }
         lines
@@ -192,31 +193,32 @@ impl Report {
 
 /// Formats recent cluster events, newest first, for display below the table.
 #[must_use]
-pub fn story(events: &[Happening]) -> String {
-    let told = events.iter().rev().take(EVENTS_SHOWN);
-    let line =
-        |event: &Happening| format!("{}  {}  {}\n", time::for_people(event.at_ms), event.server, clean(&event.text));
-    let lines: String = told.map(line).collect();
+pub fn format_events(events: &[ClusterEvent]) -> String {
+    let recent = events.iter().rev().take(EVENTS_SHOWN);
+    let line = |event: &ClusterEvent| {
+        format!("{}  {}  {}\n", time::format_utc(event.at_ms), event.server, sanitize(&event.text))
+    };
+    let lines: String = recent.map(line).collect();
     if lines.is_empty() { lines } else { format!("\n{lines}") }
 }
 
-fn table_row(row: &Row) -> [String; 7] {
+fn table_row(row: &ServerRow) -> [String; 7] {
     let port = row.address.rsplit(':').next().unwrap_or_default();
     let ports = match row.heartbeat_port {
-        Some(heartbeat) => format!("{}/{heartbeat}", clean(port)),
-        None => clean(port),
+        Some(heartbeat) => format!("{}/{heartbeat}", sanitize(port)),
+        None => sanitize(port),
     };
-    let name = clean(&row.name);
+    let name = sanitize(&row.name);
     let none = || "-".to_string();
     match &row.answer {
         None => [name, "offline".to_string(), none(), none(), none(), none(), ports],
-        Some(answer) => [
+        Some(response) => [
             name,
             "online".to_string(),
-            answer.leader.map_or_else(none, |leader| leader.to_string()),
-            time::span(answer.uptime_ms),
-            answer.clients.to_string(),
-            answer.messages.to_string(),
+            response.leader.map_or_else(none, |leader| leader.to_string()),
+            time::format_duration(response.uptime_ms),
+            response.clients.to_string(),
+            response.messages.to_string(),
             ports,
         ],
     }
@@ -251,27 +253,27 @@ struct JsonRow<'a> {
 }
 
 impl<'a> JsonRow<'a> {
-    fn new(row: &'a Row) -> JsonRow<'a> {
-        let answer = row.answer.as_ref();
-        let number = |get: fn(&StatusRow) -> u64| answer.map(get);
+    fn new(row: &'a ServerRow) -> JsonRow<'a> {
+        let response = row.answer.as_ref();
+        let number = |get: fn(&StatusRow) -> u64| response.map(get);
         JsonRow {
             id: &row.name,
-            status: if answer.is_some() { "online" } else { "offline" },
-            role: answer.map(|row| row.role.name()),
-            leader: answer.and_then(|row| row.leader).map(|leader| leader.to_string()),
+            status: if response.is_some() { "online" } else { "offline" },
+            role: response.map(|row| row.role.name()),
+            leader: response.and_then(|row| row.leader).map(|leader| leader.to_string()),
             term: number(|row| row.term),
             ring_position: row.ring,
             // Truncate to tenths of a second to keep the output short.
-            uptime_s: answer.map(|row| (row.uptime_ms / 100) as f64 / 10.0),
+            uptime_s: response.map(|row| (row.uptime_ms / 100) as f64 / 10.0),
             clients: number(|row| row.clients),
             messages: number(|row| row.messages),
             commit: number(|row| row.commit),
             applied: number(|row| row.applied),
             last_log: number(|row| row.last_log),
-            repairing: answer.map(|row| row.repairing),
+            repairing: response.map(|row| row.repairing),
             address: &row.address,
-            feature_level: answer.map(|row| row.level.0),
-            supported_level: answer.map(|row| row.supports.0),
+            feature_level: response.map(|row| row.level.0),
+            supported_level: response.map(|row| row.supports.0),
         }
     }
 }
@@ -279,17 +281,17 @@ impl<'a> JsonRow<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::status::ask::AskError;
+    use crate::status::ask::QueryError;
     use crate::talk::ServerAddress;
     use crate::types::ServerId;
 
-    fn report(online: [bool; 3], leader: usize, term: u64) -> Report {
+    fn report(online: [bool; 3], leader: usize, term: u64) -> ClusterReport {
         let id = |n: usize| ServerId::new(&format!("server{}", n + 1)).unwrap();
         let row = |n: usize| {
             let address = format!("127.0.0.1:{}", 8000 + n);
             let server =
                 ServerAddress { id: id(n), address: address.clone(), ring: n as u16, heartbeat_port: 8020 + n as u16 };
-            let answer = StatusRow {
+            let response = StatusRow {
                 id: id(n),
                 role: if n == leader { Role::Leader } else { Role::Follower },
                 leader: Some(id(leader)),
@@ -308,9 +310,9 @@ mod tests {
                 serves: true,
                 configured_auth: None,
             };
-            Row::of(&server, online[n].then_some(answer))
+            ServerRow::known(&server, online[n].then_some(response))
         };
-        Report::new(Survey {
+        ClusterReport::new(Survey {
             cluster: Some("sync\u{1b}\u{202E}net".to_string()),
             rows: vec![row(0), row(1), row(2)],
             failures: vec![],
@@ -345,10 +347,10 @@ DEGRADED - server1 is offline
             report([true, true, false], 1, 3).check(),
             "SYNCNET WARNING - server3 is offline | servers=2;;;0;3 clients=1 messages=15c\n"
         );
-        let failures = vec![("127.0.0.1:8000".to_string(), AskError::Refused("a | b".to_string()))];
-        let silent = Survey { cluster: None, rows: vec![Row::unknown("127.0.0.1:8000")], failures };
+        let failures = vec![("127.0.0.1:8000".to_string(), QueryError::Refused("a | b".to_string()))];
+        let silent = Survey { cluster: None, rows: vec![ServerRow::unknown("127.0.0.1:8000")], failures };
         let lines = "SYNCNET UNKNOWN - No server answers\n127.0.0.1:8000: refused: a / b\n";
-        assert_eq!(Report::new(silent).check(), lines);
+        assert_eq!(ClusterReport::new(silent).check(), lines);
     }
 
     #[test]
@@ -380,12 +382,16 @@ DEGRADED - server1 is offline
                 "health DEGRADED - server3 is offline"
             ]
         );
-        let none = Report::new(Survey { cluster: None, rows: vec![Row::unknown("127.0.0.1:8000")], failures: vec![] });
+        let none = ClusterReport::new(Survey {
+            cluster: None,
+            rows: vec![ServerRow::unknown("127.0.0.1:8000")],
+            failures: vec![],
+        });
         assert_eq!(
             none.changes(None),
             ["server 127.0.0.1:8000 offline (127.0.0.1:8000)", "leader none", "health UNKNOWN - No server answers"]
         );
-        let gone = Report::next(none.survey.clone(), Some(&second));
+        let gone = ClusterReport::next(none.survey.clone(), Some(&second));
         assert_eq!(
             gone.changes(Some(&second)),
             [
@@ -397,8 +403,8 @@ DEGRADED - server1 is offline
         );
         assert_eq!(gone.addresses().count(), 3);
         let mut restarted = first.clone();
-        if let Some(answer) = &mut restarted.survey.rows[0].answer {
-            answer.uptime_ms = 100;
+        if let Some(response) = &mut restarted.survey.rows[0].answer {
+            response.uptime_ms = 100;
         }
         assert_eq!(restarted.changes(Some(&first)), ["server server1 restarted (0s ago)"]);
     }
@@ -408,13 +414,13 @@ DEGRADED - server1 is offline
         let with = |levels: [(u16, u16); 3], online: [bool; 3]| {
             let mut report = report(online, 2, 2);
             for (row, (level, supports)) in report.survey.rows.iter_mut().zip(levels) {
-                if let Some(answer) = &mut row.answer {
-                    (answer.level, answer.supports) = (FeatureLevel(level), FeatureLevel(supports));
+                if let Some(response) = &mut row.answer {
+                    (response.level, response.supports) = (FeatureLevel(level), FeatureLevel(supports));
                 }
             }
             report
         };
-        let behind = |why: &str| Some(format!("Feature level 3 of 4; {why}"));
+        let behind = |reason: &str| Some(format!("Feature level 3 of 4; {reason}"));
         let half = with([(3, 4), (3, 3), (3, 3)], [true; 3]);
         assert_eq!(half.upgrade(), behind("still to upgrade: server2, server3"));
         assert_eq!(with([(3, 4); 3], [true, false, true]).upgrade(), behind("not seen since the upgrade: server2"));

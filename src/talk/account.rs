@@ -12,7 +12,7 @@ use crate::types::Network;
 /// The authentication mode: what clients without an account (guests) may do. Ordered from least to most strict.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Auth {
+pub enum AuthMode {
     /// Guests may read and post. An account reserves its name.
     #[default]
     Open,
@@ -22,34 +22,34 @@ pub enum Auth {
     Closed,
 }
 
-impl Auth {
+impl AuthMode {
     /// Returns the value used in the configuration file.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
-            Auth::Open => "open",
-            Auth::Accounts => "accounts",
-            Auth::Closed => "closed",
+            AuthMode::Open => "open",
+            AuthMode::Accounts => "accounts",
+            AuthMode::Closed => "closed",
         }
     }
 }
 
 /// The cluster-wide role of an account.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Rank {
+pub enum AccountRole {
     #[default]
     Member,
     /// Manages accounts, keys and invitations.
     Administrator,
 }
 
-impl Rank {
+impl AccountRole {
     /// Returns the name shown to users.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
-            Rank::Member => "member",
-            Rank::Administrator => "administrator",
+            AccountRole::Member => "member",
+            AccountRole::Administrator => "administrator",
         }
     }
 }
@@ -80,7 +80,7 @@ impl Scope {
 
 /// What a key may do, and in which rooms.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Reach {
+pub struct TokenScope {
     pub scope: Scope,
     /// Case-folded names of the rooms that the key is limited to. Empty means all rooms.
     pub rooms: Vec<Arc<str>>,
@@ -89,9 +89,9 @@ pub struct Reach {
 /// A password or invitation code. Its `Debug` output is redacted.
 #[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Hidden(pub String);
+pub struct SecretString(pub String);
 
-impl fmt::Debug for Hidden {
+impl fmt::Debug for SecretString {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("(hidden)")
     }
@@ -123,7 +123,7 @@ impl KeySecret {
 
     /// Decodes a token. Returns `None` if it is malformed or all zeros.
     #[must_use]
-    pub fn of_token(text: &str) -> Option<KeySecret> {
+    pub fn from_token(text: &str) -> Option<KeySecret> {
         let bytes = URL_SAFE_NO_PAD.decode(text.trim().strip_prefix(TOKEN_PREFIX)?).ok()?;
         bytes.try_into().ok().map(KeySecret).filter(|key| !key.is_none())
     }
@@ -139,42 +139,42 @@ const TOKEN_PREFIX: &str = "syncnet_";
 
 /// A key that a client wants to add to an account.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct KeyOffer {
+pub struct KeySpec {
     pub secret: KeySecret,
     /// A user-chosen description, such as the name of the machine or script.
     pub label: String,
-    pub reach: Reach,
+    pub reach: TokenScope,
     /// Expiry as Unix time in milliseconds, or 0 if the key never expires.
     pub expires_ms: u64,
 }
 
 /// A request that concerns accounts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum AccountAsk {
+pub enum AccountRequest {
     /// Looks up the account that this connection is authenticated as. The response is `Account`.
     Whoami,
     /// Adds `key` to the account if the password is correct.
-    Login { name: String, password: Hidden, key: KeyOffer },
+    Login { name: String, password: SecretString, key: KeySpec },
     /// Creates an account. `invitation` may be empty if registration is open.
-    Register { name: String, password: Hidden, key: KeyOffer, invitation: Hidden },
+    Register { name: String, password: SecretString, key: KeySpec, invitation: SecretString },
     /// Removes this connection's key from its account.
     Logout,
     /// Changes the caller's password.
-    Password { old: Hidden, new: Hidden },
+    Password { old: SecretString, new: SecretString },
     /// Adds a key to the caller's account.
-    AddKey(KeyOffer),
+    AddKey(KeySpec),
     /// Lists the keys of an account. An empty `name` means the caller's; other accounts require an administrator. The
-    /// response is `AccountTold::Keys`.
+    /// response is `AccountResponse::Keys`.
     Keys { name: String },
     /// Revokes the keys whose id or label is `which`. An empty `name` means the caller's account.
     RemoveKey { name: String, which: String },
     /// A request that requires an administrator.
-    Administer(AdminAsk),
+    Administer(AdminRequest),
 }
 
 /// An administrator's request to manage accounts, invitations or bans.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum AdminAsk {
+pub enum AdminRequest {
     /// Lists the accounts whose case-folded name sorts after `after`. The response is `Accounts`.
     Accounts {
         after: String,
@@ -182,8 +182,8 @@ pub enum AdminAsk {
     /// Creates an account for another user. Without a password, it can only authenticate with keys.
     Add {
         name: String,
-        password: Hidden,
-        rank: Rank,
+        password: SecretString,
+        rank: AccountRole,
     },
     Change {
         name: String,
@@ -191,7 +191,7 @@ pub enum AdminAsk {
     },
     /// Creates an invitation code that is valid for `uses` registrations.
     Invite {
-        code: Hidden,
+        code: SecretString,
         uses: u32,
         expires_ms: u64,
     },
@@ -216,19 +216,19 @@ pub enum AdminAsk {
 /// A change that an administrator makes to an account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum AccountChange {
-    Rank(Rank),
+    Rank(AccountRole),
     /// Suspends or reinstates the account. A suspended account has no permissions.
     Suspended(bool),
-    Password(Hidden),
+    Password(SecretString),
     /// Deletes the account and frees its name.
     Deleted,
     /// Sets the password and revokes all keys atomically. Requires feature level 6.
-    PasswordAndRevoke(Hidden),
+    PasswordAndRevoke(SecretString),
 }
 
-/// The response to an [`AccountAsk`].
+/// The response to an [`AccountRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum AccountTold {
+pub enum AccountResponse {
     Done,
     Account(AccountInfo),
     /// One page of accounts, and whether more pages follow.
@@ -242,7 +242,7 @@ pub enum AccountTold {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct AccountInfo {
     pub name: String,
-    pub rank: Rank,
+    pub rank: AccountRole,
     pub is_suspended: bool,
     pub has_password: bool,
     /// The number of keys that authenticate as this account.
@@ -257,7 +257,7 @@ pub struct KeyInfo {
     /// A short id by which users can refer to the key.
     pub id: String,
     pub label: String,
-    pub reach: Reach,
+    pub reach: TokenScope,
     pub since_ms: u64,
     /// When the key last opened a session, or 0 if it never has.
     pub used_ms: u64,

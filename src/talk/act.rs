@@ -4,29 +4,29 @@ use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Amendment, Name, Notice, RoomChange, Standing, What};
+use super::{Amendment, EventKind, Name, Notice, RoomChange, RoomRole};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 
 /// A client-computed hash of an idempotency key and a line number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct DedupKey(pub [u8; 16]);
+pub struct IdempotencyKey(pub [u8; 16]);
 
 /// A replicated operation. It is applied exactly once and produces an [`Outcome`](super::Outcome).
 ///
 /// After you add a variant, the compiler points out where to add its feature level, encoding, validation and effect.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Act<'a> {
+pub enum Operation<'a> {
     /// Posts a text message. Repeating a `dedup` key with the same client key does not post again.
     Post {
         room: RoomId,
         text: Cow<'a, str>,
-        dedup: Option<DedupKey>,
+        dedup: Option<IdempotencyKey>,
     },
     /// Posts a structured message. Otherwise the same as `Post`.
     Notify {
         room: RoomId,
         notice: Box<Notice<'a>>,
-        dedup: Option<DedupKey>,
+        dedup: Option<IdempotencyKey>,
     },
     /// Creates a public room. With `or_find`, an existing room of that name is returned instead of an error.
     Create {
@@ -61,7 +61,7 @@ pub enum Act<'a> {
     Place {
         room: RoomId,
         person: Name,
-        standing: Option<Standing>,
+        standing: Option<RoomRole>,
     },
     Change {
         room: RoomId,
@@ -75,29 +75,31 @@ pub enum Act<'a> {
     },
 }
 
-impl Act<'_> {
+impl Operation<'_> {
     /// Returns the feature level that the cluster needs in order to apply this operation.
     #[must_use]
     pub fn level(&self) -> FeatureLevel {
         match self {
-            Act::Post { .. }
-            | Act::Create { .. }
-            | Act::Join { .. }
-            | Act::Leave { .. }
-            | Act::Topic { .. }
-            | Act::Rename { .. }
-            | Act::Close => FeatureLevel::RELEASED,
-            Act::Notify { .. } => FeatureLevel(4),
-            Act::Gather { .. } | Act::Place { .. } | Act::Change { .. } | Act::Amend { .. } => FeatureLevel(5),
+            Operation::Post { .. }
+            | Operation::Create { .. }
+            | Operation::Join { .. }
+            | Operation::Leave { .. }
+            | Operation::Topic { .. }
+            | Operation::Rename { .. }
+            | Operation::Close => FeatureLevel::RELEASED,
+            Operation::Notify { .. } => FeatureLevel(4),
+            Operation::Gather { .. } | Operation::Place { .. } | Operation::Change { .. } | Operation::Amend { .. } => {
+                FeatureLevel(5)
+            }
         }
     }
 
     /// Returns the text of the message that this operation posts, if any.
     #[must_use]
-    pub fn said(&self) -> Option<&str> {
+    pub fn message_text(&self) -> Option<&str> {
         match self {
-            Act::Post { text, .. } => Some(text),
-            Act::Notify { notice, .. } => Some(&notice.text),
+            Operation::Post { text, .. } => Some(text),
+            Operation::Notify { notice, .. } => Some(&notice.text),
             _ => None,
         }
     }
@@ -105,29 +107,31 @@ impl Act<'_> {
     /// Returns the kind of event that this operation produces. Whether it produces any, and in which rooms, is only
     /// known when it is applied.
     #[must_use]
-    pub fn what(&self) -> What<'_> {
+    pub fn event_kind(&self) -> EventKind<'_> {
         match self {
-            Act::Post { text, .. } => What::Message(text.as_ref().into()),
-            Act::Notify { notice, .. } => What::Notice(notice.by_ref().into()),
-            Act::Create { .. } => What::Created,
-            Act::Join { .. } => What::Joined,
-            Act::Leave { .. } | Act::Close => What::Left,
-            Act::Topic { text, .. } => What::Topic(text.as_ref().into()),
-            Act::Rename { name } => What::Renamed(name.shown.as_ref().into()),
-            Act::Gather { .. } => What::Created,
-            Act::Place { person, standing, .. } => What::Placed(person.shown.as_ref().into(), *standing),
-            Act::Change { change: RoomChange::Name(name), .. } => What::Titled(name.shown.as_ref().into()),
-            Act::Change { change: RoomChange::Archived(is_archived), .. } => What::Archived(*is_archived),
+            Operation::Post { text, .. } => EventKind::Message(text.as_ref().into()),
+            Operation::Notify { notice, .. } => EventKind::Notice(notice.by_ref().into()),
+            Operation::Create { .. } => EventKind::Created,
+            Operation::Join { .. } => EventKind::Joined,
+            Operation::Leave { .. } | Operation::Close => EventKind::Left,
+            Operation::Topic { text, .. } => EventKind::Topic(text.as_ref().into()),
+            Operation::Rename { name } => EventKind::Renamed(name.shown.as_ref().into()),
+            Operation::Gather { .. } => EventKind::Created,
+            Operation::Place { person: user, standing: role, .. } => {
+                EventKind::Placed(user.shown.as_ref().into(), *role)
+            }
+            Operation::Change { change: RoomChange::Name(name), .. } => EventKind::Titled(name.shown.as_ref().into()),
+            Operation::Change { change: RoomChange::Archived(is_archived), .. } => EventKind::Archived(*is_archived),
             // Never delivered: the room no longer exists.
-            Act::Change { change: RoomChange::Deleted, .. } => What::Archived(true),
-            Act::Amend { seq, amendment, .. } => What::Amended(*seq, amendment.by_ref().into()),
+            Operation::Change { change: RoomChange::Deleted, .. } => EventKind::Archived(true),
+            Operation::Amend { seq, amendment, .. } => EventKind::Amended(*seq, amendment.by_ref().into()),
         }
     }
 }
 
 /// Locates an operation in its session's sequence.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Head {
+pub struct OperationHeader {
     pub session: SessionId,
     /// The operation's sequence number. It is applied only if it directly follows the session's last one.
     pub seq: ClientSeq,
@@ -139,8 +143,8 @@ pub struct Head {
 
 /// An operation with its sequence number and the sender's name, so that a log entry can be read without the state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Numbered<'a> {
-    pub head: Head,
+pub struct SequencedOperation<'a> {
+    pub head: OperationHeader,
     pub user: Cow<'a, str>,
-    pub act: Act<'a>,
+    pub act: Operation<'a>,
 }

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::{AccountTold, Auth, Code, Hits, Item, Past, Privacy, Standing};
+use super::{AccountResponse, AuthMode, ClusterHistory, ErrorCode, Hits, Privacy, RoomEvent, RoomRole};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
-/// The response to an [`Ask`](super::Ask), with the same `id`, or an unsolicited notification.
+/// The response to an [`Request`](super::Request), with the same `id`, or an unsolicited notification.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Answer {
+pub enum Response {
     /// The response to `Hello` and `Identify`. `servers` lists all servers, including this one. `quorum` is whether
     /// this server is in contact with a quorum.
     Welcome {
@@ -18,9 +18,9 @@ pub enum Answer {
         quorum: bool,
         /// The maximum size of a message text in bytes.
         message_bytes_max: u32,
-        /// The authentication mode, or `None` if the server's release has no accounts. Unless it is `Auth::Open`, the
+        /// The authentication mode, or `None` if the server's release has no accounts. Unless it is `AuthMode::Open`, the
         /// other fields reveal nothing until the client authenticates with `Identify`.
-        auth: Option<Auth>,
+        auth: Option<AuthMode>,
     },
     /// The session is open on this connection. `last` is the sequence number of its last operation that this server has
     /// applied, and `name` is its user name in the replicated state.
@@ -30,7 +30,7 @@ pub enum Answer {
         name: String,
     },
     OpenRefused {
-        code: Code,
+        code: ErrorCode,
         text: String,
     },
     /// Outcomes of operations, in sequence order except for retries.
@@ -84,7 +84,7 @@ pub enum Answer {
         room: RoomId,
     },
     /// An event in a subscribed room.
-    Item(Item<'static>),
+    Item(RoomEvent<'static>),
     /// The response to `Status`: this server's status and the addresses of the servers.
     Status {
         id: u64,
@@ -98,7 +98,7 @@ pub enum Answer {
     /// A request was rejected. `id` is 0 if the request had none. The connection stays open.
     Refused {
         id: u64,
-        code: Code,
+        code: ErrorCode,
         text: String,
     },
     /// The server is closing the connection for the given reason.
@@ -121,11 +121,11 @@ pub enum Answer {
     },
     Account {
         id: u64,
-        told: AccountTold,
+        told: AccountResponse,
     },
     Past {
         id: u64,
-        past: Past,
+        past: ClusterHistory,
     },
     /// The request has been carried out or started.
     Done {
@@ -162,7 +162,7 @@ pub enum Outcome {
     },
     /// The operation succeeded and has no result value.
     Done,
-    Refused(Code),
+    Refused(ErrorCode),
 }
 
 /// The address at which clients reach a server.
@@ -192,7 +192,7 @@ pub struct RoomInfo {
     pub privacy: Privacy,
     pub is_archived: bool,
     /// The caller's role in the room.
-    pub standing: Option<Standing>,
+    pub standing: Option<RoomRole>,
     /// The caller's unread messages, and how many of them mention the caller.
     pub unread: (u64, u64),
 }
@@ -227,7 +227,7 @@ pub struct StatusRow {
     /// Whether it is ready to serve clients: it knows a leader and has applied the committed entries.
     pub serves: bool,
     /// The `auth` setting in this server's configuration; `None` if its release does not report it.
-    pub configured_auth: Option<Auth>,
+    pub configured_auth: Option<AuthMode>,
 }
 
 /// A server's Raft role.

@@ -1,11 +1,11 @@
 //! Requests from a client to a server.
 
-use super::{AccountAsk, KeySecret, Numbered, Search};
+use super::{AccountRequest, KeySecret, Search, SequencedOperation};
 use crate::types::{Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A client request. If it has an `id`, the response repeats it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Ask {
+pub enum Request {
     /// The first request on every connection. The response is `Welcome`, or `Fatal` followed by a disconnect. `agent`
     /// is the user agent (program and version), used for logging.
     Hello { agent: String },
@@ -16,7 +16,7 @@ pub enum Ask {
     /// Resumes a session on a new connection. The response is `Opened` or `OpenRefused`.
     Attach { session: SessionId, secret: [u8; 16] },
     /// Submits an operation. It is acknowledged in `Acks` once applied.
-    Act(Numbered<'static>),
+    Act(SequencedOperation<'static>),
     /// Looks up a room by name. The response is `Room`. With `fresh`, it must reflect everything that was committed
     /// when the server received the request.
     Lookup { id: u64, name: String, fresh: bool },
@@ -34,7 +34,7 @@ pub enum Ask {
     Who { id: u64, room: RoomId },
     /// Streams a room's events: `Subscribed`, then the events, then `End` unless `until` is `Forever`. A connection has
     /// at most one subscription per room; a new one replaces the old one.
-    Subscribe { id: u64, room: RoomId, from: Begin, until: Until },
+    Subscribe { id: u64, room: RoomId, from: StartAt, until: StopAt },
     /// Cancels a subscription. Events already in flight may still arrive.
     Unsubscribe { room: RoomId },
     /// Requests this server's status. The response is `Status`.
@@ -44,7 +44,7 @@ pub enum Ask {
     /// Requests the resource usage of the server process. The response is `Usage`.
     Usage { id: u64 },
     /// Requests this server's cluster history since `since_ms` (Unix time in milliseconds). The response is
-    /// `Answer::Past`.
+    /// `Response::Past`.
     Past { id: u64, since_ms: u64 },
     /// Requests a leadership transfer from this server to `to`. The response is `Done` once the transfer has started.
     HandOver { id: u64, to: ServerId },
@@ -53,12 +53,12 @@ pub enum Ask {
     Identify { key: KeySecret },
     /// An account request. The response is `Account`. `once` is a random idempotency key: a retry with the same value,
     /// at any server, is executed only once and gets the same result.
-    Account { id: u64, once: u64, ask: Box<AccountAsk> },
+    Account { id: u64, once: u64, ask: Box<AccountRequest> },
 }
 
 /// Where a subscription starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Begin {
+pub enum StartAt {
     Position(Position),
     /// After the message with this number. `Seq(0)` is the start of the room.
     AfterSeq(Seq),
@@ -75,7 +75,7 @@ pub enum Begin {
 
 /// Where a subscription ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Until {
+pub enum StopAt {
     /// Never: the subscription keeps following the room.
     Forever,
     /// At the last event that was committed in the cluster when the server received the request. Without a quorum,

@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 /// The reason why a request or operation was rejected.
 ///
 /// The numbers are part of the log, checkpoint and client protocol formats, so new codes go at the end of
-/// [`Code::ALL`].
+/// [`ErrorCode::ALL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(from = "u32", into = "u32")]
-pub enum Code {
+pub enum ErrorCode {
     /// The room does not exist, or the caller cannot see it.
     NoSuchRoom,
     /// A room with that name already exists.
@@ -113,269 +113,277 @@ pub enum Code {
     Other(u32),
 }
 
-impl From<Code> for u32 {
-    fn from(code: Code) -> u32 {
+impl From<ErrorCode> for u32 {
+    fn from(code: ErrorCode) -> u32 {
         code.number()
     }
 }
 
-impl From<u32> for Code {
-    fn from(number: u32) -> Code {
-        Code::ALL.get(number as usize).copied().unwrap_or(Code::Other(number))
+impl From<u32> for ErrorCode {
+    fn from(number: u32) -> ErrorCode {
+        ErrorCode::ALL.get(number as usize).copied().unwrap_or(ErrorCode::Other(number))
     }
 }
 
-impl Code {
+impl ErrorCode {
     /// All known codes, indexed by number.
-    const ALL: [Code; 49] = [
-        Code::NoSuchRoom,
-        Code::RoomExists,
-        Code::NameTaken,
-        Code::BadName,
-        Code::BadRoomName,
-        Code::EmptyText,
-        Code::TextTooLong,
-        Code::BadText,
-        Code::NotMember,
-        Code::WrongName,
-        Code::TooManyRooms,
-        Code::RoomsFull,
-        Code::SessionsFull,
-        Code::KeysFull,
-        Code::NoSuchSession,
-        Code::WrongSecret,
-        Code::Malformed,
-        Code::NotOpen,
-        Code::Busy,
-        Code::NotYet,
-        Code::LoginNeeded,
-        Code::NotPermitted,
-        Code::Suspended,
-        Code::WrongPassword,
-        Code::BadPassword,
-        Code::BadInvitation,
-        Code::HasAccount,
-        Code::NoSuchAccount,
-        Code::NoSuchKey,
-        Code::AccountsFull,
-        Code::TooFast,
-        Code::TooManySessions,
-        Code::TooManyOwnRooms,
-        Code::NameOwned,
-        Code::Muted,
-        Code::Archived,
-        Code::NoSuchMessage,
-        Code::NotAuthor,
-        Code::TooManyKeys,
-        Code::InvitationsFull,
-        Code::BansFull,
-        Code::TooManyPeople,
-        Code::RemindersFull,
-        Code::DeletionsFull,
-        Code::TooManyTries,
-        Code::RoomMoved,
-        Code::AmbiguousRoom,
-        Code::ConfusableName,
-        Code::KeyRevoked,
+    const ALL: [ErrorCode; 49] = [
+        ErrorCode::NoSuchRoom,
+        ErrorCode::RoomExists,
+        ErrorCode::NameTaken,
+        ErrorCode::BadName,
+        ErrorCode::BadRoomName,
+        ErrorCode::EmptyText,
+        ErrorCode::TextTooLong,
+        ErrorCode::BadText,
+        ErrorCode::NotMember,
+        ErrorCode::WrongName,
+        ErrorCode::TooManyRooms,
+        ErrorCode::RoomsFull,
+        ErrorCode::SessionsFull,
+        ErrorCode::KeysFull,
+        ErrorCode::NoSuchSession,
+        ErrorCode::WrongSecret,
+        ErrorCode::Malformed,
+        ErrorCode::NotOpen,
+        ErrorCode::Busy,
+        ErrorCode::NotYet,
+        ErrorCode::LoginNeeded,
+        ErrorCode::NotPermitted,
+        ErrorCode::Suspended,
+        ErrorCode::WrongPassword,
+        ErrorCode::BadPassword,
+        ErrorCode::BadInvitation,
+        ErrorCode::HasAccount,
+        ErrorCode::NoSuchAccount,
+        ErrorCode::NoSuchKey,
+        ErrorCode::AccountsFull,
+        ErrorCode::TooFast,
+        ErrorCode::TooManySessions,
+        ErrorCode::TooManyOwnRooms,
+        ErrorCode::NameOwned,
+        ErrorCode::Muted,
+        ErrorCode::Archived,
+        ErrorCode::NoSuchMessage,
+        ErrorCode::NotAuthor,
+        ErrorCode::TooManyKeys,
+        ErrorCode::InvitationsFull,
+        ErrorCode::BansFull,
+        ErrorCode::TooManyPeople,
+        ErrorCode::RemindersFull,
+        ErrorCode::DeletionsFull,
+        ErrorCode::TooManyTries,
+        ErrorCode::RoomMoved,
+        ErrorCode::AmbiguousRoom,
+        ErrorCode::ConfusableName,
+        ErrorCode::KeyRevoked,
     ];
 
     /// Returns the number used in the binary formats.
     #[must_use]
     pub fn number(self) -> u32 {
         match self {
-            Code::Other(number) => number,
-            known => Code::ALL.iter().position(|code| *code == known).map_or(u32::MAX, |number| number as u32),
+            ErrorCode::Other(number) => number,
+            known => ErrorCode::ALL.iter().position(|code| *code == known).map_or(u32::MAX, |number| number as u32),
         }
     }
 
     /// Returns the closest code that the first client protocol and the first feature level know.
     #[must_use]
-    pub fn released(self) -> Code {
+    pub fn to_legacy(self) -> ErrorCode {
         match self {
-            Code::LoginNeeded | Code::NotPermitted | Code::Suspended | Code::NameOwned => Code::NameTaken,
-            Code::TooFast | Code::TooManyTries => Code::Busy,
-            Code::ConfusableName => Code::NameTaken,
-            Code::RoomMoved | Code::AmbiguousRoom => Code::NoSuchRoom,
-            Code::TooManySessions => Code::SessionsFull,
-            Code::TooManyOwnRooms => Code::RoomsFull,
-            code if code.number() <= Code::Busy.number() => code,
-            _ => Code::Malformed,
+            ErrorCode::LoginNeeded | ErrorCode::NotPermitted | ErrorCode::Suspended | ErrorCode::NameOwned => {
+                ErrorCode::NameTaken
+            }
+            ErrorCode::TooFast | ErrorCode::TooManyTries => ErrorCode::Busy,
+            ErrorCode::ConfusableName => ErrorCode::NameTaken,
+            ErrorCode::RoomMoved | ErrorCode::AmbiguousRoom => ErrorCode::NoSuchRoom,
+            ErrorCode::TooManySessions => ErrorCode::SessionsFull,
+            ErrorCode::TooManyOwnRooms => ErrorCode::RoomsFull,
+            code if code.number() <= ErrorCode::Busy.number() => code,
+            _ => ErrorCode::Malformed,
         }
     }
 
     /// Returns whether the name is unavailable, so that retrying with a different name can succeed.
     #[must_use]
-    pub fn wants_another_name(self) -> bool {
-        matches!(self, Code::NameTaken | Code::NameOwned)
+    pub fn is_name_conflict(self) -> bool {
+        matches!(self, ErrorCode::NameTaken | ErrorCode::NameOwned)
     }
 
     /// Returns the stable name used in JSON output.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
-            Code::NoSuchRoom => "no_such_room",
-            Code::RoomExists => "room_exists",
-            Code::NameTaken => "name_taken",
-            Code::BadName => "bad_name",
-            Code::BadRoomName => "bad_room_name",
-            Code::EmptyText => "empty_text",
-            Code::TextTooLong => "text_too_long",
-            Code::BadText => "bad_text",
-            Code::NotMember => "not_member",
-            Code::WrongName => "wrong_name",
-            Code::TooManyRooms => "too_many_rooms",
-            Code::RoomsFull => "rooms_full",
-            Code::SessionsFull => "sessions_full",
-            Code::KeysFull => "keys_full",
-            Code::NoSuchSession => "no_such_session",
-            Code::WrongSecret => "wrong_secret",
-            Code::Malformed => "malformed",
-            Code::NotOpen => "not_open",
-            Code::Busy => "busy",
-            Code::NotYet => "not_yet",
-            Code::LoginNeeded => "login_needed",
-            Code::NotPermitted => "not_permitted",
-            Code::Suspended => "suspended",
-            Code::WrongPassword => "wrong_password",
-            Code::BadPassword => "bad_password",
-            Code::BadInvitation => "bad_invitation",
-            Code::HasAccount => "has_account",
-            Code::NoSuchAccount => "no_such_account",
-            Code::NoSuchKey => "no_such_key",
-            Code::AccountsFull => "accounts_full",
-            Code::TooFast => "too_fast",
-            Code::TooManySessions => "too_many_sessions",
-            Code::TooManyOwnRooms => "too_many_own_rooms",
-            Code::NameOwned => "name_owned",
-            Code::Muted => "muted",
-            Code::Archived => "archived",
-            Code::NoSuchMessage => "no_such_message",
-            Code::NotAuthor => "not_author",
-            Code::TooManyKeys => "too_many_keys",
-            Code::InvitationsFull => "invitations_full",
-            Code::BansFull => "bans_full",
-            Code::TooManyPeople => "too_many_people",
-            Code::RemindersFull => "reminders_full",
-            Code::DeletionsFull => "deletions_full",
-            Code::TooManyTries => "too_many_tries",
-            Code::RoomMoved => "room_moved",
-            Code::AmbiguousRoom => "ambiguous_room",
-            Code::ConfusableName => "confusable_name",
-            Code::KeyRevoked => "key_revoked",
-            Code::Other(_) => "unknown",
+            ErrorCode::NoSuchRoom => "no_such_room",
+            ErrorCode::RoomExists => "room_exists",
+            ErrorCode::NameTaken => "name_taken",
+            ErrorCode::BadName => "bad_name",
+            ErrorCode::BadRoomName => "bad_room_name",
+            ErrorCode::EmptyText => "empty_text",
+            ErrorCode::TextTooLong => "text_too_long",
+            ErrorCode::BadText => "bad_text",
+            ErrorCode::NotMember => "not_member",
+            ErrorCode::WrongName => "wrong_name",
+            ErrorCode::TooManyRooms => "too_many_rooms",
+            ErrorCode::RoomsFull => "rooms_full",
+            ErrorCode::SessionsFull => "sessions_full",
+            ErrorCode::KeysFull => "keys_full",
+            ErrorCode::NoSuchSession => "no_such_session",
+            ErrorCode::WrongSecret => "wrong_secret",
+            ErrorCode::Malformed => "malformed",
+            ErrorCode::NotOpen => "not_open",
+            ErrorCode::Busy => "busy",
+            ErrorCode::NotYet => "not_yet",
+            ErrorCode::LoginNeeded => "login_needed",
+            ErrorCode::NotPermitted => "not_permitted",
+            ErrorCode::Suspended => "suspended",
+            ErrorCode::WrongPassword => "wrong_password",
+            ErrorCode::BadPassword => "bad_password",
+            ErrorCode::BadInvitation => "bad_invitation",
+            ErrorCode::HasAccount => "has_account",
+            ErrorCode::NoSuchAccount => "no_such_account",
+            ErrorCode::NoSuchKey => "no_such_key",
+            ErrorCode::AccountsFull => "accounts_full",
+            ErrorCode::TooFast => "too_fast",
+            ErrorCode::TooManySessions => "too_many_sessions",
+            ErrorCode::TooManyOwnRooms => "too_many_own_rooms",
+            ErrorCode::NameOwned => "name_owned",
+            ErrorCode::Muted => "muted",
+            ErrorCode::Archived => "archived",
+            ErrorCode::NoSuchMessage => "no_such_message",
+            ErrorCode::NotAuthor => "not_author",
+            ErrorCode::TooManyKeys => "too_many_keys",
+            ErrorCode::InvitationsFull => "invitations_full",
+            ErrorCode::BansFull => "bans_full",
+            ErrorCode::TooManyPeople => "too_many_people",
+            ErrorCode::RemindersFull => "reminders_full",
+            ErrorCode::DeletionsFull => "deletions_full",
+            ErrorCode::TooManyTries => "too_many_tries",
+            ErrorCode::RoomMoved => "room_moved",
+            ErrorCode::AmbiguousRoom => "ambiguous_room",
+            ErrorCode::ConfusableName => "confusable_name",
+            ErrorCode::KeyRevoked => "key_revoked",
+            ErrorCode::Other(_) => "unknown",
         }
     }
 
     /// Returns the error message for users: what went wrong and what to do next.
     #[must_use]
-    pub const fn words(self) -> &'static str {
+    pub const fn message(self) -> &'static str {
         match self {
-            Code::NoSuchRoom => "no such room; check the name or create the room first",
-            Code::RoomExists => "a room with that name already exists; join it or choose another name",
-            Code::NameTaken => {
+            ErrorCode::NoSuchRoom => "no such room; check the name or create the room first",
+            ErrorCode::RoomExists => "a room with that name already exists; join it or choose another name",
+            ErrorCode::NameTaken => {
                 "that name is already in use; choose another, or wait a minute if you were just using it"
             }
-            Code::BadName => {
+            ErrorCode::BadName => {
                 "invalid name: it must be 1 to 32 bytes long, must not start with / or -, and must not \
                      contain spaces, control characters or invisible characters"
             }
-            Code::BadRoomName => {
+            ErrorCode::BadRoomName => {
                 "invalid room name: it must be 1 to 64 bytes long, must not start with / or -, and must not \
                      contain spaces, control characters or invisible characters"
             }
-            Code::EmptyText => "the text is empty; enter some text to send",
-            Code::TextTooLong => "the text is too long; shorten it or split it into several messages",
-            Code::BadText => "the text contains control characters or invalid UTF-8; remove them and try again",
-            Code::NotMember => "you have not joined that room; join it first",
-            Code::WrongName => "the session's user name has changed; send the request again under the new name",
-            Code::TooManyRooms => "you have joined the maximum number of rooms; leave one first",
-            Code::RoomsFull => "the cluster has reached its room limit; use an existing room or delete one",
-            Code::SessionsFull => "the cluster has reached its session limit; try again later",
-            Code::KeysFull => "your quota of idempotency keys is used up; try again later, or send without a key",
-            Code::NoSuchSession => "the session has expired or does not exist; open a new session",
-            Code::WrongSecret => "the session belongs to another client; open a new session",
-            Code::Malformed => "the server cannot decode the request; check that the client and server versions match",
-            Code::NotOpen => "no session is open on this connection; open a session first",
-            Code::Busy => "the server is busy; try again in a moment",
-            Code::NotYet => {
+            ErrorCode::EmptyText => "the text is empty; enter some text to send",
+            ErrorCode::TextTooLong => "the text is too long; shorten it or split it into several messages",
+            ErrorCode::BadText => "the text contains control characters or invalid UTF-8; remove them and try again",
+            ErrorCode::NotMember => "you have not joined that room; join it first",
+            ErrorCode::WrongName => "the session's user name has changed; send the request again under the new name",
+            ErrorCode::TooManyRooms => "you have joined the maximum number of rooms; leave one first",
+            ErrorCode::RoomsFull => "the cluster has reached its room limit; use an existing room or delete one",
+            ErrorCode::SessionsFull => "the cluster has reached its session limit; try again later",
+            ErrorCode::KeysFull => "your quota of idempotency keys is used up; try again later, or send without a key",
+            ErrorCode::NoSuchSession => "the session has expired or does not exist; open a new session",
+            ErrorCode::WrongSecret => "the session belongs to another client; open a new session",
+            ErrorCode::Malformed => {
+                "the server cannot decode the request; check that the client and server versions match"
+            }
+            ErrorCode::NotOpen => "no session is open on this connection; open a session first",
+            ErrorCode::Busy => "the server is busy; try again in a moment",
+            ErrorCode::NotYet => {
                 "not all servers support this feature yet; run `syncnetctl status` to see which need an upgrade"
             }
-            Code::LoginNeeded => {
+            ErrorCode::LoginNeeded => {
                 "authentication required: you are not logged in, or your key was revoked or has expired; \
                      run `syncnet login`"
             }
-            Code::NotPermitted => "permission denied for this account or key; contact a cluster administrator",
-            Code::Suspended => "this account is suspended; contact a cluster administrator",
-            Code::WrongPassword => {
+            ErrorCode::NotPermitted => "permission denied for this account or key; contact a cluster administrator",
+            ErrorCode::Suspended => "this account is suspended; contact a cluster administrator",
+            ErrorCode::WrongPassword => {
                 "incorrect name or password; try again, or ask an administrator to reset the password"
             }
-            Code::BadPassword => "invalid password: it must be 8 to 256 bytes long",
-            Code::BadInvitation => {
+            ErrorCode::BadPassword => "invalid password: it must be 8 to 256 bytes long",
+            ErrorCode::BadInvitation => {
                 "the invitation code is missing, invalid, used up or expired; ask an administrator for a new one"
             }
-            Code::HasAccount => {
+            ErrorCode::HasAccount => {
                 "this key is a token or belongs to another account; run `syncnet logout` or unset \
                      SYNCNET_TOKEN"
             }
-            Code::NoSuchAccount => "no such account; check the name (administrators can run `syncnetctl user list`)",
-            Code::NoSuchKey => "no such key or invitation; list them to check the id",
-            Code::AccountsFull => {
+            ErrorCode::NoSuchAccount => {
+                "no such account; check the name (administrators can run `syncnetctl user list`)"
+            }
+            ErrorCode::NoSuchKey => "no such key or invitation; list them to check the id",
+            ErrorCode::AccountsFull => {
                 "the limit of 50000 accounts, or your network's quota, has been reached; ask an \
                      administrator to delete unused accounts"
             }
-            Code::TooFast => "too many account changes from you or your network; try again in two minutes",
-            Code::TooManySessions => {
+            ErrorCode::TooFast => "too many account changes from you or your network; try again in two minutes",
+            ErrorCode::TooManySessions => {
                 "your quota of sessions is used up; close some, or try again after idle sessions have expired"
             }
-            Code::TooManyOwnRooms => "your quota of rooms is used up; use or delete one of your existing rooms",
-            Code::NameOwned => {
+            ErrorCode::TooManyOwnRooms => "your quota of rooms is used up; use or delete one of your existing rooms",
+            ErrorCode::NameOwned => {
                 "that name belongs to a registered account; log in if it is yours, or choose another name"
             }
-            Code::Muted => "you are muted in that room; ask one of its moderators to unmute you",
-            Code::Archived => "the room is archived and read-only; use another room",
-            Code::NoSuchMessage => "no such message, or it was deleted; check the message number",
-            Code::NotAuthor => {
+            ErrorCode::Muted => "you are muted in that room; ask one of its moderators to unmute you",
+            ErrorCode::Archived => "the room is archived and read-only; use another room",
+            ErrorCode::NoSuchMessage => "no such message, or it was deleted; check the message number",
+            ErrorCode::NotAuthor => {
                 "you can only change your own messages, within an hour of posting; ask a moderator of the room"
             }
-            Code::TooManyKeys => "the account has reached its limit of 64 keys; revoke one with `syncnet token revoke`",
-            Code::InvitationsFull => {
+            ErrorCode::TooManyKeys => {
+                "the account has reached its limit of 64 keys; revoke one with `syncnet token revoke`"
+            }
+            ErrorCode::InvitationsFull => {
                 "the limit of 4096 open invitations has been reached; revoke some or wait until they expire"
             }
-            Code::BansFull => {
+            ErrorCode::BansFull => {
                 "the limit of 1024 banned networks has been reached; lift a ban, or replace several with \
                      one wider range"
             }
-            Code::TooManyPeople => {
+            ErrorCode::TooManyPeople => {
                 "too many members: a direct message can have at most 8 users and a room at most 4096 \
                      members; list fewer users or remove some"
             }
-            Code::RemindersFull => {
+            ErrorCode::RemindersFull => {
                 "your quota of the cluster's 1024 reminders is used up; take or settle a message that has one"
             }
-            Code::DeletionsFull => {
+            ErrorCode::DeletionsFull => {
                 "your quota of the cluster's 262144 deleted messages is used up; wait until retention \
                      removes old messages, or ask a moderator"
             }
-            Code::TooManyTries => {
+            ErrorCode::TooManyTries => {
                 "too many password attempts for that name or from your network; try again in a minute"
             }
-            Code::RoomMoved => {
+            ErrorCode::RoomMoved => {
                 "your private room with that name was renamed or deleted, or you are no longer a member; use a \
                  name listed by /rooms, or run /create to use this name again"
             }
-            Code::AmbiguousRoom => "that name matches more than one room; use the NAME~ID form that /rooms lists",
-            Code::ConfusableName => "that name is reserved or too similar to an existing name; choose another",
-            Code::KeyRevoked => {
+            ErrorCode::AmbiguousRoom => "that name matches more than one room; use the NAME~ID form that /rooms lists",
+            ErrorCode::ConfusableName => "that name is reserved or too similar to an existing name; choose another",
+            ErrorCode::KeyRevoked => {
                 "this key was revoked; delete the key file (~/.local/state/syncnet/key) or unset SYNCNET_TOKEN, and log in again"
             }
-            Code::Other(_) => "rejected with an error code that this version does not know; upgrade the client",
+            ErrorCode::Other(_) => "rejected with an error code that this version does not know; upgrade the client",
         }
     }
 }
 
-impl fmt::Display for Code {
+impl fmt::Display for ErrorCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.words())
+        f.pad(self.message())
     }
 }
 
@@ -386,30 +394,33 @@ mod tests {
 
     #[test]
     fn codes_keep_their_numbers() {
-        for (number, code) in (0..).zip(Code::ALL) {
-            assert_eq!((code.number(), Code::from(number)), (number, code));
+        for (number, code) in (0..).zip(ErrorCode::ALL) {
+            assert_eq!((code.number(), ErrorCode::from(number)), (number, code));
         }
-        assert_eq!((Code::NoSuchRoom.number(), Code::Busy.number()), (0, 18));
-        assert_eq!(Code::from(900).number(), 900);
-        assert_eq!((Code::from(900).released(), Code::Busy.released()), (Code::Malformed, Code::Busy));
+        assert_eq!((ErrorCode::NoSuchRoom.number(), ErrorCode::Busy.number()), (0, 18));
+        assert_eq!(ErrorCode::from(900).number(), 900);
+        assert_eq!(
+            (ErrorCode::from(900).to_legacy(), ErrorCode::Busy.to_legacy()),
+            (ErrorCode::Malformed, ErrorCode::Busy)
+        );
     }
 
     #[test]
     fn messages_state_the_actual_limits() {
         for (code, limit) in [
-            (Code::AccountsFull, limits::ACCOUNTS_MAX),
-            (Code::TooManyKeys, limits::KEYS_PER_ACCOUNT_MAX),
-            (Code::InvitationsFull, limits::INVITATIONS_MAX),
-            (Code::BansFull, limits::BANS_MAX),
-            (Code::TooManyPeople, limits::DIRECT_PEOPLE_MAX),
-            (Code::TooManyPeople, limits::PEOPLE_PER_ROOM_MAX),
-            (Code::RemindersFull, limits::REMINDERS_MAX),
-            (Code::DeletionsFull, limits::DELETED_MAX),
+            (ErrorCode::AccountsFull, limits::ACCOUNTS_MAX),
+            (ErrorCode::TooManyKeys, limits::KEYS_PER_ACCOUNT_MAX),
+            (ErrorCode::InvitationsFull, limits::INVITATIONS_MAX),
+            (ErrorCode::BansFull, limits::BANS_MAX),
+            (ErrorCode::TooManyPeople, limits::DIRECT_PARTICIPANTS_MAX),
+            (ErrorCode::TooManyPeople, limits::MEMBERS_PER_ROOM_MAX),
+            (ErrorCode::RemindersFull, limits::REMINDERS_MAX),
+            (ErrorCode::DeletionsFull, limits::DELETED_MAX),
         ] {
-            assert!(code.words().split(' ').any(|word| word == limit.to_string()), "{code}");
+            assert!(code.message().split(' ').any(|word| word == limit.to_string()), "{code}");
         }
         let bytes = |max: usize| format!("1 to {max} bytes");
-        assert!(Code::BadName.to_string().contains(&bytes(limits::NAME_BYTES_MAX)));
-        assert!(Code::BadRoomName.to_string().contains(&bytes(limits::ROOM_NAME_BYTES_MAX)));
+        assert!(ErrorCode::BadName.to_string().contains(&bytes(limits::NAME_BYTES_MAX)));
+        assert!(ErrorCode::BadRoomName.to_string().contains(&bytes(limits::ROOM_NAME_BYTES_MAX)));
     }
 }

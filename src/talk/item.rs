@@ -2,12 +2,12 @@
 
 use std::borrow::Cow;
 
-use super::{Amendment, Notice, Standing};
+use super::{Amendment, Notice, RoomRole};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 
 /// An event at a position in a room. Live subscribers and readers of history receive identical events.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Item<'a> {
+pub struct RoomEvent<'a> {
     pub room: RoomId,
     pub position: Position,
     /// The message number in the room, or 0 if the event is not a message.
@@ -21,51 +21,51 @@ pub struct Item<'a> {
     /// The sequence number of the operation that caused the event.
     pub client_seq: ClientSeq,
     pub user: Cow<'a, str>,
-    pub what: What<'a>,
+    pub what: EventKind<'a>,
 }
 
-impl Item<'_> {
+impl RoomEvent<'_> {
     /// Converts the event to one that owns its strings.
     #[must_use]
-    pub fn into_owned(self) -> Item<'static> {
-        let Item { room, position, seq, lamport, time_ms, session, client_seq, user, what } = self;
-        let own = |text: Cow<'_, str>| Cow::Owned(text.into_owned());
-        let what = match what {
-            What::Message(text) => What::Message(own(text)),
-            What::Notice(notice) => What::Notice(notice.into_owned().into()),
-            What::Created => What::Created,
-            What::Joined => What::Joined,
-            What::Left => What::Left,
-            What::Topic(text) => What::Topic(own(text)),
-            What::Renamed(name) => What::Renamed(own(name)),
-            What::Placed(name, standing) => What::Placed(own(name), standing),
-            What::Titled(name) => What::Titled(own(name)),
-            What::Archived(is_archived) => What::Archived(is_archived),
-            What::Amended(of, amendment) => What::Amended(of, amendment.into_owned().into()),
+    pub fn into_owned(self) -> RoomEvent<'static> {
+        let RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what: kind } = self;
+        let to_owned = |text: Cow<'_, str>| Cow::Owned(text.into_owned());
+        let kind = match kind {
+            EventKind::Message(text) => EventKind::Message(to_owned(text)),
+            EventKind::Notice(notice) => EventKind::Notice(notice.into_owned().into()),
+            EventKind::Created => EventKind::Created,
+            EventKind::Joined => EventKind::Joined,
+            EventKind::Left => EventKind::Left,
+            EventKind::Topic(text) => EventKind::Topic(to_owned(text)),
+            EventKind::Renamed(name) => EventKind::Renamed(to_owned(name)),
+            EventKind::Placed(name, role) => EventKind::Placed(to_owned(name), role),
+            EventKind::Titled(name) => EventKind::Titled(to_owned(name)),
+            EventKind::Archived(is_archived) => EventKind::Archived(is_archived),
+            EventKind::Amended(target, amendment) => EventKind::Amended(target, amendment.into_owned().into()),
         };
-        Item { room, position, seq, lamport, time_ms, session, client_seq, user: own(user), what }
+        RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user: to_owned(user), what: kind }
     }
 
     /// Returns the number of the message that this event is or amends, or 0 if there is none.
     #[must_use]
     pub fn subject(&self) -> Seq {
-        if let What::Amended(of, _) = self.what { of } else { self.seq }
+        if let EventKind::Amended(target, _) = self.what { target } else { self.seq }
     }
 
     /// Replaces the content with a placeholder, for a message that was deleted.
     #[must_use]
-    pub fn withdrawn(mut self) -> Self {
+    pub fn redacted(mut self) -> Self {
         const DELETED: Cow<'_, str> = Cow::Borrowed("(deleted)");
         match &mut self.what {
-            What::Amended(_, amendment) => match &mut **amendment {
+            EventKind::Amended(_, amendment) => match &mut **amendment {
                 Amendment::Text(text) | Amendment::Reminder { text, .. } => *text = DELETED,
                 Amendment::Deleted | Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => {}
             },
             // Keep the key, so that clients still collapse all versions into one.
-            What::Notice(notice) if !notice.key.is_empty() => {
+            EventKind::Notice(notice) if !notice.key.is_empty() => {
                 **notice = Notice { text: DELETED, key: std::mem::take(&mut notice.key), ..Notice::default() };
             }
-            message => *message = What::Message(DELETED),
+            message => *message = EventKind::Message(DELETED),
         }
         self
     }
@@ -80,7 +80,7 @@ impl Item<'_> {
 
 /// The kind and content of a room event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum What<'a> {
+pub enum EventKind<'a> {
     Message(Cow<'a, str>),
     /// A structured message.
     Notice(Box<Notice<'a>>),
@@ -92,7 +92,7 @@ pub enum What<'a> {
     Topic(Cow<'a, str>),
     Renamed(Cow<'a, str>),
     /// The named user's role in the room was set, or removed if `None`.
-    Placed(Cow<'a, str>, Option<Standing>),
+    Placed(Cow<'a, str>, Option<RoomRole>),
     /// The room was renamed.
     Titled(Cow<'a, str>),
     Archived(bool),
@@ -100,14 +100,14 @@ pub enum What<'a> {
     Amended(Seq, Box<Amendment<'a>>),
 }
 
-impl What<'_> {
+impl EventKind<'_> {
     /// Returns the text of a message or edit.
     #[must_use]
     pub fn text(&self) -> Option<&str> {
         match self {
-            What::Message(text) => Some(text),
-            What::Notice(notice) => Some(&notice.text),
-            What::Amended(_, amendment) => match &**amendment {
+            EventKind::Message(text) => Some(text),
+            EventKind::Notice(notice) => Some(&notice.text),
+            EventKind::Amended(_, amendment) => match &**amendment {
                 Amendment::Text(text) => Some(text),
                 _ => None,
             },
@@ -119,16 +119,16 @@ impl What<'_> {
     #[must_use]
     pub fn is_message(&self) -> bool {
         match self {
-            What::Message(_) | What::Notice(_) => true,
-            What::Created
-            | What::Joined
-            | What::Left
-            | What::Topic(_)
-            | What::Renamed(_)
-            | What::Placed(..)
-            | What::Titled(_)
-            | What::Archived(_)
-            | What::Amended(..) => false,
+            EventKind::Message(_) | EventKind::Notice(_) => true,
+            EventKind::Created
+            | EventKind::Joined
+            | EventKind::Left
+            | EventKind::Topic(_)
+            | EventKind::Renamed(_)
+            | EventKind::Placed(..)
+            | EventKind::Titled(_)
+            | EventKind::Archived(_)
+            | EventKind::Amended(..) => false,
         }
     }
 }

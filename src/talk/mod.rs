@@ -4,14 +4,14 @@
 //! checkpoints have their own formats, and the chat rules are in [`chat`](crate::chat). It depends only on the utility
 //! modules.
 //!
-//! - [`Ask`] and [`Answer`]: what a client and a server send to each other.
-//! - [`Act`]: a replicated operation in a session, sent as one kind of request.
-//! - [`Item`]: an event in a room's history.
+//! - [`Request`] and [`Response`]: what a client and a server send to each other.
+//! - [`Operation`]: a replicated operation in a session, sent as one kind of request.
+//! - [`RoomEvent`]: an event in a room's history.
 //! - [`Notice`]: a structured message.
-//! - [`Code`]: why a request was rejected.
-//! - [`AccountAsk`]: account management.
+//! - [`ErrorCode`]: why a request was rejected.
+//! - [`AccountRequest`]: account management.
 //! - [`Search`]: a message search query.
-//! - [`Past`]: a server's recent cluster history.
+//! - [`ClusterHistory`]: a server's recent cluster history.
 
 mod account;
 mod act;
@@ -26,16 +26,16 @@ mod room;
 mod search;
 
 pub use account::{
-    AccountAsk, AccountChange, AccountInfo, AccountTold, AdminAsk, Auth, BanInfo, Hidden, InvitationInfo, KeyInfo,
-    KeyOffer, KeySecret, Rank, Reach, Scope,
+    AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
+    InvitationInfo, KeyInfo, KeySecret, KeySpec, Scope, SecretString, TokenScope,
 };
-pub use act::{Act, DedupKey, Head, Numbered};
-pub use answer::{Ack, Answer, Outcome, Role, RoomInfo, ServerAddress, StatusRow};
-pub use ask::{Ask, Begin, Until};
-pub use code::Code;
-pub use item::{Item, What};
+pub use act::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
+pub use answer::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow};
+pub use ask::{Request, StartAt, StopAt};
+pub use code::ErrorCode;
+pub use item::{EventKind, RoomEvent};
 pub use name::Name;
 pub use notice::Notice;
-pub use past::{Doing, Happening, Past, Sample, Shift};
-pub use room::{Amendment, Privacy, RoomChange, Standing};
+pub use past::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerActivity};
+pub use room::{Amendment, Privacy, RoomChange, RoomRole};
 pub use search::{Hit, Hits, Search};

@@ -21,13 +21,13 @@ pub struct Notice<'a> {
 impl Default for Notice<'_> {
     fn default() -> Self {
         let [title, text, link, tags, key] = Default::default();
-        Notice { title, text, link, tags, key, priority: Notice::ORDINARY }
+        Notice { title, text, link, tags, key, priority: Notice::DEFAULT_PRIORITY }
     }
 }
 
 impl Notice<'_> {
     /// The default priority.
-    pub const ORDINARY: u8 = 3;
+    pub const DEFAULT_PRIORITY: u8 = 3;
 
     /// Returns a copy that borrows the strings.
     #[must_use]
@@ -73,8 +73,8 @@ impl Notice<'_> {
     #[must_use]
     pub fn plain(&self) -> String {
         let colon = if self.title.is_empty() || self.text.is_empty() { "" } else { ": " };
-        let blank = if self.link.is_empty() { "" } else { " " };
-        format!("{}{colon}{}{blank}{}", self.title, self.text, self.link)
+        let space = if self.link.is_empty() { "" } else { " " };
+        format!("{}{colon}{}{space}{}", self.title, self.text, self.link)
     }
 }
 

@@ -6,17 +6,17 @@ use crate::types::ServerId;
 
 /// The last few minutes as seen by one server. The history is kept in memory and starts when the server starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Past {
+pub struct ClusterHistory {
     /// The server's clock. All times in this struct are Unix times in milliseconds.
     pub now_ms: u64,
     /// The start of the recorded history.
     pub since_ms: u64,
     /// Oldest first. Includes, for each server, the change that was in effect at the requested start time.
-    pub changes: Vec<Shift>,
+    pub changes: Vec<ActivityChange>,
     /// Oldest first.
     pub samples: Vec<Sample>,
     /// Oldest first.
-    pub events: Vec<Happening>,
+    pub events: Vec<ClusterEvent>,
     /// The number of users connected to this server.
     pub people: u64,
     /// Free and total disk space in bytes, or 0 if unknown.
@@ -29,16 +29,16 @@ pub struct Past {
 
 /// The time at which a server's activity changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Shift {
+pub struct ActivityChange {
     pub at_ms: u64,
     pub server: ServerId,
-    pub does: Doing,
+    pub does: ServerActivity,
 }
 
 /// What a server is doing in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Doing {
+pub enum ServerActivity {
     Leads,
     Follows,
     /// It is fetching log entries that it missed.
@@ -59,7 +59,7 @@ pub struct Sample {
 
 /// An event that concerns a server, described in a sentence or two.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Happening {
+pub struct ClusterEvent {
     pub at_ms: u64,
     pub server: ServerId,
     pub text: String,

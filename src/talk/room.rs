@@ -19,7 +19,7 @@ pub enum Privacy {
 
 /// A user's role in a room. Each role includes the permissions of the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Standing {
+pub enum RoomRole {
     /// Cannot rejoin or read the room.
     Banned,
     /// Can read but not post.
@@ -31,26 +31,26 @@ pub enum Standing {
     Owner,
 }
 
-impl Standing {
-    pub const ALL: [Standing; 5] =
-        [Standing::Banned, Standing::Muted, Standing::Member, Standing::Moderator, Standing::Owner];
+impl RoomRole {
+    pub const ALL: [RoomRole; 5] =
+        [RoomRole::Banned, RoomRole::Muted, RoomRole::Member, RoomRole::Moderator, RoomRole::Owner];
 
     /// Returns the name shown to users.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
-            Standing::Banned => "banned",
-            Standing::Muted => "muted",
-            Standing::Member => "member",
-            Standing::Moderator => "moderator",
-            Standing::Owner => "owner",
+            RoomRole::Banned => "banned",
+            RoomRole::Muted => "muted",
+            RoomRole::Member => "member",
+            RoomRole::Moderator => "moderator",
+            RoomRole::Owner => "owner",
         }
     }
 
     /// Parses a role name, ignoring ASCII case.
     #[must_use]
-    pub fn named(name: &str) -> Option<Standing> {
-        Standing::ALL.into_iter().find(|standing| standing.name().eq_ignore_ascii_case(name))
+    pub fn from_name(name: &str) -> Option<RoomRole> {
+        RoomRole::ALL.into_iter().find(|role| role.name().eq_ignore_ascii_case(name))
     }
 }
 
@@ -88,7 +88,7 @@ impl Amendment<'_> {
         match self {
             Amendment::Text(text) => Amendment::Text(text.as_ref().into()),
             Amendment::Deleted => Amendment::Deleted,
-            Amendment::Reaction(sign, is_on) => Amendment::Reaction(sign.as_ref().into(), *is_on),
+            Amendment::Reaction(reaction, is_on) => Amendment::Reaction(reaction.as_ref().into(), *is_on),
             Amendment::Taken => Amendment::Taken,
             Amendment::Settled => Amendment::Settled,
             Amendment::Reminder { text, every_ms } => {
@@ -103,7 +103,7 @@ impl Amendment<'_> {
         match self {
             Amendment::Text(text) => Amendment::Text(text.into_owned().into()),
             Amendment::Deleted => Amendment::Deleted,
-            Amendment::Reaction(sign, is_on) => Amendment::Reaction(sign.into_owned().into(), is_on),
+            Amendment::Reaction(reaction, is_on) => Amendment::Reaction(reaction.into_owned().into(), is_on),
             Amendment::Taken => Amendment::Taken,
             Amendment::Settled => Amendment::Settled,
             Amendment::Reminder { text, every_ms } => Amendment::Reminder { text: text.into_owned().into(), every_ms },

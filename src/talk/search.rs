@@ -1,6 +1,6 @@
 //! Message search queries and results.
 
-use super::Item;
+use super::RoomEvent;
 use crate::types::Lamport;
 
 /// A search query. A message matches if it meets all conditions.
@@ -23,7 +23,7 @@ pub struct Search {
 pub struct Hit {
     /// The current name of its room.
     pub room: String,
-    pub item: Item<'static>,
+    pub item: RoomEvent<'static>,
 }
 
 /// One page of search results, newest first.

@@ -3,12 +3,12 @@
 use rustls::{CertificateError, Error, OtherError};
 
 /// The prefix of every TLS error message. Trying another server of the cluster does not fix such an error.
-pub const WHY_TLS: &str = "TLS: ";
+pub const TLS_ERROR_PREFIX: &str = "TLS: ";
 
 /// Describes a TLS error for the user or operator.
-pub(super) fn explain(error: &Error) -> String {
-    let why = match error {
-        Error::InvalidCertificate(CertificateError::Other(OtherError(why))) => why.to_string(),
+pub(super) fn describe(error: &Error) -> String {
+    let reason = match error {
+        Error::InvalidCertificate(CertificateError::Other(OtherError(reason))) => reason.to_string(),
         Error::InvalidMessage(_) => {
             "the peer did not respond with TLS; use --tls off if the server has no certificate ([tls] in \
                  its configuration)"
@@ -17,5 +17,5 @@ pub(super) fn explain(error: &Error) -> String {
         Error::AlertReceived(alert) => format!("the peer aborted the connection: {alert:?}"),
         error => error.to_string(),
     };
-    WHY_TLS.to_string() + &why
+    TLS_ERROR_PREFIX.to_string() + &reason
 }

@@ -15,48 +15,48 @@ use super::{pem, provider};
 use crate::config::{ConfigError, TlsFiles, load_secret};
 use crate::limits;
 
-const HOW_TO_MAKE: &str =
+const KEY_FILE_HINT: &str =
     "it must contain the PEM private key of the server certificate; `syncnetctl cert` creates both";
 const DAY: i64 = 24 * 3600;
 
 /// A server's TLS configuration and certificate metadata.
 #[derive(Clone, Debug)]
-pub struct Identity {
+pub struct TlsIdentity {
     pub config: Arc<ServerConfig>,
     pub pin: Pin,
     /// The validity period (not before, not after), in seconds since the Unix epoch.
     valid: (i64, i64),
 }
 
-impl Identity {
+impl TlsIdentity {
     /// Loads the certificate and key files.
     ///
     /// # Errors
-    /// Returns an error that names the faulty file. An expired certificate is not an error: see [`Identity::trouble`].
-    pub fn load(files: &TlsFiles) -> Result<Identity, ConfigError> {
+    /// Returns an error that names the faulty file. An expired certificate is not an error: see [`TlsIdentity::validity_problem`].
+    pub fn load(files: &TlsFiles) -> Result<TlsIdentity, ConfigError> {
         let error = |text: String| ConfigError { file: files.certificate.clone(), line: None, text };
         let chain = read(&files.certificate).and_then(|text| pem::certificates(&text)).map_err(error)?;
-        let key = load_secret(&files.key, HOW_TO_MAKE, |text| {
+        let key = load_secret(&files.key, KEY_FILE_HINT, |text| {
             let key = pem::key(text.as_bytes())?;
             let usable = provider().key_provider.load_private_key(key);
             usable.map_err(|error| format!("unsupported private key: {error}; use RSA, ECDSA or Ed25519"))
         })?;
         let mut certified = CertifiedKey::new(chain, key);
-        own_first(&mut certified);
+        move_leaf_first(&mut certified);
         match certified.keys_match() {
             Ok(()) | Err(Error::InconsistentKeys(InconsistentKeys::Unknown)) => {}
             Err(Error::InconsistentKeys(_)) => {
                 let key = files.key.display();
                 return Err(error(format!("the certificate does not match the key {key}; copy both files again")));
             }
-            Err(broken) => return Err(error(format!("cannot parse the certificate: {broken}"))),
+            Err(cause) => return Err(error(format!("cannot parse the certificate: {cause}"))),
         }
         let first = certified.cert.first();
         let (pin, valid) = first
-            .and_then(|own| Pin::of(own).zip(validity(own)))
+            .and_then(|leaf| Pin::of(leaf).zip(validity(leaf)))
             .ok_or_else(|| error("cannot parse the certificate: invalid public key or validity period".to_string()))?;
         let builder = ServerConfig::builder_with_provider(provider()).with_protocol_versions(&[&version::TLS13]);
-        let builder = builder.map_err(|broken| error(broken.to_string()))?;
+        let builder = builder.map_err(|cause| error(cause.to_string()))?;
         let resolver = Arc::new(SingleCertAndKey::from(certified));
         let mut config = builder.with_no_client_auth().with_cert_resolver(resolver);
         // Used only if the client offers ALPN, which native clients do not.
@@ -65,19 +65,19 @@ impl Identity {
         // connection.
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
-        Ok(Identity { config: Arc::new(config), pin, valid })
+        Ok(TlsIdentity { config: Arc::new(config), pin, valid })
     }
 
     /// Returns the problem with the certificate's validity period at `now`, if any.
     #[must_use]
-    pub fn trouble(&self, now: Timestamp) -> Option<Trouble> {
+    pub fn validity_problem(&self, now: Timestamp) -> Option<ValidityProblem> {
         let (from, until) = self.valid;
         if now.as_second() > until {
-            Some(Trouble::Expired(day(until)))
+            Some(ValidityProblem::Expired(format_date(until)))
         } else if now.as_second() < from {
-            Some(Trouble::Early(day(from)))
-        } else if now.as_second() > until - limits::CERTIFICATE_SOON_DAYS * DAY {
-            Some(Trouble::Soon(day(until)))
+            Some(ValidityProblem::Early(format_date(from)))
+        } else if now.as_second() > until - limits::CERTIFICATE_WARNING_DAYS * DAY {
+            Some(ValidityProblem::Soon(format_date(until)))
         } else {
             None
         }
@@ -86,7 +86,7 @@ impl Identity {
 
 /// A problem with a certificate's validity period.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum ValidityProblem {
     /// The certificate expired on this date.
     Expired(String),
     /// The certificate is not valid until this date.
@@ -95,42 +95,44 @@ pub enum Trouble {
     Soon(String),
 }
 
-impl Trouble {
+impl ValidityProblem {
     /// Returns whether clients already reject the certificate.
     #[must_use]
-    pub fn is_now(&self) -> bool {
-        !matches!(self, Trouble::Soon(_))
+    pub fn is_invalid(&self) -> bool {
+        !matches!(self, ValidityProblem::Soon(_))
     }
 }
 
-impl fmt::Display for Trouble {
+impl fmt::Display for ValidityProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Trouble::Expired(day) => write!(f, "the certificate expired on {day} and clients reject it: renew it"),
-            Trouble::Early(day) => {
+            ValidityProblem::Expired(day) => {
+                write!(f, "the certificate expired on {day} and clients reject it: renew it")
+            }
+            ValidityProblem::Early(day) => {
                 write!(
                     f,
                     "the certificate is not valid until {day} and clients reject it: check this machine's \
                          clock"
                 )
             }
-            Trouble::Soon(day) => write!(f, "the certificate expires on {day}: renew it"),
+            ValidityProblem::Soon(day) => write!(f, "the certificate expires on {day}: renew it"),
         }
     }
 }
 
-pub(super) fn day(second: i64) -> String {
+pub(super) fn format_date(second: i64) -> String {
     Timestamp::from_second(second).map_or_else(|_| second.to_string(), |time| time.strftime("%Y-%m-%d").to_string())
 }
 
 /// Moves the leaf certificate to the front, as TLS requires. Some tools save the CA certificate first.
-fn own_first(certified: &mut CertifiedKey) {
+fn move_leaf_first(certified: &mut CertifiedKey) {
     let key = certified.key.public_key();
-    let is_own = |certificate: &CertificateDer<'_>| {
+    let is_leaf = |certificate: &CertificateDer<'_>| {
         let parsed = rustls::server::ParsedCertificate::try_from(certificate);
         parsed.is_ok_and(|parsed| key.as_ref() == Some(&parsed.subject_public_key_info()))
     };
-    if let Some(at) = certified.cert.iter().position(is_own) {
+    if let Some(at) = certified.cert.iter().position(is_leaf) {
         certified.cert.swap(0, at);
     }
 }

@@ -14,16 +14,16 @@ use rcgen::{
 };
 use time::{Duration, OffsetDateTime};
 
-use super::identity::{day, validity};
+use super::identity::{format_date, validity};
 use super::pin::Pin;
 use crate::config::Config;
 
 /// Certificates are backdated by this much to tolerate clock skew.
-const BEFORE: Duration = Duration::hours(24);
+const BACKDATE: Duration = Duration::hours(24);
 /// The longest validity that browsers accept for a server certificate, regardless of the issuer.
-const SERVER: Duration = Duration::days(825);
+const SERVER_VALIDITY: Duration = Duration::days(825);
 /// Long, because replacing the CA means updating every client.
-const AUTHORITY: Duration = Duration::days(20 * 365);
+const AUTHORITY_VALIDITY: Duration = Duration::days(20 * 365);
 
 /// File names within the output directory.
 pub const AUTHORITY_CERTIFICATE: &str = "ca.crt";
@@ -33,7 +33,7 @@ pub const SERVER_KEY: &str = "server.key";
 
 /// The result of [`issue`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Issued {
+pub struct IssuedCertificate {
     pub folder: PathBuf,
     /// The files that were written. The others already existed.
     pub files: Vec<&'static str>,
@@ -45,66 +45,73 @@ pub struct Issued {
     pub pin: Pin,
 }
 
-impl Issued {
+impl IssuedCertificate {
     /// Returns a summary with installation instructions.
     #[must_use]
     pub fn text(&self) -> String {
-        let Issued { folder, files, names, until, pin } = self;
-        let (folder, files, names) = (folder.display(), files.join(", "), names.join(", "));
-        let made = format!("{folder}: {files}\nThe certificate is valid until {until} for {names}.\n\n");
+        let IssuedCertificate { folder: dir, files, names, until, pin } = self;
+        let (dir, files, names) = (dir.display(), files.join(", "), names.join(", "));
+        let summary = format!("{dir}: {files}\nThe certificate is valid until {until} for {names}.\n\n");
         if !self.files.contains(&AUTHORITY_KEY) {
-            return made
+            return summary
                 + "Copy server.crt to every server, replacing the old one. It takes effect within seconds, \
                      without a restart.\n";
         }
-        made + &format!(
-            "On every server, put server.crt and server.key next to cluster.toml and add:\n\n\
+        summary
+            + &format!(
+                "On every server, put server.crt and server.key next to cluster.toml and add:\n\n\
              \x20 [tls]\n  certificate_file = \"server.crt\"\n  key_file = \"server.key\"\n\n\
              On every client, install ca.crt and use --tls ca.crt, SYNCNET_TLS=ca.crt, or tls = \"ca.crt\" in client.toml.\n\
              Without the file, a client can pin the server key instead: --tls {pin}\n\n\
              Keep ca.key off the servers: anyone who has it can impersonate one. To renew, rerun this command with ca.key in place.\n"
-        )
+            )
     }
 
     /// Returns the summary as JSON.
     #[must_use]
     pub fn json(&self) -> String {
-        let Issued { folder, files, names, until, pin } = self;
-        let folder = folder.display().to_string();
-        serde_json::json!({"folder": folder, "new": files, "names": names, "valid_until": until, "pin": pin.to_string()})
+        let IssuedCertificate { folder: dir, files, names, until, pin } = self;
+        let dir = dir.display().to_string();
+        serde_json::json!({"folder": dir, "new": files, "names": names, "valid_until": until, "pin": pin.to_string()})
             .to_string()
     }
 }
 
-/// Creates any missing files in `folder` and issues a new server certificate. Existing keys are never replaced.
+/// Creates any missing files in `dir` and issues a new server certificate. Existing keys are never replaced.
 ///
 /// # Errors
 /// Returns a message that describes the failure and how to fix it.
-pub fn issue(config: &Config, folder: &Path, now: Timestamp) -> Result<Issued, String> {
+pub fn issue(config: &Config, dir: &Path, now: Timestamp) -> Result<IssuedCertificate, String> {
     let now = OffsetDateTime::from_unix_timestamp(now.as_second())
         .map_err(|error| format!("invalid system time: {error}"))?;
-    DirBuilder::new().recursive(true).mode(0o700).create(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
+    DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
     let mut files = Vec::new();
-    let (authority, authority_until) = authority(&config.name, folder, now, &mut files)?;
-    let key = match read(folder, SERVER_KEY)? {
-        Some(text) => stored_key(folder, SERVER_KEY, &text)?,
-        None => new_key(folder, SERVER_KEY, &mut files)?,
+    let (authority, authority_until) = authority(&config.name, dir, now, &mut files)?;
+    let key = match read(dir, SERVER_KEY)? {
+        Some(text) => stored_key(dir, SERVER_KEY, &text)?,
+        None => new_key(dir, SERVER_KEY, &mut files)?,
     };
     let names = names(config);
-    let broken = |error: rcgen::Error| format!("cannot create a certificate for {}: {error}", names.join(", "));
-    let mut server = CertificateParams::new(names.clone()).map_err(broken)?;
+    let to_error = |error: rcgen::Error| format!("cannot create a certificate for {}: {error}", names.join(", "));
+    let mut server = CertificateParams::new(names.clone()).map_err(to_error)?;
     server.distinguished_name.push(DnType::CommonName, "SyncNet server");
     server.distinguished_name.push(DnType::OrganizationName, config.name.as_str());
     server.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     server.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     server.use_authority_key_identifier_extension = true;
-    server.not_before = now - BEFORE;
-    server.not_after = (server.not_before + SERVER).min(authority_until);
+    server.not_before = now - BACKDATE;
+    server.not_after = (server.not_before + SERVER_VALIDITY).min(authority_until);
     server.serial_number = Some(serial()?);
-    let certificate = server.signed_by(&key, &authority).map_err(broken)?;
-    write(folder, SERVER_CERTIFICATE, &certificate.pem(), 0o644, &mut files)?;
-    let until = day(server.not_after.unix_timestamp());
-    Ok(Issued { folder: folder.to_path_buf(), files, names, until, pin: Pin::of_key(&key.subject_public_key_info()) })
+    let certificate = server.signed_by(&key, &authority).map_err(to_error)?;
+    write(dir, SERVER_CERTIFICATE, &certificate.pem(), 0o644, &mut files)?;
+    let until = format_date(server.not_after.unix_timestamp());
+    Ok(IssuedCertificate {
+        folder: dir.to_path_buf(),
+        files,
+        names,
+        until,
+        pin: Pin::of_key(&key.subject_public_key_info()),
+    })
 }
 
 /// Returns every name and address that clients may use to reach the servers.
@@ -125,28 +132,28 @@ fn names(config: &Config) -> Vec<String> {
 /// Loads or creates the CA, and returns it with its expiry time.
 fn authority(
     cluster: &str,
-    folder: &Path,
+    dir: &Path,
     now: OffsetDateTime,
     files: &mut Vec<&'static str>,
 ) -> Result<(Issuer<'static, KeyPair>, OffsetDateTime), String> {
-    let path = |name: &str| folder.join(name).display().to_string();
-    let (certificate, key) = match (read(folder, AUTHORITY_CERTIFICATE)?, read(folder, AUTHORITY_KEY)?) {
+    let path = |name: &str| dir.join(name).display().to_string();
+    let (certificate, key) = match (read(dir, AUTHORITY_CERTIFICATE)?, read(dir, AUTHORITY_KEY)?) {
         (None, None) => {
-            let key = new_key(folder, AUTHORITY_KEY, files)?;
+            let key = new_key(dir, AUTHORITY_KEY, files)?;
             let mut params = CertificateParams::default();
             params.distinguished_name.push(DnType::CommonName, "SyncNet CA");
             params.distinguished_name.push(DnType::OrganizationName, cluster);
             params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
             params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-            params.not_before = now - BEFORE;
-            params.not_after = now + AUTHORITY;
+            params.not_before = now - BACKDATE;
+            params.not_after = now + AUTHORITY_VALIDITY;
             params.serial_number = Some(serial()?);
             let made =
                 params.self_signed(&key).map_err(|error| format!("cannot create the CA certificate: {error}"))?;
-            write(folder, AUTHORITY_CERTIFICATE, &made.pem(), 0o644, files)?;
+            write(dir, AUTHORITY_CERTIFICATE, &made.pem(), 0o644, files)?;
             (made.pem(), key)
         }
-        (Some(certificate), Some(key)) => (certificate, stored_key(folder, AUTHORITY_KEY, &key)?),
+        (Some(certificate), Some(key)) => (certificate, stored_key(dir, AUTHORITY_KEY, &key)?),
         (Some(_), None) => {
             return Err(format!(
                 "{} is missing and is needed to sign certificates: restore it, or create a new CA in \
@@ -156,20 +163,20 @@ fn authority(
         }
         (None, Some(_)) => return Err(format!("{} is missing: restore it", path(AUTHORITY_CERTIFICATE))),
     };
-    let broken = |text: &str| format!("{}: {text}", path(AUTHORITY_CERTIFICATE));
-    let parsed = super::pem::certificates(certificate.as_bytes()).map_err(|error| broken(&error))?;
-    let own = parsed.first().ok_or_else(|| broken("the file contains no certificate"))?;
-    if Pin::of(own) != Some(Pin::of_key(&key.subject_public_key_info())) {
-        return Err(broken("the certificate does not match ca.key; restore the matching certificate"));
+    let to_error = |text: &str| format!("{}: {text}", path(AUTHORITY_CERTIFICATE));
+    let parsed = super::pem::certificates(certificate.as_bytes()).map_err(|error| to_error(&error))?;
+    let ca_certificate = parsed.first().ok_or_else(|| to_error("the file contains no certificate"))?;
+    if Pin::of(ca_certificate) != Some(Pin::of_key(&key.subject_public_key_info())) {
+        return Err(to_error("the certificate does not match ca.key; restore the matching certificate"));
     }
-    let until = validity(own).and_then(|(_, until)| OffsetDateTime::from_unix_timestamp(until).ok());
-    let until = until.ok_or_else(|| broken("cannot parse the validity period"))?;
+    let until = validity(ca_certificate).and_then(|(_, until)| OffsetDateTime::from_unix_timestamp(until).ok());
+    let until = until.ok_or_else(|| to_error("cannot parse the validity period"))?;
     if until <= now {
-        return Err(broken(
+        return Err(to_error(
             "the CA has expired; create a new one in another directory and give clients the new ca.crt",
         ));
     }
-    let issuer = Issuer::from_ca_cert_der(own, key).map_err(|error| broken(&error.to_string()))?;
+    let issuer = Issuer::from_ca_cert_der(ca_certificate, key).map_err(|error| to_error(&error.to_string()))?;
     Ok((issuer, until))
 }
 
@@ -182,22 +189,22 @@ fn serial() -> Result<SerialNumber, String> {
     Ok(SerialNumber::from_slice(&bytes))
 }
 
-fn new_key(folder: &Path, name: &'static str, files: &mut Vec<&'static str>) -> Result<KeyPair, String> {
+fn new_key(dir: &Path, name: &'static str, files: &mut Vec<&'static str>) -> Result<KeyPair, String> {
     // The server signs with this key for every connection. The default, P-384, is forty times slower.
     let key =
         KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| format!("cannot generate a key: {error}"))?;
-    write(folder, name, &key.serialize_pem(), 0o600, files)?;
+    write(dir, name, &key.serialize_pem(), 0o600, files)?;
     Ok(key)
 }
 
-fn stored_key(folder: &Path, name: &str, text: &str) -> Result<KeyPair, String> {
-    let place = folder.join(name);
-    KeyPair::from_pem(text).map_err(|error| format!("{}: invalid key: {error}", place.display()))
+fn stored_key(dir: &Path, name: &str, text: &str) -> Result<KeyPair, String> {
+    let path = dir.join(name);
+    KeyPair::from_pem(text).map_err(|error| format!("{}: invalid key: {error}", path.display()))
 }
 
 /// Returns a file's contents, or `None` if it does not exist.
-fn read(folder: &Path, name: &str) -> Result<Option<String>, String> {
-    let path = folder.join(name);
+fn read(dir: &Path, name: &str) -> Result<Option<String>, String> {
+    let path = dir.join(name);
     match fs::read_to_string(&path) {
         Ok(text) => Ok(Some(text)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -206,20 +213,14 @@ fn read(folder: &Path, name: &str) -> Result<Option<String>, String> {
 }
 
 /// Writes a file atomically, because a running server may read it at any time.
-fn write(
-    folder: &Path,
-    name: &'static str,
-    text: &str,
-    mode: u32,
-    files: &mut Vec<&'static str>,
-) -> Result<(), String> {
-    let (path, new) = (folder.join(name), folder.join(format!("{name}.{}.new", std::process::id())));
+fn write(dir: &Path, name: &'static str, text: &str, mode: u32, files: &mut Vec<&'static str>) -> Result<(), String> {
+    let (path, new) = (dir.join(name), dir.join(format!("{name}.{}.new", std::process::id())));
     let write = || -> io::Result<()> {
         let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&new)?;
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
         fs::rename(&new, &path)?;
-        fs::File::open(folder)?.sync_all()
+        fs::File::open(dir)?.sync_all()
     };
     write().map_err(|error| {
         let _ = fs::remove_file(&new);

@@ -33,9 +33,9 @@ impl Pin {
     /// # Errors
     /// Returns a message if the digits are invalid.
     #[must_use]
-    pub fn read(text: &str) -> Option<Result<Pin, String>> {
-        let is_ours = text.get(..PREFIX.len()).is_some_and(|start| start.eq_ignore_ascii_case(PREFIX));
-        let digits = text.get(PREFIX.len()..).filter(|_| is_ours)?;
+    pub fn parse(text: &str) -> Option<Result<Pin, String>> {
+        let has_prefix = text.get(..PREFIX.len()).is_some_and(|start| start.eq_ignore_ascii_case(PREFIX));
+        let digits = text.get(PREFIX.len()..).filter(|_| has_prefix)?;
         let digits: Vec<u8> = digits.bytes().filter(|byte| !matches!(byte, b':' | b'-' | b' ')).collect();
         let pin = hex::decode(&digits).ok().and_then(|bytes| bytes.try_into().ok()).map(Pin);
         Some(pin.ok_or_else(|| {
@@ -58,17 +58,17 @@ mod tests {
     #[test]
     fn parses_common_fingerprint_formats() {
         let digits = "00ff".repeat(16);
-        let pin = Pin::read(&format!("sha256:{digits}")).unwrap().unwrap();
+        let pin = Pin::parse(&format!("sha256:{digits}")).unwrap().unwrap();
         assert_eq!(pin.to_string(), format!("sha256:{digits}"));
         let groups: Vec<String> = (0..32).map(|n| if n % 2 == 0 { "00" } else { "FF" }.to_string()).collect();
         for text in [groups.join(":"), groups.join(" "), digits.to_uppercase()] {
-            assert_eq!(Pin::read(&format!("SHA256:{text}")), Some(Ok(pin)), "{text}");
+            assert_eq!(Pin::parse(&format!("SHA256:{text}")), Some(Ok(pin)), "{text}");
         }
-        assert_eq!(Pin::read("ca.crt"), None);
+        assert_eq!(Pin::parse("ca.crt"), None);
         for bad in
             ["sha256:", "sha256:00", &format!("sha256:{digits}0"), &format!("sha256:{}", digits.replace('f', "g"))]
         {
-            assert!(Pin::read(bad).unwrap().unwrap_err().contains("64 hex digits"), "{bad}");
+            assert!(Pin::parse(bad).unwrap().unwrap_err().contains("64 hex digits"), "{bad}");
         }
     }
 }

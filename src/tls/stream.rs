@@ -9,36 +9,36 @@ use std::sync::Arc;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerConnection};
 
-use super::error::explain;
+use super::error::describe;
 use crate::limits;
 
 /// A socket with an optional TLS session.
 #[derive(Debug)]
-pub struct Stream<S> {
+pub struct MaybeTlsStream<S> {
     pub socket: S,
     tls: Option<Box<Connection>>,
 }
 
-impl<S> Stream<S> {
+impl<S> MaybeTlsStream<S> {
     /// Creates a plaintext stream.
-    pub fn plain(socket: S) -> Stream<S> {
-        Stream { socket, tls: None }
+    pub fn plain(socket: S) -> MaybeTlsStream<S> {
+        MaybeTlsStream { socket, tls: None }
     }
 
     /// Creates a client-side TLS stream.
     ///
     /// # Errors
     /// Fails if the TLS configuration is inconsistent.
-    pub fn client(socket: S, config: Arc<ClientConfig>, name: ServerName<'static>) -> io::Result<Stream<S>> {
+    pub fn client(socket: S, config: Arc<ClientConfig>, name: ServerName<'static>) -> io::Result<MaybeTlsStream<S>> {
         let tls = ClientConnection::new(config, name).map_err(io::Error::other)?;
-        Ok(Stream { socket, tls: Some(bounded(tls.into())) })
+        Ok(MaybeTlsStream { socket, tls: Some(bounded(tls.into())) })
     }
 
     /// Switches to TLS as the server.
     ///
     /// # Errors
     /// Fails if the TLS configuration is inconsistent.
-    pub fn begin(&mut self, config: Arc<ServerConfig>) -> io::Result<()> {
+    pub fn accept_tls(&mut self, config: Arc<ServerConfig>) -> io::Result<()> {
         let tls = ServerConnection::new(config).map_err(io::Error::other)?;
         self.tls = Some(bounded(tls.into()));
         Ok(())
@@ -51,18 +51,18 @@ impl<S> Stream<S> {
 
     /// Returns whether the TLS handshake is still in progress.
     #[must_use]
-    pub fn is_shaking(&self) -> bool {
+    pub fn is_handshaking(&self) -> bool {
         self.tls.as_ref().is_some_and(|tls| tls.is_handshaking())
     }
 
     /// Returns whether output is buffered that the socket has not accepted yet.
     #[must_use]
-    pub fn holds(&self) -> bool {
+    pub fn has_buffered_output(&self) -> bool {
         self.tls.as_ref().is_some_and(|tls| tls.wants_write())
     }
 }
 
-impl<S: Read + Write> Stream<S> {
+impl<S: Read + Write> MaybeTlsStream<S> {
     /// Processes bytes that the caller has already read from the socket. They must be only the start of a handshake,
     /// because there is no buffer for application data.
     ///
@@ -82,12 +82,12 @@ impl<S: Read + Write> Stream<S> {
         if let Some(tls) = &mut self.tls {
             tls.send_close_notify();
             // The socket has just accepted all earlier output. If it has failed since, the alert does not matter.
-            let _ = push(tls, &mut self.socket);
+            let _ = write_pending(tls, &mut self.socket);
         }
     }
 }
 
-impl<S: Read + Write> Read for Stream<S> {
+impl<S: Read + Write> Read for MaybeTlsStream<S> {
     /// Reads like the socket. [`ErrorKind::Interrupted`] means that the received bytes were not application data, and
     /// the caller should read again.
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
@@ -96,25 +96,25 @@ impl<S: Read + Write> Read for Stream<S> {
             return read;
         }
         // The peer may be waiting for the buffered output. A socket error shows up in the read below.
-        let _ = push(tls, &mut self.socket);
+        let _ = write_pending(tls, &mut self.socket);
         tls.read_tls(&mut self.socket)?;
         advance(tls, &mut self.socket)?;
         decrypted(tls, out).unwrap_or_else(|| Err(ErrorKind::Interrupted.into()))
     }
 }
 
-impl<S: Read + Write> Write for Stream<S> {
-    /// Writes like the socket. Accepted bytes may remain buffered: see [`Stream::holds`].
+impl<S: Read + Write> Write for MaybeTlsStream<S> {
+    /// Writes like the socket. Accepted bytes may remain buffered: see [`MaybeTlsStream::has_buffered_output`].
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let Some(tls) = &mut self.tls else { return self.socket.write(bytes) };
-        push(tls, &mut self.socket)?;
+        write_pending(tls, &mut self.socket)?;
         match tls.writer().write(bytes)? {
             // Happens only if the buffer fills during the handshake, when callers send very little.
             0 if !bytes.is_empty() => Err(ErrorKind::WouldBlock.into()),
-            taken => {
+            accepted => {
                 // The bytes are accepted either way. The next call reports any socket error.
-                let _ = push(tls, &mut self.socket);
-                Ok(taken)
+                let _ = write_pending(tls, &mut self.socket);
+                Ok(accepted)
             }
         }
     }
@@ -122,7 +122,7 @@ impl<S: Read + Write> Write for Stream<S> {
     fn flush(&mut self) -> io::Result<()> {
         match &mut self.tls {
             None => self.socket.flush(),
-            Some(tls) => push(tls, &mut self.socket),
+            Some(tls) => write_pending(tls, &mut self.socket),
         }
     }
 }
@@ -145,11 +145,11 @@ fn decrypted(tls: &mut Connection, out: &mut [u8]) -> Option<io::Result<usize>> 
 /// Processes received records and sends any resulting output, including the alert after an error.
 fn advance(tls: &mut Connection, socket: &mut impl Write) -> io::Result<()> {
     let advanced = tls.process_new_packets();
-    let _ = push(tls, socket);
-    advanced.map(drop).map_err(|error| io::Error::new(ErrorKind::InvalidData, explain(&error)))
+    let _ = write_pending(tls, socket);
+    advanced.map(drop).map_err(|error| io::Error::new(ErrorKind::InvalidData, describe(&error)))
 }
 
-fn push(tls: &mut Connection, socket: &mut impl Write) -> io::Result<()> {
+fn write_pending(tls: &mut Connection, socket: &mut impl Write) -> io::Result<()> {
     while tls.wants_write() {
         match tls.write_tls(socket) {
             Ok(0) => return Err(ErrorKind::WriteZero.into()),

@@ -15,14 +15,14 @@ use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme, version,
 };
 
-pub use super::error::WHY_TLS;
+pub use super::error::TLS_ERROR_PREFIX;
 use super::pin::Pin;
-use super::stream::Stream;
+use super::stream::MaybeTlsStream;
 use super::{pem, provider};
 
 /// The user's setting for how to verify servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Verify {
+pub enum TlsMode {
     /// Do not use TLS.
     #[default]
     Off,
@@ -34,19 +34,19 @@ pub enum Verify {
     Key(Pin),
 }
 
-impl Verify {
-    /// Parses `off`, `system` or `sha256:HEX`. Anything else is a file path.
+impl TlsMode {
+    /// Parses `off`, `system_roots` or `sha256:HEX`. Anything else is a file path.
     ///
     /// # Errors
     /// Fails if the text is empty or the fingerprint is malformed.
-    pub fn read(text: &str) -> Result<Verify, String> {
+    pub fn parse(text: &str) -> Result<TlsMode, String> {
         match text {
-            "off" => Ok(Verify::Off),
-            "system" => Ok(Verify::System),
+            "off" => Ok(TlsMode::Off),
+            "system" => Ok(TlsMode::System),
             "" => {
                 Err("the value is empty; expected system, the FILE of a CA certificate, sha256:HEX or off".to_string())
             }
-            text => Pin::read(text).map_or_else(|| Ok(Verify::Authorities(text.into())), |pin| pin.map(Verify::Key)),
+            text => Pin::parse(text).map_or_else(|| Ok(TlsMode::Authorities(text.into())), |pin| pin.map(TlsMode::Key)),
         }
     }
 
@@ -54,36 +54,36 @@ impl Verify {
     ///
     /// # Errors
     /// Fails if the certificate cannot be read or parsed.
-    pub fn like(certificate: &Path) -> Result<Verify, String> {
+    pub fn from_certificate(certificate: &Path) -> Result<TlsMode, String> {
         let read = read(certificate).and_then(|text| pem::certificates(&text));
         let pin = read.and_then(|found| found.first().and_then(Pin::of).ok_or("invalid certificate".to_string()));
-        pin.map(Verify::Key).map_err(|error| format!("{}: {error}", certificate.display()))
+        pin.map(TlsMode::Key).map_err(|error| format!("{}: {error}", certificate.display()))
     }
 }
 
 /// The TLS configuration for connections to servers.
 #[derive(Clone, Debug, Default)]
-pub struct Trust(Option<Arc<ClientConfig>>);
+pub struct TlsConnector(Option<Arc<ClientConfig>>);
 
-impl Trust {
+impl TlsConnector {
     /// Returns the configuration for plaintext connections.
     #[must_use]
-    pub fn off() -> Trust {
-        Trust(None)
+    pub fn off() -> TlsConnector {
+        TlsConnector(None)
     }
 
     /// Builds the configuration, loading the CA certificates that `verify` requires.
     ///
     /// # Errors
     /// Fails if no usable CA certificate is found.
-    pub fn new(verify: &Verify) -> Result<Trust, String> {
+    pub fn new(verify: &TlsMode) -> Result<TlsConnector, String> {
         let (roots, key) = match verify {
-            Verify::Off => return Ok(Trust::off()),
-            Verify::System => (Some(system()?), None),
-            Verify::Authorities(file) => {
-                (Some(authorities(file).map_err(|e| format!("{}: {e}", file.display()))?), None)
+            TlsMode::Off => return Ok(TlsConnector::off()),
+            TlsMode::System => (Some(system_roots()?), None),
+            TlsMode::Authorities(file) => {
+                (Some(load_roots(file).map_err(|e| format!("{}: {e}", file.display()))?), None)
             }
-            Verify::Key(pin) => (None, Some(*pin)),
+            TlsMode::Key(pin) => (None, Some(*pin)),
         };
         let roots = roots.map(|roots| WebPkiServerVerifier::builder_with_provider(roots.into(), provider()).build());
         let roots = roots.transpose().map_err(|error| format!("cannot build the certificate verifier: {error}"))?;
@@ -92,40 +92,40 @@ impl Trust {
         let verifier = Arc::new(Verifier { roots, key });
         let mut config = builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
         config.resumption = rustls::client::Resumption::disabled();
-        Ok(Trust(Some(Arc::new(config))))
+        Ok(TlsConnector(Some(Arc::new(config))))
     }
 
     /// Wraps a socket connected to `address` (`host:port`), in TLS if it is enabled.
     ///
     /// # Errors
     /// Fails if the host is not a valid TLS server name.
-    pub fn connect<S>(&self, socket: S, address: &str) -> io::Result<Stream<S>> {
-        let Some(config) = &self.0 else { return Ok(Stream::plain(socket)) };
+    pub fn connect<S>(&self, socket: S, address: &str) -> io::Result<MaybeTlsStream<S>> {
+        let Some(config) = &self.0 else { return Ok(MaybeTlsStream::plain(socket)) };
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
         let name = ServerName::try_from(host.to_string());
         let name = name.map_err(|_| {
-            io::Error::new(io::ErrorKind::InvalidData, format!("{WHY_TLS}{host:?} is not a valid host name"))
+            io::Error::new(io::ErrorKind::InvalidData, format!("{TLS_ERROR_PREFIX}{host:?} is not a valid host name"))
         })?;
-        Stream::client(socket, Arc::clone(config), name)
+        MaybeTlsStream::client(socket, Arc::clone(config), name)
     }
 }
 
-fn system() -> Result<RootCertStore, String> {
+fn system_roots() -> Result<RootCertStore, String> {
     let found = rustls_native_certs::load_native_certs();
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(found.certs);
     if !roots.is_empty() {
         return Ok(roots);
     }
-    let why = found.errors.first().map_or_else(String::new, |error| format!(" ({error})"));
-    Err(format!("no system CA certificates found{why}; install ca-certificates, or specify a CA file"))
+    let reason = found.errors.first().map_or_else(String::new, |error| format!(" ({error})"));
+    Err(format!("no system CA certificates found{reason}; install ca-certificates, or specify a CA file"))
 }
 
 fn read(file: &Path) -> Result<Vec<u8>, String> {
     pem::read(file).map_err(|error| format!("cannot read the CA certificates: {error}"))
 }
 
-fn authorities(file: &Path) -> Result<RootCertStore, String> {
+fn load_roots(file: &Path) -> Result<RootCertStore, String> {
     let text = read(file)?;
     let mut roots = RootCertStore::empty();
     let (_, unusable) = roots.add_parsable_certificates(pem::certificates(&text)?);
@@ -145,42 +145,42 @@ struct Verifier {
 impl ServerCertVerifier for Verifier {
     fn verify_server_cert(
         &self,
-        own: &CertificateDer<'_>,
-        others: &[CertificateDer<'_>],
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
         name: &ServerName<'_>,
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let shown = Pin::of(own);
-        let why = match &self.roots {
-            Some(roots) => match roots.verify_server_cert(own, others, name, ocsp, now) {
+        let presented_pin = Pin::of(leaf);
+        let reason = match &self.roots {
+            Some(roots) => match roots.verify_server_cert(leaf, intermediates, name, ocsp, now) {
                 Ok(verified) => return Ok(verified),
-                Err(error) => refusal(&error, name),
+                Err(error) => describe_rejection(&error, name),
             },
-            None if shown.is_some() && shown == self.key => return Ok(ServerCertVerified::assertion()),
+            None if presented_pin.is_some() && presented_pin == self.key => return Ok(ServerCertVerified::assertion()),
             None => "the server's key does not match the pinned key".to_string(),
         };
-        let pin =
-            shown.map_or_else(String::new, |pin| format!("; if this is the expected key, trust it with --tls {pin}"));
-        Err(Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(Distrust(why + &pin))))))
+        let pin = presented_pin
+            .map_or_else(String::new, |pin| format!("; if this is the expected key, trust it with --tls {pin}"));
+        Err(Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(UntrustedServer(reason + &pin))))))
     }
 
     fn verify_tls12_signature(
         &self,
         message: &[u8],
-        own: &CertificateDer<'_>,
+        leaf: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, own, signed, &provider().signature_verification_algorithms)
+        verify_tls12_signature(message, leaf, signed, &provider().signature_verification_algorithms)
     }
 
     fn verify_tls13_signature(
         &self,
         message: &[u8],
-        own: &CertificateDer<'_>,
+        leaf: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, own, signed, &provider().signature_verification_algorithms)
+        verify_tls13_signature(message, leaf, signed, &provider().signature_verification_algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -190,17 +190,17 @@ impl ServerCertVerifier for Verifier {
 
 /// Why a server is not trusted and how to fix it.
 #[derive(Debug)]
-struct Distrust(String);
+struct UntrustedServer(String);
 
-impl fmt::Display for Distrust {
+impl fmt::Display for UntrustedServer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl StdError for Distrust {}
+impl StdError for UntrustedServer {}
 
-fn refusal(error: &Error, name: &ServerName<'_>) -> String {
+fn describe_rejection(error: &Error, name: &ServerName<'_>) -> String {
     let name = name.to_str();
     match error {
         // A different CA with the same name has a different key, which shows up as a bad signature.
@@ -215,7 +215,7 @@ fn refusal(error: &Error, name: &ServerName<'_>) -> String {
             "the server's certificate is not valid yet, or this machine's clock is wrong".to_string()
         }
         Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. }) => {
-            let names: Vec<String> = presented.iter().map(|name| bare(name)).collect();
+            let names: Vec<String> = presented.iter().map(|name| strip_name_type(name)).collect();
             format!(
                 "the server's certificate is not valid for {name}, only for {}; connect to one of these",
                 names.join(", ")
@@ -229,7 +229,7 @@ fn refusal(error: &Error, name: &ServerName<'_>) -> String {
 }
 
 /// Extracts `chat` from `DnsName("chat")`.
-fn bare(presented: &str) -> String {
+fn strip_name_type(presented: &str) -> String {
     let inner = presented.split_once('(').and_then(|(_, rest)| rest.strip_suffix(')'));
     inner.unwrap_or(presented).trim_matches('"').to_string()
 }

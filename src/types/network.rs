@@ -36,24 +36,24 @@ impl FromStr for Network {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Network, String> {
-        let wrong =
-            |why: &str| format!("{text:?} {why}; expected a form like 192.0.2.7, 192.0.2.0/24 or 2001:db8::/48");
+        let invalid =
+            |reason: &str| format!("{text:?} {reason}; expected a form like 192.0.2.7, 192.0.2.0/24 or 2001:db8::/48");
         let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
-        let address: IpAddr = address.trim().parse().map_err(|_| wrong("is not a valid IP address"))?;
+        let address: IpAddr = address.trim().parse().map_err(|_| invalid("is not a valid IP address"))?;
         let address = address.to_canonical();
-        let (origin, all, counted) = match address {
+        let (origin, address_bits, significant_bits) = match address {
             IpAddr::V4(ip) => (u64::from(ip.to_bits()), 32, 32),
             IpAddr::V6(ip) => ((ip.to_bits() >> 64) as u64, 128, 64),
         };
         let bits = match bits.map(|bits| bits.trim().parse::<u32>()) {
-            None => all,
-            Some(Ok(bits)) if (BITS_MIN..=all).contains(&bits) => bits,
-            Some(_) => return Err(wrong(&format!("must have a prefix length from {BITS_MIN} to {all}"))),
+            None => address_bits,
+            Some(Ok(bits)) if (BITS_MIN..=address_bits).contains(&bits) => bits,
+            Some(_) => return Err(invalid(&format!("must have a prefix length from {BITS_MIN} to {address_bits}"))),
         };
-        let rest = (1u64 << (counted - bits.min(counted))) - 1;
+        let rest = (1u64 << (significant_bits - bits.min(significant_bits))) - 1;
         // IPv6 addresses this low are not routable, and their origins would collide with those of IPv4 addresses.
         if Origin::of(address) == Origin(0) || (address.is_ipv6() && origin & !rest <= u64::from(u32::MAX)) {
-            return Err(wrong("is not the address of a remote host"));
+            return Err(invalid("is not the address of a remote host"));
         }
         Ok(Network { first: Origin(origin & !rest), last: Origin(origin | rest) })
     }

@@ -55,13 +55,13 @@ pub fn decode(body: &[u8]) -> Option<ClusterMessage> {
     if count > rest.len() / ENTRY_BYTES_MIN {
         return None;
     }
-    let memory = Blob::new(rest);
+    let shared = Blob::new(rest);
     let mut entries = Vec::with_capacity(count);
     for _ in 0..count {
         let (index, term) = (LogIndex(varint::take(rest)?), Term(varint::take(rest)?));
-        let kind = EntryKind::of_number(*rest.split_off_first()?)?;
+        let kind = EntryKind::from_number(*rest.split_off_first()?)?;
         let payload = varint::take_bytes(rest)?;
-        let end = memory.len() - rest.len();
+        let end = shared.len() - rest.len();
         entries.push(Entry {
             index,
             term,
@@ -70,7 +70,7 @@ pub fn decode(body: &[u8]) -> Option<ClusterMessage> {
             payload: if kind == EntryKind::Members {
                 Blob::new(payload)
             } else {
-                memory.part(end - payload.len()..end)
+                shared.slice(end - payload.len()..end)
             },
         });
     }
@@ -85,7 +85,7 @@ mod tests {
     use crate::wire;
     use crate::wire::peer::PeerMessage;
 
-    fn slowly(body: &[u8]) -> Result<PeerMessage, wire::Error> {
+    fn decode_with_bincode(body: &[u8]) -> Result<PeerMessage, wire::Error> {
         wire::decode::<_, { 8 * limits::PEER_FRAME_BYTES_MAX }>(body, "message")
     }
 
@@ -121,7 +121,7 @@ mod tests {
     #[test]
     fn decoding_of_mutated_input_matches_bincode() {
         let mut rng = Rng::new(6);
-        let (mut read, mut left) = (0, 0);
+        let (mut accepted, mut rejected) = (0, 0);
         for _ in 0..20_000 {
             let mut bytes = Vec::new();
             encode(&append(&mut rng), &mut bytes);
@@ -134,12 +134,12 @@ mod tests {
             }
             match decode(&bytes) {
                 Some(message) => {
-                    read += 1;
-                    assert_eq!(slowly(&bytes), Ok(PeerMessage::Cluster(message)), "{bytes:?}");
+                    accepted += 1;
+                    assert_eq!(decode_with_bincode(&bytes), Ok(PeerMessage::Cluster(message)), "{bytes:?}");
                 }
-                None => left += 1,
+                None => rejected += 1,
             }
         }
-        assert!(read > 2_000 && left > 5_000, "{read} {left}");
+        assert!(accepted > 2_000 && rejected > 5_000, "{accepted} {rejected}");
     }
 }

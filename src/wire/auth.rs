@@ -11,7 +11,7 @@ pub const PROOF_BYTES: usize = 32;
 
 /// A side of a peer link. Each side uses its own MAC label, which prevents reflection attacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Side {
+pub enum LinkSide {
     /// The server that initiated the connection.
     Caller,
     /// The server that accepted the connection.
@@ -42,13 +42,13 @@ pub fn verify(secret: &Secret, parts: &[&[u8]], proof: &[u8]) -> bool {
 
 /// Computes one side's MAC over the bodies of both hello messages.
 #[must_use]
-pub fn link_proof(secret: &Secret, side: Side, caller_hello: &[u8], called_hello: &[u8]) -> [u8; PROOF_BYTES] {
+pub fn link_proof(secret: &Secret, side: LinkSide, caller_hello: &[u8], called_hello: &[u8]) -> [u8; PROOF_BYTES] {
     prove(secret, &[label(side), caller_hello, called_hello])
 }
 
 /// Verifies one side's MAC over the bodies of both hello messages.
 #[must_use]
-pub fn verify_link(secret: &Secret, side: Side, caller_hello: &[u8], called_hello: &[u8], proof: &[u8]) -> bool {
+pub fn verify_link(secret: &Secret, side: LinkSide, caller_hello: &[u8], called_hello: &[u8], proof: &[u8]) -> bool {
     proof.len() == PROOF_BYTES && verify(secret, &[label(side), caller_hello, called_hello], proof)
 }
 
@@ -58,10 +58,10 @@ pub fn link_key(secret: &Secret) -> [u8; PROOF_BYTES] {
     prove(secret, &[b"syncnet link key"])
 }
 
-fn label(side: Side) -> &'static [u8] {
+fn label(side: LinkSide) -> &'static [u8] {
     match side {
-        Side::Caller => b"syncnet link caller",
-        Side::Called => b"syncnet link called",
+        LinkSide::Caller => b"syncnet link caller",
+        LinkSide::Called => b"syncnet link called",
     }
 }
 
@@ -69,10 +69,10 @@ fn hash16(label: &[u8], bytes: &[u8]) -> [u8; 16] {
     let mut hash = Sha256::new();
     hash.update(label);
     hash.update(bytes);
-    let whole = hash.finalize();
-    let mut half = [0; 16];
-    half.copy_from_slice(&whole[..16]);
-    half
+    let digest = hash.finalize();
+    let mut truncated = [0; 16];
+    truncated.copy_from_slice(&digest[..16]);
+    truncated
 }
 
 /// Derives the operator key from the cluster secret. If there is no secret, any local user can derive it.
@@ -85,18 +85,18 @@ pub fn operator_key(cluster: &str, secret: Option<&Secret>) -> [u8; PROOF_BYTES]
 /// Returns whether `key` is the operator key for one of the secrets.
 #[must_use]
 pub fn is_operator(cluster: &str, secrets: &[Secret], key: &[u8; PROOF_BYTES]) -> bool {
-    let shown = key_id(key);
+    let presented = key_id(key);
     // Compare hashes so that the timing reveals nothing about the key.
-    let is_of = |secret: Option<&Secret>| key_id(&operator_key(cluster, secret)) == shown;
-    if secrets.is_empty() { is_of(None) } else { secrets.iter().any(|secret| is_of(Some(secret))) }
+    let matches_secret = |secret: Option<&Secret>| key_id(&operator_key(cluster, secret)) == presented;
+    if secrets.is_empty() { matches_secret(None) } else { secrets.iter().any(|secret| matches_secret(Some(secret))) }
 }
 
 /// Returns the id under which an invitation code is stored. Users type the code, so case, spaces and dashes are
 /// ignored.
 #[must_use]
 pub fn invitation_id(code: &str) -> KeyId {
-    let plain: String = code.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect();
-    KeyId(hash16(b"syncnet invitation", plain.as_bytes()))
+    let normalized: String = code.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect();
+    KeyId(hash16(b"syncnet invitation", normalized.as_bytes()))
 }
 
 /// Returns the id under which a client's key is stored. The key itself never leaves the protocol layer.
@@ -118,13 +118,13 @@ mod tests {
     #[test]
     fn link_proof_is_bound_to_side_hellos_and_secret() {
         let secret = Secret(vec![7; 32]);
-        let proof = link_proof(&secret, Side::Caller, b"a", b"b");
-        assert!(verify_link(&secret, Side::Caller, b"a", b"b", &proof));
-        assert!(!verify_link(&secret, Side::Called, b"a", b"b", &proof));
-        assert!(!verify_link(&secret, Side::Caller, b"ab", b"", &proof));
-        assert!(!verify_link(&Secret(vec![8; 32]), Side::Caller, b"a", b"b", &proof));
-        assert!(!verify_link(&secret, Side::Caller, b"a", b"b", &proof[..16]));
-        assert!(!verify_link(&secret, Side::Caller, b"a", b"b", &[]));
+        let proof = link_proof(&secret, LinkSide::Caller, b"a", b"b");
+        assert!(verify_link(&secret, LinkSide::Caller, b"a", b"b", &proof));
+        assert!(!verify_link(&secret, LinkSide::Called, b"a", b"b", &proof));
+        assert!(!verify_link(&secret, LinkSide::Caller, b"ab", b"", &proof));
+        assert!(!verify_link(&Secret(vec![8; 32]), LinkSide::Caller, b"a", b"b", &proof));
+        assert!(!verify_link(&secret, LinkSide::Caller, b"a", b"b", &proof[..16]));
+        assert!(!verify_link(&secret, LinkSide::Caller, b"a", b"b", &[]));
     }
 
     #[test]

@@ -10,16 +10,16 @@ use std::fmt;
 use std::marker::PhantomData;
 
 /// A value that is decoded without trusting length prefixes.
-pub(crate) struct Careful<T>(pub(crate) T);
+pub(crate) struct NoPrealloc<T>(pub(crate) T);
 
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for Careful<T> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Careful<T>, D::Error> {
-        Seed(PhantomData::<T>).deserialize(deserializer).map(Careful)
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for NoPrealloc<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<NoPrealloc<T>, D::Error> {
+        Seed(PhantomData::<T>).deserialize(deserializer).map(NoPrealloc)
     }
 }
 
 /// Wraps a deserializer, visitor, seed or accessor, and recursively wraps everything that it passes on.
-struct Shell<T>(T);
+struct Wrapper<T>(T);
 
 /// A stateless seed for values of type `T`.
 struct Seed<T>(PhantomData<T>);
@@ -27,14 +27,14 @@ struct Seed<T>(PhantomData<T>);
 impl<'de, T: Deserialize<'de>> DeserializeSeed<'de> for Seed<T> {
     type Value = T;
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<T, D::Error> {
-        T::deserialize(Shell(deserializer))
+        T::deserialize(Wrapper(deserializer))
     }
 }
 
-impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Shell<S> {
+impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Wrapper<S> {
     type Value = S::Value;
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<S::Value, D::Error> {
-        self.0.deserialize(Shell(deserializer))
+        self.0.deserialize(Wrapper(deserializer))
     }
 }
 
@@ -42,12 +42,12 @@ impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Shell<S> {
 macro_rules! pass_on {
     ($($method:ident => $inner:ident),* $(,)?) => {
         $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
-            self.0.$inner(Shell(visitor))
+            self.0.$inner(Wrapper(visitor))
         })*
     };
 }
 
-impl<'de, D: Deserializer<'de>> Deserializer<'de> for Shell<D> {
+impl<'de, D: Deserializer<'de>> Deserializer<'de> for Wrapper<D> {
     type Error = D::Error;
 
     pass_on! {
@@ -78,15 +78,15 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Shell<D> {
     }
 
     fn deserialize_unit_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, D::Error> {
-        self.0.deserialize_unit_struct(name, Shell(visitor))
+        self.0.deserialize_unit_struct(name, Wrapper(visitor))
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, D::Error> {
-        self.0.deserialize_newtype_struct(name, Shell(visitor))
+        self.0.deserialize_newtype_struct(name, Wrapper(visitor))
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, D::Error> {
-        self.0.deserialize_tuple(length, Shell(visitor))
+        self.0.deserialize_tuple(length, Wrapper(visitor))
     }
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(
@@ -95,7 +95,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Shell<D> {
         length: usize,
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        self.0.deserialize_tuple_struct(name, length, Shell(visitor))
+        self.0.deserialize_tuple_struct(name, length, Wrapper(visitor))
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -104,7 +104,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Shell<D> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        self.0.deserialize_struct(name, fields, Shell(visitor))
+        self.0.deserialize_struct(name, fields, Wrapper(visitor))
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
@@ -113,7 +113,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Shell<D> {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, D::Error> {
-        self.0.deserialize_enum(name, variants, Shell(visitor))
+        self.0.deserialize_enum(name, variants, Wrapper(visitor))
     }
 
     fn is_human_readable(&self) -> bool {
@@ -130,7 +130,7 @@ macro_rules! show {
     };
 }
 
-impl<'de, V: Visitor<'de>> Visitor<'de> for Shell<V> {
+impl<'de, V: Visitor<'de>> Visitor<'de> for Wrapper<V> {
     type Value = V::Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -165,15 +165,15 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Shell<V> {
     }
 
     fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<V::Value, D::Error> {
-        self.0.visit_some(Shell(deserializer))
+        self.0.visit_some(Wrapper(deserializer))
     }
 
     fn visit_newtype_struct<D: Deserializer<'de>>(self, deserializer: D) -> Result<V::Value, D::Error> {
-        self.0.visit_newtype_struct(Shell(deserializer))
+        self.0.visit_newtype_struct(Wrapper(deserializer))
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, access: A) -> Result<V::Value, A::Error> {
-        self.0.visit_seq(Shell(access))
+        self.0.visit_seq(Wrapper(access))
     }
 
     fn visit_map<A: serde::de::MapAccess<'de>>(self, _: A) -> Result<V::Value, A::Error> {
@@ -181,15 +181,15 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Shell<V> {
     }
 
     fn visit_enum<A: EnumAccess<'de>>(self, access: A) -> Result<V::Value, A::Error> {
-        self.0.visit_enum(Shell(access))
+        self.0.visit_enum(Wrapper(access))
     }
 }
 
-impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Shell<A> {
+impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Wrapper<A> {
     type Error = A::Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, A::Error> {
-        self.0.next_element_seed(Shell(seed))
+        self.0.next_element_seed(Wrapper(seed))
     }
 
     /// The claimed length is untrusted, so give no hint.
@@ -198,17 +198,17 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Shell<A> {
     }
 }
 
-impl<'de, A: EnumAccess<'de>> EnumAccess<'de> for Shell<A> {
+impl<'de, A: EnumAccess<'de>> EnumAccess<'de> for Wrapper<A> {
     type Error = A::Error;
-    type Variant = Shell<A::Variant>;
+    type Variant = Wrapper<A::Variant>;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), A::Error> {
-        let (value, variant) = self.0.variant_seed(Shell(seed))?;
-        Ok((value, Shell(variant)))
+        let (value, variant) = self.0.variant_seed(Wrapper(seed))?;
+        Ok((value, Wrapper(variant)))
     }
 }
 
-impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Shell<A> {
+impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Wrapper<A> {
     type Error = A::Error;
 
     fn unit_variant(self) -> Result<(), A::Error> {
@@ -216,11 +216,11 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Shell<A> {
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, A::Error> {
-        self.0.newtype_variant_seed(Shell(seed))
+        self.0.newtype_variant_seed(Wrapper(seed))
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, A::Error> {
-        self.0.tuple_variant(length, Shell(visitor))
+        self.0.tuple_variant(length, Wrapper(visitor))
     }
 
     fn struct_variant<V: Visitor<'de>>(
@@ -228,6 +228,6 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Shell<A> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, A::Error> {
-        self.0.struct_variant(fields, Shell(visitor))
+        self.0.struct_variant(fields, Wrapper(visitor))
     }
 }

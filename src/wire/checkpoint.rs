@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::frame::{self, LENGTH_BYTES, Split};
 use super::{Error, decode, encode};
-use crate::chat::{Builder, Row, State};
+use crate::chat::{SnapshotBuilder, SnapshotRow, State};
 use crate::cluster::message::{Entry, LogPosition};
 use crate::limits;
 use crate::types::GroupId;
@@ -26,7 +26,7 @@ const ROWS_BYTES: usize = 8;
 
 /// The checkpoint header.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Head {
+pub struct TransferHeader {
     /// The replication group.
     pub group: GroupId,
     /// The last entry covered by the checkpoint.
@@ -41,11 +41,11 @@ pub struct Head {
 
 /// A decoded part of a checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Part {
+pub enum CheckpointPart {
     /// The header, which comes first.
-    Head(Head),
+    Head(TransferHeader),
     /// One of any number of rows.
-    Row(Row),
+    Row(SnapshotRow),
     /// The trailer, which confirms that all rows were present.
     End,
 }
@@ -56,7 +56,7 @@ pub enum Parsed {
     /// A complete part.
     Complete {
         /// The decoded part.
-        part: Part,
+        part: CheckpointPart,
         /// The number of bytes consumed. The next part starts after them.
         consumed: usize,
     },
@@ -67,13 +67,13 @@ pub enum Parsed {
 }
 
 /// Appends the version and the header.
-pub fn encode_head(head: &Head, out: &mut Vec<u8>) {
+pub fn encode_head(head: &TransferHeader, out: &mut Vec<u8>) {
     out.extend_from_slice(&VERSION.to_le_bytes());
     frame::frame(out, |out| encode(head, out));
 }
 
 /// Appends a row.
-pub fn encode_row(row: &Row, out: &mut Vec<u8>) {
+pub fn encode_row(row: &SnapshotRow, out: &mut Vec<u8>) {
     frame::frame(out, |out| encode(row, out));
 }
 
@@ -87,7 +87,7 @@ pub fn encode_end(rows: u64, out: &mut Vec<u8>) {
 ///
 /// # Errors
 /// Returns the first error from `sink`.
-pub fn write<E>(head: &Head, state: &State, mut sink: impl FnMut(&[u8]) -> Result<(), E>) -> Result<(), E> {
+pub fn write<E>(head: &TransferHeader, state: &State, mut sink: impl FnMut(&[u8]) -> Result<(), E>) -> Result<(), E> {
     let mut part = Vec::new();
     encode_head(head, &mut part);
     sink(&part)?;
@@ -105,9 +105,9 @@ pub fn write<E>(head: &Head, state: &State, mut sink: impl FnMut(&[u8]) -> Resul
 
 /// The part that the decoder expects next.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-enum Stage {
+enum DecoderStage {
     #[default]
-    Head,
+    TransferHeader,
     Rows(u64),
     Done,
 }
@@ -115,7 +115,7 @@ enum Stage {
 /// An incremental checkpoint decoder.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Decoder {
-    stage: Stage,
+    stage: DecoderStage,
 }
 
 impl Decoder {
@@ -128,21 +128,21 @@ impl Decoder {
     /// Returns whether the trailer has been decoded.
     #[must_use]
     pub fn is_done(&self) -> bool {
-        self.stage == Stage::Done
+        self.stage == DecoderStage::Done
     }
 
     /// Decodes the next part. `bytes` must start where the previous part ended.
     pub fn next(&mut self, bytes: &[u8]) -> Parsed {
         match self.stage {
-            Stage::Head => self.head(bytes),
-            Stage::Rows(rows) => self.row(rows, bytes),
-            Stage::Done if bytes.is_empty() => Parsed::Incomplete,
-            Stage::Done => invalid(format!("{} trailing bytes", bytes.len())),
+            DecoderStage::TransferHeader => self.head(bytes),
+            DecoderStage::Rows(rows) => self.row(rows, bytes),
+            DecoderStage::Done if bytes.is_empty() => Parsed::Incomplete,
+            DecoderStage::Done => invalid(format!("{} trailing bytes", bytes.len())),
         }
     }
 
     fn head(&mut self, bytes: &[u8]) -> Parsed {
-        const MAX: usize = limits::CHECKPOINT_HEAD_BYTES_MAX;
+        const MAX: usize = limits::CHECKPOINT_HEADER_BYTES_MAX;
         let Some((version, rest)) = bytes.split_first_chunk::<VERSION_BYTES>() else {
             return Parsed::Incomplete;
         };
@@ -152,27 +152,29 @@ impl Decoder {
             return Parsed::Invalid(Error::Upgrade { what, version });
         }
         match frame::split(rest, MAX) {
-            Split::Complete { body, consumed } => match decode::<Head, { 4 * MAX }>(body, "checkpoint header") {
-                Ok(head) => {
-                    self.stage = Stage::Rows(0);
-                    Parsed::Complete { part: Part::Head(head), consumed: VERSION_BYTES + consumed }
+            Split::Complete { body, consumed } => {
+                match decode::<TransferHeader, { 4 * MAX }>(body, "checkpoint header") {
+                    Ok(head) => {
+                        self.stage = DecoderStage::Rows(0);
+                        Parsed::Complete { part: CheckpointPart::Head(head), consumed: VERSION_BYTES + consumed }
+                    }
+                    Err(error) => Parsed::Invalid(error),
                 }
-                Err(error) => Parsed::Invalid(error),
-            },
+            }
             Split::Incomplete => Parsed::Incomplete,
             Split::TooLong(length) => invalid(format!("header of {length} bytes is too large")),
         }
     }
 
     fn row(&mut self, rows: u64, bytes: &[u8]) -> Parsed {
-        const MAX: usize = limits::IMAGE_ROW_BYTES_MAX;
+        const MAX: usize = limits::SNAPSHOT_ROW_BYTES_MAX;
         match frame::split(bytes, MAX) {
             Split::Complete { body: [], .. } => self.end(rows, bytes),
             // A one-byte integer counts as eight bytes against bincode's limit.
-            Split::Complete { body, consumed } => match decode::<Row, { 16 * MAX }>(body, "checkpoint row") {
+            Split::Complete { body, consumed } => match decode::<SnapshotRow, { 16 * MAX }>(body, "checkpoint row") {
                 Ok(row) => {
-                    self.stage = Stage::Rows(rows.saturating_add(1));
-                    Parsed::Complete { part: Part::Row(row), consumed }
+                    self.stage = DecoderStage::Rows(rows.saturating_add(1));
+                    Parsed::Complete { part: CheckpointPart::Row(row), consumed }
                 }
                 Err(error) => Parsed::Invalid(error),
             },
@@ -182,31 +184,31 @@ impl Decoder {
     }
 
     fn end(&mut self, rows: u64, bytes: &[u8]) -> Parsed {
-        let Some(said) = bytes.get(LENGTH_BYTES..).and_then(|rest| rest.first_chunk::<ROWS_BYTES>()) else {
+        let Some(expected) = bytes.get(LENGTH_BYTES..).and_then(|rest| rest.first_chunk::<ROWS_BYTES>()) else {
             return Parsed::Incomplete;
         };
-        let said = u64::from_le_bytes(*said);
-        if said != rows {
-            return invalid(format!("expected {said} rows, found {rows}"));
+        let expected = u64::from_le_bytes(*expected);
+        if expected != rows {
+            return invalid(format!("expected {expected} rows, found {rows}"));
         }
-        self.stage = Stage::Done;
-        Parsed::Complete { part: Part::End, consumed: LENGTH_BYTES + ROWS_BYTES }
+        self.stage = DecoderStage::Done;
+        Parsed::Complete { part: CheckpointPart::End, consumed: LENGTH_BYTES + ROWS_BYTES }
     }
 }
 
 /// Rebuilds a state from a checkpoint that arrives in chunks of any size.
 #[derive(Clone, Debug, Default)]
-pub struct Assembly {
+pub struct CheckpointAssembler {
     decoder: Decoder,
-    head: Option<Head>,
-    rows: Builder,
+    head: Option<TransferHeader>,
+    rows: SnapshotBuilder,
 }
 
-impl Assembly {
+impl CheckpointAssembler {
     /// Creates an empty assembler.
     #[must_use]
-    pub fn new() -> Assembly {
-        Assembly::default()
+    pub fn new() -> CheckpointAssembler {
+        CheckpointAssembler::default()
     }
 
     /// Consumes all complete parts at the start of `bytes` and returns the number of bytes consumed. The remainder must
@@ -221,9 +223,9 @@ impl Assembly {
                 Parsed::Complete { part, consumed } => {
                     taken += consumed;
                     match part {
-                        Part::Head(head) => self.head = Some(head),
-                        Part::Row(row) => self.rows.take(row).map_err(|error| contradiction(&error))?,
-                        Part::End => {}
+                        CheckpointPart::Head(head) => self.head = Some(head),
+                        CheckpointPart::Row(row) => self.rows.push(row).map_err(|error| invalid_snapshot(&error))?,
+                        CheckpointPart::End => {}
                     }
                 }
                 Parsed::Incomplete => return Ok(taken),
@@ -234,7 +236,7 @@ impl Assembly {
 
     /// Returns the header once it has been decoded.
     #[must_use]
-    pub fn head(&self) -> Option<&Head> {
+    pub fn head(&self) -> Option<&TransferHeader> {
         self.head.as_ref()
     }
 
@@ -242,11 +244,11 @@ impl Assembly {
     ///
     /// # Errors
     /// Fails if the checkpoint is incomplete or its rows do not match the header.
-    pub fn finish(self) -> Result<(Head, State), Error> {
+    pub fn finish(self) -> Result<(TransferHeader, State), Error> {
         let Some(head) = self.head.filter(|_| self.decoder.is_done()) else {
             return Err(malformed("unexpected end of data".to_string()));
         };
-        let state = self.rows.finish().map_err(|error| contradiction(&error))?;
+        let state = self.rows.finish().map_err(|error| invalid_snapshot(&error))?;
         if state.applied() != head.at.index || state.digest() != head.digest {
             return Err(malformed("the state does not match the header".to_string()));
         }
@@ -254,17 +256,17 @@ impl Assembly {
     }
 }
 
-fn contradiction(error: &crate::chat::ImageError) -> Error {
+fn invalid_snapshot(error: &crate::chat::SnapshotError) -> Error {
     malformed(error.to_string())
 }
 
-fn malformed(why: String) -> Error {
+fn malformed(reason: String) -> Error {
     let what = "checkpoint";
-    Error::Malformed { what, why }
+    Error::Malformed { what, why: reason }
 }
 
-fn invalid(why: String) -> Parsed {
-    Parsed::Invalid(malformed(why))
+fn invalid(reason: String) -> Parsed {
+    Parsed::Invalid(malformed(reason))
 }
 
 #[cfg(test)]

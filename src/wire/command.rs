@@ -7,9 +7,9 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 
 use super::{Error, decode as decode_body, encode as encode_body, varint};
-use crate::chat::command::{AccountCommand, Command, LeaderCommand, Open, ServerCommand};
+use crate::chat::command::{AccountCommand, Command, LeaderCommand, OpenCommand, ServerCommand};
 use crate::limits;
-use crate::talk::{Act, DedupKey, Head, Notice, Numbered};
+use crate::talk::{IdempotencyKey, Notice, Operation, OperationHeader, SequencedOperation};
 use crate::types::{Blob, ClientSeq, Lamport, Origin, RoomId, SessionId};
 
 /// The size of the kind, version and length that precede the body.
@@ -55,58 +55,60 @@ pub fn encode(command: &Command<'_>) -> Blob {
 /// Encodes a command, appending it to `out`.
 pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
     match command {
-        Command::Act(act) => encode_act(act, out),
+        Command::Act(operation) => encode_operation(operation, out),
         Command::Open(open) => {
-            let Open { name, key, secret, lamport, is_guess, origin } = open;
+            let OpenCommand { name, key, secret, lamport, is_guess, origin } = open;
             // Use the first release's encoding when the newer fields have their defaults.
             match (is_guess, origin) {
-                (false, Origin(0)) => put(OPEN, (name, key, secret, lamport), out),
-                _ => put(OPEN_FROM, (name, key, secret, lamport, is_guess, origin), out),
+                (false, Origin(0)) => write_command(OPEN, (name, key, secret, lamport), out),
+                _ => write_command(OPEN_FROM, (name, key, secret, lamport, is_guess, origin), out),
             }
         }
         Command::Account(account) => {
             let AccountCommand { ticket, by, author, name, change } = &**account;
-            put(ACCOUNT, (ticket, by, author, name, change), out);
+            write_command(ACCOUNT, (ticket, by, author, name, change), out);
         }
-        Command::Server(ServerCommand::Skip { head, code }) => put(SKIP, (head, code), out),
-        Command::Server(ServerCommand::Touch { server, sessions }) => put(TOUCH, (server, sessions), out),
-        Command::Server(ServerCommand::Seen { marks }) => put(SEEN, marks, out),
+        Command::Server(ServerCommand::Skip { head, code }) => write_command(SKIP, (head, code), out),
+        Command::Server(ServerCommand::Touch { server, sessions }) => write_command(TOUCH, (server, sessions), out),
+        Command::Server(ServerCommand::Seen { marks }) => write_command(SEEN, marks, out),
         Command::Leader(command) => match command {
-            LeaderCommand::Remind { room, seq, user, text } => put(REMIND, (room, seq, user, text), out),
-            LeaderCommand::Release { session, user } => put(RELEASE, (session, user), out),
-            LeaderCommand::Expire { session } => put(EXPIRE, session, out),
-            LeaderCommand::ForgetKeys => put(FORGET_KEYS, (), out),
-            LeaderCommand::Settings(settings) => put(SETTINGS, settings, out),
-            LeaderCommand::Trim { index } => put(TRIM, index, out),
-            LeaderCommand::Raise { level } => put(RAISE, level, out),
-            LeaderCommand::Admit { auth } => put(ADMIT, auth, out),
+            LeaderCommand::Remind { room, seq, user, text } => write_command(REMIND, (room, seq, user, text), out),
+            LeaderCommand::Release { session, user } => write_command(RELEASE, (session, user), out),
+            LeaderCommand::Expire { session } => write_command(EXPIRE, session, out),
+            LeaderCommand::ForgetKeys => write_command(FORGET_KEYS, (), out),
+            LeaderCommand::Settings(settings) => write_command(SETTINGS, settings, out),
+            LeaderCommand::Trim { index } => write_command(TRIM, index, out),
+            LeaderCommand::Raise { level } => write_command(RAISE, level, out),
+            LeaderCommand::Admit { auth } => write_command(ADMIT, auth, out),
         },
     }
 }
 
 /// Encodes an operation as clients send it, appending it to `out`.
-pub fn encode_act(act: &Numbered<'_>, out: &mut Vec<u8>) {
-    let Numbered { head, user, act } = act;
-    match act {
-        Act::Post { room, text, dedup } => put(POST, (head, room, user, text, dedup), out),
-        Act::Notify { room, notice, dedup } => {
+pub fn encode_operation(operation: &SequencedOperation<'_>, out: &mut Vec<u8>) {
+    let SequencedOperation { head, user, act: operation } = operation;
+    match operation {
+        Operation::Post { room, text, dedup } => write_command(POST, (head, room, user, text, dedup), out),
+        Operation::Notify { room, notice, dedup } => {
             let Notice { title, text, link, tags, key, priority } = &**notice;
-            put(NOTIFY, (head, room, user, text, dedup, (title, link, tags, key, priority)), out);
+            write_command(NOTIFY, (head, room, user, text, dedup, (title, link, tags, key, priority)), out);
         }
-        Act::Create { room, or_find } => put(CREATE, (head, user, room, or_find), out),
-        Act::Join { room } => put(JOIN, (head, user, room), out),
-        Act::Leave { room } => put(LEAVE, (head, user, room), out),
-        Act::Topic { room, text } => put(TOPIC, (head, user, room, text), out),
-        Act::Rename { name } => put(RENAME, (head, user, name), out),
-        Act::Close => put(CLOSE, (head, user), out),
-        Act::Gather { name, people } => put(GATHER, (head, user, name, people), out),
-        Act::Place { room, person, standing } => put(PLACE, (head, user, room, person, standing), out),
-        Act::Change { room, change } => put(CHANGE, (head, user, room, change), out),
-        Act::Amend { room, seq, amendment } => put(AMEND, (head, user, room, seq, amendment), out),
+        Operation::Create { room, or_find } => write_command(CREATE, (head, user, room, or_find), out),
+        Operation::Join { room } => write_command(JOIN, (head, user, room), out),
+        Operation::Leave { room } => write_command(LEAVE, (head, user, room), out),
+        Operation::Topic { room, text } => write_command(TOPIC, (head, user, room, text), out),
+        Operation::Rename { name } => write_command(RENAME, (head, user, name), out),
+        Operation::Close => write_command(CLOSE, (head, user), out),
+        Operation::Gather { name, people: users } => write_command(GATHER, (head, user, name, users), out),
+        Operation::Place { room, person: principal, standing: role } => {
+            write_command(PLACE, (head, user, room, principal, role), out)
+        }
+        Operation::Change { room, change } => write_command(CHANGE, (head, user, room, change), out),
+        Operation::Amend { room, seq, amendment } => write_command(AMEND, (head, user, room, seq, amendment), out),
     }
 }
 
-fn put(kind: u16, body: impl Serialize, out: &mut Vec<u8>) {
+fn write_command(kind: u16, body: impl Serialize, out: &mut Vec<u8>) {
     let start = out.len();
     out.extend_from_slice(&[0; ENVELOPE_BYTES]);
     encode_body(&body, out);
@@ -123,49 +125,49 @@ fn put(kind: u16, body: impl Serialize, out: &mut Vec<u8>) {
 /// Returns [`Error::Upgrade`] for a kind or version from a newer release, and [`Error::Malformed`] for any other
 /// invalid input.
 pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
-    let (kind, body) = open(bytes)?;
-    if let Some(act) = act(kind, body)? {
-        return Ok(Command::Act(act));
+    let (kind, body) = split_envelope(bytes)?;
+    if let Some(operation) = parse_operation(kind, body)? {
+        return Ok(Command::Act(operation));
     }
     Ok(match kind {
         OPEN => {
-            let (name, key, secret, lamport) = take(body, "open")?;
-            Command::Open(Open { name, key, secret, lamport, ..Open::default() })
+            let (name, key, secret, lamport) = read_body(body, "open")?;
+            Command::Open(OpenCommand { name, key, secret, lamport, ..OpenCommand::default() })
         }
         OPEN_FROM => {
-            let (name, key, secret, lamport, is_guess, origin) = take(body, "open")?;
-            Command::Open(Open { name, key, secret, lamport, is_guess, origin })
+            let (name, key, secret, lamport, is_guess, origin) = read_body(body, "open")?;
+            Command::Open(OpenCommand { name, key, secret, lamport, is_guess, origin })
         }
         ACCOUNT => {
-            let (ticket, by, author, name, change): (_, _, &str, &str, _) = take(body, "account")?;
+            let (ticket, by, author, name, change): (_, _, &str, &str, _) = read_body(body, "account")?;
             Command::Account(AccountCommand { ticket, by, author: author.into(), name: name.into(), change }.into())
         }
         SKIP => {
-            let (head, code) = take(body, "skip")?;
+            let (head, code) = read_body(body, "skip")?;
             Command::Server(ServerCommand::Skip { head, code })
         }
         TOUCH => {
-            let (server, sessions) = take(body, "touch")?;
+            let (server, sessions) = read_body(body, "touch")?;
             Command::Server(ServerCommand::Touch { server, sessions })
         }
         RELEASE => {
-            let (session, user) = take(body, "release")?;
+            let (session, user) = read_body(body, "release")?;
             Command::Leader(LeaderCommand::Release { session, user: Cow::Borrowed(user) })
         }
-        EXPIRE => Command::Leader(LeaderCommand::Expire { session: take(body, "expire")? }),
+        EXPIRE => Command::Leader(LeaderCommand::Expire { session: read_body(body, "expire")? }),
         FORGET_KEYS => {
-            take::<()>(body, "forget")?;
+            read_body::<()>(body, "forget")?;
             Command::Leader(LeaderCommand::ForgetKeys)
         }
-        SETTINGS => Command::Leader(LeaderCommand::Settings(take(body, "settings")?)),
-        TRIM => Command::Leader(LeaderCommand::Trim { index: take(body, "trim")? }),
-        RAISE => Command::Leader(LeaderCommand::Raise { level: take(body, "level")? }),
-        SEEN => Command::Server(ServerCommand::Seen { marks: take(body, "seen")? }),
+        SETTINGS => Command::Leader(LeaderCommand::Settings(read_body(body, "settings")?)),
+        TRIM => Command::Leader(LeaderCommand::Trim { index: read_body(body, "trim")? }),
+        RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
+        SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
         REMIND => {
-            let (room, seq, user, text): (_, _, &str, &str) = take(body, "remind")?;
+            let (room, seq, user, text): (_, _, &str, &str) = read_body(body, "remind")?;
             Command::Leader(LeaderCommand::Remind { room, seq, user: user.into(), text: text.into() })
         }
-        ADMIT => Command::Leader(LeaderCommand::Admit { auth: take(body, "auth")? }),
+        ADMIT => Command::Leader(LeaderCommand::Admit { auth: read_body(body, "auth")? }),
         version => return Err(Error::Upgrade { what: "command kind", version }),
     })
 }
@@ -174,14 +176,14 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
 ///
 /// # Errors
 /// See [`decode`].
-pub fn decode_act(bytes: &[u8]) -> Result<Numbered<'_>, Error> {
-    let (kind, body) = open(bytes)?;
+pub fn decode_operation(bytes: &[u8]) -> Result<SequencedOperation<'_>, Error> {
+    let (kind, body) = split_envelope(bytes)?;
     let why = || format!("clients may not send command kind {kind}");
-    act(kind, body)?.ok_or_else(|| Error::Malformed { what: "operation", why: why() })
+    parse_operation(kind, body)?.ok_or_else(|| Error::Malformed { what: "operation", why: why() })
 }
 
 /// Splits a command into its kind and body.
-fn open(bytes: &[u8]) -> Result<(u16, &[u8]), Error> {
+fn split_envelope(bytes: &[u8]) -> Result<(u16, &[u8]), Error> {
     let malformed = |why| Error::Malformed { what: "command", why };
     let Some((envelope, body)) = bytes.split_first_chunk::<ENVELOPE_BYTES>() else {
         return Err(malformed(format!("only {} bytes", bytes.len())));
@@ -198,95 +200,95 @@ fn open(bytes: &[u8]) -> Result<(u16, &[u8]), Error> {
     Ok((kind, body))
 }
 
-fn take<'a, T: Deserialize<'a>>(body: &'a [u8], what: &'static str) -> Result<T, Error> {
+fn read_body<'a, T: Deserialize<'a>>(body: &'a [u8], what: &'static str) -> Result<T, Error> {
     decode_body::<_, { 2 * limits::PAYLOAD_BYTES_MAX }>(body, what)
 }
 
 /// Decodes the operation in a command body. Returns `None` if `kind` is not a session operation.
-fn act(kind: u16, body: &[u8]) -> Result<Option<Numbered<'_>>, Error> {
-    let (head, user, act): (_, &str, _) = match kind {
+fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'_>>, Error> {
+    let (head, user, operation): (_, &str, _) = match kind {
         POST => {
-            if let Some(post) = plain_post(body) {
+            if let Some(post) = decode_post_fast(body) {
                 return Ok(Some(post));
             }
-            let (head, room, user, text, dedup): (_, _, _, &str, _) = take(body, "post")?;
-            (head, user, Act::Post { room, text: text.into(), dedup })
+            let (head, room, user, text, dedup): (_, _, _, &str, _) = read_body(body, "post")?;
+            (head, user, Operation::Post { room, text: text.into(), dedup })
         }
         NOTIFY => {
-            let (head, room, user, text, dedup, more): (_, _, _, &str, _, _) = take(body, "notice")?;
-            let (title, link, tags, key, priority): (&str, &str, &str, &str, _) = more;
+            let (head, room, user, text, dedup, details): (_, _, _, &str, _, _) = read_body(body, "notice")?;
+            let (title, link, tags, key, priority): (&str, &str, &str, &str, _) = details;
             let (text, title, link) = (text.into(), title.into(), link.into());
             let notice = Notice { title, text, link, tags: tags.into(), key: key.into(), priority };
-            (head, user, Act::Notify { room, notice: notice.into(), dedup })
+            (head, user, Operation::Notify { room, notice: notice.into(), dedup })
         }
         CREATE => {
-            let (head, user, room, or_find) = take(body, "create")?;
-            (head, user, Act::Create { room, or_find })
+            let (head, user, room, or_find) = read_body(body, "create")?;
+            (head, user, Operation::Create { room, or_find })
         }
         JOIN => {
-            let (head, user, room) = take(body, "join")?;
-            (head, user, Act::Join { room })
+            let (head, user, room) = read_body(body, "join")?;
+            (head, user, Operation::Join { room })
         }
         LEAVE => {
-            let (head, user, room) = take(body, "leave")?;
-            (head, user, Act::Leave { room })
+            let (head, user, room) = read_body(body, "leave")?;
+            (head, user, Operation::Leave { room })
         }
         TOPIC => {
-            let (head, user, room, text): (_, _, _, &str) = take(body, "topic")?;
-            (head, user, Act::Topic { room, text: text.into() })
+            let (head, user, room, text): (_, _, _, &str) = read_body(body, "topic")?;
+            (head, user, Operation::Topic { room, text: text.into() })
         }
         RENAME => {
-            let (head, user, name) = take(body, "rename")?;
-            (head, user, Act::Rename { name })
+            let (head, user, name) = read_body(body, "rename")?;
+            (head, user, Operation::Rename { name })
         }
         CLOSE => {
-            let (head, user) = take(body, "close")?;
-            (head, user, Act::Close)
+            let (head, user) = read_body(body, "close")?;
+            (head, user, Operation::Close)
         }
         GATHER => {
-            let (head, user, name, people) = take(body, "gather")?;
-            (head, user, Act::Gather { name, people })
+            let (head, user, name, users) = read_body(body, "gather")?;
+            (head, user, Operation::Gather { name, people: users })
         }
         PLACE => {
-            let (head, user, room, person, standing) = take(body, "place")?;
-            (head, user, Act::Place { room, person, standing })
+            let (head, user, room, principal, role) = read_body(body, "place")?;
+            (head, user, Operation::Place { room, person: principal, standing: role })
         }
         CHANGE => {
-            let (head, user, room, change) = take(body, "change")?;
-            (head, user, Act::Change { room, change })
+            let (head, user, room, change) = read_body(body, "change")?;
+            (head, user, Operation::Change { room, change })
         }
         AMEND => {
-            let (head, user, room, seq, amendment) = take(body, "amend")?;
-            (head, user, Act::Amend { room, seq, amendment })
+            let (head, user, room, seq, amendment) = read_body(body, "amend")?;
+            (head, user, Operation::Amend { room, seq, amendment })
         }
         _ => return Ok(None),
     };
-    Ok(Some(Numbered { head, user: user.into(), act }))
+    Ok(Some(SequencedOperation { head, user: user.into(), act: operation }))
 }
 
 /// A fast path for decoding ordinary posts, with the same result as the generic deserializer in a tenth of the time.
 /// Almost all commands are posts, and each is decoded several times.
-fn plain_post(body: &[u8]) -> Option<Numbered<'_>> {
+fn decode_post_fast(body: &[u8]) -> Option<SequencedOperation<'_>> {
     let mut rest = body;
-    let head = Head {
+    let head = OperationHeader {
         session: SessionId(varint::take(&mut rest)?),
         seq: ClientSeq(varint::take(&mut rest)?),
         unacknowledged: ClientSeq(varint::take(&mut rest)?),
         lamport: Lamport(varint::take(&mut rest)?),
     };
     let room = RoomId(varint::take(&mut rest)?);
-    let user = text(&mut rest)?.into();
-    let text = text(&mut rest)?.into();
+    let user = take_str(&mut rest)?.into();
+    let text = take_str(&mut rest)?.into();
     let dedup = match rest {
         [0] => None,
-        [1, key @ ..] => Some(DedupKey(key.try_into().ok()?)),
+        [1, key @ ..] => Some(IdempotencyKey(key.try_into().ok()?)),
         _ => return None,
     };
-    let act = Act::Post { room, text, dedup };
-    (body.len() <= limits::PAYLOAD_BYTES_MAX).then_some(Numbered { head, user, act })
+    let operation = Operation::Post { room, text, dedup };
+    (body.len() <= limits::PAYLOAD_BYTES_MAX).then_some(SequencedOperation { head, user, act: operation })
 }
 
-fn text<'a>(rest: &mut &'a [u8]) -> Option<&'a str> {
+fn take_str<'a>(rest: &mut &'a [u8]) -> Option<&'a str> {
     std::str::from_utf8(varint::take_bytes(rest)?).ok()
 }
 
@@ -296,59 +298,77 @@ mod tests {
 
     use super::*;
     use crate::chat::command::{
-        By, Change, KeyId, LeaderCommand, NewKey, Open, PasswordHash, SecretHash, ServerCommand, Settings,
+        Actor, Change, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash, ServerCommand, Settings,
     };
     use crate::talk::{
-        Act, Amendment, Auth, Code, DedupKey, Head, Name, Numbered, Rank, Reach, RoomChange, Scope, Standing,
+        AccountRole, Amendment, AuthMode, ErrorCode, IdempotencyKey, Name, Operation, OperationHeader, RoomChange,
+        RoomRole, Scope, SequencedOperation, TokenScope,
     };
     use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, RoomId, Seq, ServerId, SessionId};
 
-    fn head() -> Head {
-        Head { session: SessionId(300), seq: ClientSeq(7), unacknowledged: ClientSeq(5), lamport: Lamport(70_000) }
+    fn head() -> OperationHeader {
+        OperationHeader {
+            session: SessionId(300),
+            seq: ClientSeq(7),
+            unacknowledged: ClientSeq(5),
+            lamport: Lamport(70_000),
+        }
     }
 
     fn name(text: &str) -> Name {
         Name::new(text, &text.to_lowercase())
     }
 
-    fn changes(change: Change) -> Command<'static> {
+    fn account_command(change: Change) -> Command<'static> {
         let (author, name) = ("root".into(), "Ann".into());
-        Command::Account(AccountCommand { ticket: 7, by: By::Key(KeyId([3; 16])), author, name, change }.into())
+        Command::Account(AccountCommand { ticket: 7, by: Actor::Key(KeyId([3; 16])), author, name, change }.into())
     }
 
-    fn act(act: Act<'static>) -> Command<'static> {
-        Command::Act(Numbered { head: head(), user: "Ann".into(), act })
+    fn operation_command(operation: Operation<'static>) -> Command<'static> {
+        Command::Act(SequencedOperation { head: head(), user: "Ann".into(), act: operation })
     }
 
-    fn all() -> Vec<Command<'static>> {
+    fn samples() -> Vec<Command<'static>> {
         let user = Cow::Borrowed("Ann");
         vec![
-            Command::Act(Numbered {
+            Command::Act(SequencedOperation {
                 head: head(),
                 user: user.clone(),
-                act: Act::Post { room: RoomId(1), text: "hi".into(), dedup: Some(DedupKey([9; 16])) },
+                act: Operation::Post { room: RoomId(1), text: "hi".into(), dedup: Some(IdempotencyKey([9; 16])) },
             }),
-            Command::Act(Numbered {
+            Command::Act(SequencedOperation {
                 head: head(),
                 user: user.clone(),
-                act: Act::Create { room: name("Ops"), or_find: true },
+                act: Operation::Create { room: name("Ops"), or_find: true },
             }),
-            Command::Act(Numbered { head: head(), user: user.clone(), act: Act::Join { room: name("Ops") } }),
-            Command::Act(Numbered { head: head(), user: user.clone(), act: Act::Leave { room: RoomId(1) } }),
-            Command::Act(Numbered {
+            Command::Act(SequencedOperation {
                 head: head(),
                 user: user.clone(),
-                act: Act::Topic { room: RoomId(1), text: "t".into() },
+                act: Operation::Join { room: name("Ops") },
             }),
-            Command::Act(Numbered { head: head(), user: user.clone(), act: Act::Rename { name: name("Bob") } }),
-            Command::Server(ServerCommand::Skip { head: head(), code: Code::EmptyText }),
-            Command::Act(Numbered { head: head(), user: user.clone(), act: Act::Close }),
-            Command::Open(Open {
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: user.clone(),
+                act: Operation::Leave { room: RoomId(1) },
+            }),
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: user.clone(),
+                act: Operation::Topic { room: RoomId(1), text: "t".into() },
+            }),
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: user.clone(),
+                act: Operation::Rename { name: name("Bob") },
+            }),
+            Command::Server(ServerCommand::Skip { head: head(), code: ErrorCode::EmptyText }),
+            Command::Act(SequencedOperation { head: head(), user: user.clone(), act: Operation::Close }),
+            Command::Open(OpenCommand {
                 name: name("Ann"),
                 key: KeyId([1; 16]),
                 secret: SecretHash([2; 16]),
                 lamport: Lamport(3),
-                ..Open::default()
+                ..OpenCommand::default()
             }),
             Command::Server(ServerCommand::Touch {
                 server: ServerId::new("server1").unwrap(),
@@ -363,10 +383,10 @@ mod tests {
             })),
             Command::Leader(LeaderCommand::Trim { index: LogIndex(300) }),
             Command::Leader(LeaderCommand::Raise { level: FeatureLevel(4) }),
-            Command::Act(Numbered {
+            Command::Act(SequencedOperation {
                 head: head(),
                 user: "Ann".into(),
-                act: Act::Notify {
+                act: Operation::Notify {
                     room: RoomId(1),
                     notice: Notice {
                         title: "T".into(),
@@ -380,7 +400,7 @@ mod tests {
                     dedup: None,
                 },
             }),
-            Command::Open(Open {
+            Command::Open(OpenCommand {
                 name: name("Ann"),
                 key: KeyId([1; 16]),
                 secret: SecretHash([2; 16]),
@@ -388,33 +408,45 @@ mod tests {
                 is_guess: true,
                 origin: Origin(5),
             }),
-            Command::Leader(LeaderCommand::Admit { auth: Auth::Closed }),
-            changes(Change::Register {
+            Command::Leader(LeaderCommand::Admit { auth: AuthMode::Closed }),
+            account_command(Change::Register {
                 name: name("Ann"),
                 password: Some(PasswordHash("h".into())),
-                rank: Rank::Administrator,
+                rank: AccountRole::Administrator,
                 key: Some(NewKey {
                     id: KeyId([1; 16]),
                     label: "l".into(),
-                    reach: Reach { scope: Scope::Write, rooms: vec!["ops".into()] },
+                    reach: TokenScope { scope: Scope::Write, rooms: vec!["ops".into()] },
                     expires_ms: 9,
                 }),
                 invitation: Some(KeyId([2; 16])),
             }),
-            changes(Change::RemoveKeys { account: AccountId(300), keys: vec![KeyId([1; 16])] }),
-            changes(Change::Password { account: AccountId(300), generation: 2, hash: None }),
-            changes(Change::Rank { account: AccountId(300), rank: Rank::Member }),
-            changes(Change::Suspend { account: AccountId(300), is_suspended: true }),
-            changes(Change::Delete { account: AccountId(300) }),
-            changes(Change::Invite { code: KeyId([2; 16]), uses: 3, expires_ms: 9 }),
-            changes(Change::Uninvite { code: KeyId([2; 16]) }),
-            changes(Change::Ban { network: "192.0.2.0/24".parse().unwrap(), expires_ms: 9 }),
-            changes(Change::Unban { network: "2001:db8::/48".parse().unwrap() }),
-            act(Act::Gather { name: Some(name("Ops")), people: vec![name("Bob")] }),
-            act(Act::Place { room: RoomId(300), person: name("Bob"), standing: Some(Standing::Moderator) }),
-            act(Act::Change { room: RoomId(300), change: RoomChange::Archived(true) }),
-            act(Act::Amend { room: RoomId(300), seq: Seq(7), amendment: Amendment::Text("t".into()) }),
-            act(Act::Amend { room: RoomId(300), seq: Seq(7), amendment: Amendment::Reaction("+".into(), true) }),
+            account_command(Change::RemoveKeys { account: AccountId(300), keys: vec![KeyId([1; 16])] }),
+            account_command(Change::Password { account: AccountId(300), generation: 2, hash: None }),
+            account_command(Change::Rank { account: AccountId(300), rank: AccountRole::Member }),
+            account_command(Change::Suspend { account: AccountId(300), is_suspended: true }),
+            account_command(Change::Delete { account: AccountId(300) }),
+            account_command(Change::Invite { code: KeyId([2; 16]), uses: 3, expires_ms: 9 }),
+            account_command(Change::Uninvite { code: KeyId([2; 16]) }),
+            account_command(Change::Ban { network: "192.0.2.0/24".parse().unwrap(), expires_ms: 9 }),
+            account_command(Change::Unban { network: "2001:db8::/48".parse().unwrap() }),
+            operation_command(Operation::Gather { name: Some(name("Ops")), people: vec![name("Bob")] }),
+            operation_command(Operation::Place {
+                room: RoomId(300),
+                person: name("Bob"),
+                standing: Some(RoomRole::Moderator),
+            }),
+            operation_command(Operation::Change { room: RoomId(300), change: RoomChange::Archived(true) }),
+            operation_command(Operation::Amend {
+                room: RoomId(300),
+                seq: Seq(7),
+                amendment: Amendment::Text("t".into()),
+            }),
+            operation_command(Operation::Amend {
+                room: RoomId(300),
+                seq: Seq(7),
+                amendment: Amendment::Reaction("+".into(), true),
+            }),
             Command::Server(ServerCommand::Seen { marks: vec![(AccountId(5), RoomId(300), Seq(7))] }),
             Command::Leader(LeaderCommand::Remind {
                 room: RoomId(300),
@@ -427,7 +459,7 @@ mod tests {
 
     #[test]
     fn every_command_round_trips() {
-        for command in all() {
+        for command in samples() {
             assert_eq!(decode(&encode(&command)), Ok(command));
         }
     }
@@ -473,8 +505,8 @@ mod tests {
             "2b000100060000000105fb2c0107",
             "2c0001000a000000fb2c010703416e6e0174",
         ];
-        assert_eq!(golden.len(), all().len());
-        for (command, golden) in all().iter().zip(golden) {
+        assert_eq!(golden.len(), samples().len());
+        for (command, golden) in samples().iter().zip(golden) {
             assert_eq!(hex::encode(&*encode(command)), golden, "{command:?}");
         }
     }
@@ -482,28 +514,29 @@ mod tests {
     #[test]
     fn post_fast_path_matches_bincode() {
         const LIMIT: usize = 2 * limits::PAYLOAD_BYTES_MAX;
-        let slowly = |body: &[u8]| {
-            let decoded = decode_body::<(Head, RoomId, &str, &str, Option<DedupKey>), LIMIT>(body, "post");
+        let decode_with_bincode = |body: &[u8]| {
+            let decoded =
+                decode_body::<(OperationHeader, RoomId, &str, &str, Option<IdempotencyKey>), LIMIT>(body, "post");
             decoded.map(|(head, room, user, text, dedup)| (head, room, user.to_owned(), text.to_owned(), dedup))
         };
         let mut rng = crate::rng::Rng::new(3);
-        let (mut plain, mut odd) = (0, 0);
+        let (mut accepted, mut rejected) = (0, 0);
         for round in 0..30_000 {
             let mut number = || rng.draw() >> rng.below(64);
-            let head = Head {
+            let head = OperationHeader {
                 session: SessionId(number()),
                 seq: ClientSeq(number()),
                 unacknowledged: ClientSeq(number()),
                 lamport: Lamport(number()),
             };
             let room = RoomId(number());
-            let post = Command::Act(Numbered {
+            let post = Command::Act(SequencedOperation {
                 head,
                 user: "Zoë".into(),
-                act: Act::Post {
+                act: Operation::Post {
                     room,
                     text: "é".repeat(rng.below(200) as usize).into(),
-                    dedup: rng.chance(30).then_some(DedupKey([round as u8; 16])),
+                    dedup: rng.chance(30).then_some(IdempotencyKey([round as u8; 16])),
                 },
             });
             let mut bytes = encode(&post)[ENVELOPE_BYTES..].to_vec();
@@ -516,24 +549,24 @@ mod tests {
                 }
                 _ => bytes.truncate(rng.below(bytes.len() as u64) as usize),
             }
-            match (plain_post(&bytes), slowly(&bytes)) {
-                (Some(Numbered { head, user, act: Act::Post { room, text, dedup } }), decoded) => {
-                    plain += 1;
+            match (decode_post_fast(&bytes), decode_with_bincode(&bytes)) {
+                (Some(SequencedOperation { head, user, act: Operation::Post { room, text, dedup } }), decoded) => {
+                    accepted += 1;
                     assert_eq!(Ok((head, room, user.into_owned(), text.into_owned(), dedup)), decoded, "{bytes:?}");
                 }
                 (Some(other), _) => panic!("not a post: {other:?}"),
                 (None, decoded) => {
-                    odd += 1;
+                    rejected += 1;
                     assert!(decoded.is_err(), "{bytes:?}");
                 }
             }
         }
-        assert!(plain > 10_000 && odd > 5_000, "{plain} {odd}");
+        assert!(accepted > 10_000 && rejected > 5_000, "{accepted} {rejected}");
     }
 
     #[test]
     fn rejects_truncated_or_trailing_bytes() {
-        for command in all() {
+        for command in samples() {
             let bytes = encode(&command);
             for end in 0..bytes.len() {
                 assert!(decode(&bytes[..end]).is_err(), "{command:?} truncated to {end} bytes");

@@ -28,7 +28,7 @@ pub fn payload_into(stamp: &Stamp, command: &[u8], out: &mut Vec<u8>) {
 
 /// Returns the Lamport time and Unix time in milliseconds of the command at `part`. Reads only the stamp.
 #[must_use]
-pub fn moment(payload: &[u8], part: Part) -> Option<(Lamport, u64)> {
+pub fn timestamps(payload: &[u8], part: Part) -> Option<(Lamport, u64)> {
     let (lamport, rest) = payload.split_first_chunk::<8>()?;
     let time_ms = rest.first_chunk::<8>()?;
     Some((Lamport(u64::from_le_bytes(*lamport).saturating_add(u64::from(part.0))), u64::from_le_bytes(*time_ms)))
@@ -39,7 +39,7 @@ pub fn moment(payload: &[u8], part: Part) -> Option<(Lamport, u64)> {
 /// # Errors
 /// Returns [`Error::Malformed`] if the payload is too short to hold a command. Errors in individual commands are
 /// reported by the iterator.
-pub fn open(payload: &[u8]) -> Result<Commands<'_>, Error> {
+pub fn parse_commands(payload: &[u8]) -> Result<Commands<'_>, Error> {
     let Some((stamp, rest)) = payload.split_first_chunk::<STAMP_BYTES>().filter(|(_, rest)| !rest.is_empty()) else {
         return Err(Error::Malformed { what: "payload", why: format!("only {} bytes", payload.len()) });
     };
@@ -49,8 +49,8 @@ pub fn open(payload: &[u8]) -> Result<Commands<'_>, Error> {
         u64::from_le_bytes(bytes)
     };
     let stamp = Stamp { lamport: Lamport(number(0)), time_ms: number(8), age_ms: number(16) };
-    let left = ENTRY_COMMANDS_MAX;
-    Ok(Commands { stamp, rest, left })
+    let remaining = ENTRY_COMMANDS_MAX;
+    Ok(Commands { stamp, rest, remaining })
 }
 
 /// An iterator over an entry's commands and their stamps. Stops after the first command that fails to decode.
@@ -60,7 +60,7 @@ pub struct Commands<'a> {
     stamp: Stamp,
     rest: &'a [u8],
     /// How many more commands the entry may contain.
-    left: usize,
+    remaining: usize,
 }
 
 impl<'a> Commands<'a> {
@@ -75,7 +75,7 @@ impl<'a> Commands<'a> {
         let bytes = self.rest.split_off(..end).filter(|bytes| !bytes.is_empty())?;
         let stamp = self.stamp;
         self.stamp.lamport = stamp.lamport.next();
-        self.left = self.left.saturating_sub(1);
+        self.remaining = self.remaining.saturating_sub(1);
         Some((stamp, bytes))
     }
 }
@@ -84,7 +84,7 @@ impl<'a> Iterator for Commands<'a> {
     type Item = Result<(Stamp, Command<'a>), Error>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let is_full = self.left == 0;
+        let is_full = self.remaining == 0;
         let (stamp, bytes) = self.split()?;
         let decoded = if is_full {
             Err(Error::Malformed { what: "entry", why: format!("more than {ENTRY_COMMANDS_MAX} commands") })
@@ -110,16 +110,16 @@ impl<'a> Iterator for Commands<'a> {
 mod tests {
     use super::*;
     use crate::chat::command::LeaderCommand;
-    use crate::talk::{Act, Head, Numbered};
+    use crate::talk::{Operation, OperationHeader, SequencedOperation};
     use crate::types::{LogIndex, RoomId, SessionId};
     use crate::wire::command::{encode, encode_into};
 
     fn all() -> Vec<Command<'static>> {
         let post = |text: &'static str| {
-            Command::Act(Numbered {
-                head: Head::default(),
+            Command::Act(SequencedOperation {
+                head: OperationHeader::default(),
                 user: "Ann".into(),
-                act: Act::Post { room: RoomId(300), text: text.into(), dedup: None },
+                act: Operation::Post { room: RoomId(300), text: text.into(), dedup: None },
             })
         };
         let session = SessionId(300);
@@ -139,10 +139,10 @@ mod tests {
         let stamp = Stamp { lamport: Lamport(1), time_ms: 2, age_ms: 3 };
         let bytes = payload(&stamp, &encode(&Command::Leader(LeaderCommand::ForgetKeys)));
         assert_eq!(hex::encode(&*bytes), "0100000000000000020000000000000003000000000000002300010000000000");
-        let opened: Vec<_> = open(&bytes).unwrap().collect();
+        let opened: Vec<_> = parse_commands(&bytes).unwrap().collect();
         assert_eq!(opened, [Ok((stamp, Command::Leader(LeaderCommand::ForgetKeys)))]);
-        assert!(open(&bytes[..20]).is_err());
-        assert!(open(&bytes[..STAMP_BYTES]).is_err(), "no command");
+        assert!(parse_commands(&bytes[..20]).is_err());
+        assert!(parse_commands(&bytes[..STAMP_BYTES]).is_err(), "no command");
     }
 
     #[test]
@@ -151,25 +151,25 @@ mod tests {
         let (mut bytes, all) = (Vec::new(), all());
         payload_into(&stamp, &encode(&all[0]), &mut bytes);
         all[1..].iter().for_each(|command| encode_into(command, &mut bytes));
-        let of = |n: usize| {
+        let expected = |n: usize| {
             let lamport = Lamport(70 + n as u64);
             Some(Ok((Stamp { lamport, ..stamp }, all[n].clone())))
         };
-        let mut opened = open(&bytes).unwrap();
+        let mut opened = parse_commands(&bytes).unwrap();
         for n in 0..all.len() {
-            assert_eq!(open(&bytes).unwrap().nth(n), of(n));
-            assert_eq!(opened.next(), of(n));
+            assert_eq!(parse_commands(&bytes).unwrap().nth(n), expected(n));
+            assert_eq!(opened.next(), expected(n));
         }
         assert_eq!(opened.next(), None);
-        assert_eq!(open(&bytes).unwrap().nth(all.len()), None);
+        assert_eq!(parse_commands(&bytes).unwrap().nth(all.len()), None);
         let mut more = payload(&stamp, &[]).to_vec();
         (0..=ENTRY_COMMANDS_MAX).for_each(|_| encode_into(&all[0], &mut more));
-        let whole = open(&more).unwrap().take_while(Result::is_ok).count();
+        let whole = parse_commands(&more).unwrap().take_while(Result::is_ok).count();
         assert_eq!(whole, ENTRY_COMMANDS_MAX, "the number of commands per entry is limited");
         // After truncation at any point, the earlier commands still decode, and the truncated one yields an error or
         // nothing.
         for end in STAMP_BYTES + 1..bytes.len() {
-            let mut cut = open(&bytes[..end]).unwrap();
+            let mut cut = parse_commands(&bytes[..end]).unwrap();
             let whole = (&mut cut).take_while(Result::is_ok).count();
             assert!(whole < all.len());
             assert_eq!(cut.next(), None);

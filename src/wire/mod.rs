@@ -21,7 +21,7 @@ pub(crate) mod varint;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-use careful::Careful;
+use careful::NoPrealloc;
 
 /// A decoding error, which is always caused by the sender.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,20 +83,20 @@ pub(crate) fn decode<'a, T: Deserialize<'a>, const LIMIT: usize>(
     bytes: &'a [u8],
     what: &'static str,
 ) -> Result<T, Error> {
-    match decode_first::<_, LIMIT>(bytes, what)? {
+    match decode_prefix::<_, LIMIT>(bytes, what)? {
         (value, used) if used == bytes.len() => Ok(value),
         (_, used) => Err(Error::Malformed { what, why: format!("{} trailing bytes", bytes.len() - used) }),
     }
 }
 
 /// Like [`decode`], but decodes a prefix of `bytes` and also returns the number of bytes consumed.
-pub(crate) fn decode_first<'a, T: Deserialize<'a>, const LIMIT: usize>(
+pub(crate) fn decode_prefix<'a, T: Deserialize<'a>, const LIMIT: usize>(
     bytes: &'a [u8],
     what: &'static str,
 ) -> Result<(T, usize), Error> {
     let config = bincode::config::standard().with_limit::<LIMIT>();
     match bincode::serde::borrow_decode_from_slice(bytes, config) {
-        Ok((Careful(value), used)) => Ok((value, used)),
+        Ok((NoPrealloc(value), used)) => Ok((value, used)),
         Err(error) => Err(Error::Malformed { what, why: error.to_string() }),
     }
 }

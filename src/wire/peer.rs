@@ -9,14 +9,14 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::{Error, append, decode, encode, frame};
 use crate::cluster::message::{ClusterMessage, Heartbeat, SenderIdentity};
 use crate::limits;
-use crate::talk::Auth;
-use crate::types::{Blob, GroupId, Pieces, Term};
+use crate::talk::AuthMode;
+use crate::types::{Blob, BlobBuilder, GroupId, Term};
 
 /// The lowest and highest supported peer protocol version. The lowest is that of the first release. The highest is also
 /// the supported feature level, so adding a command kind raises it.
 pub const VERSIONS: (u16, u16) = (3, 6);
 /// The first version in which links between servers with a secret are encrypted.
-pub const SEALED: u16 = 5;
+pub const ENCRYPTED_SINCE: u16 = 5;
 /// The first version in which servers send [`PeerMessage::ConfiguredAuth`].
 pub(crate) const ANNOUNCES_AUTH: u16 = 6;
 /// The magic number that starts a handshake.
@@ -73,7 +73,7 @@ pub enum PeerMessage {
         /// The term in which the sender believes the receiver to be leader.
         term: Term,
         /// The commands, encoded by `wire::command`.
-        #[serde(deserialize_with = "blobs_in_one")]
+        #[serde(deserialize_with = "deserialize_shared_blobs")]
         commands: Vec<Blob>,
     },
     /// Rejects a `Forward` because the receiver is not the leader or has no capacity. The follower then asks its
@@ -94,12 +94,12 @@ pub enum PeerMessage {
         gone: Vec<Arc<str>>,
     },
     /// The `auth` setting of the sender. Sent once on every link of version 6 or later.
-    ConfiguredAuth(Auth),
+    ConfiguredAuth(AuthMode),
 }
 
 /// Deserializes blobs into a single shared allocation.
-fn blobs_in_one<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Blob>, D::Error> {
-    let mut pieces = Pieces::default();
+fn deserialize_shared_blobs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Blob>, D::Error> {
+    let mut pieces = BlobBuilder::default();
     for piece in Vec::<&'de [u8]>::deserialize(deserializer)? {
         pieces.push(piece);
     }
@@ -122,7 +122,7 @@ pub fn decode_handshake(body: &[u8]) -> Result<Handshake, Error> {
 /// Appends a message frame to `out`.
 pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
     frame::frame(out, |out| {
-        let by_hand = match message {
+        let used_fast_path = match message {
             PeerMessage::Cluster(message) => append::encode(message, out),
             PeerMessage::Forward { .. }
             | PeerMessage::ForwardRefused { .. }
@@ -130,7 +130,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::ConfiguredAuth(_)
             | PeerMessage::Presence { .. } => false,
         };
-        if !by_hand {
+        if !used_fast_path {
             encode(message, out);
         }
     });
@@ -150,7 +150,9 @@ pub fn decode_message(body: &[u8]) -> Result<PeerMessage, Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::message::{AppendResult, CheckpointId, Entry, EntryKind, Flags, GroupBeat, LogPosition};
+    use crate::cluster::message::{
+        AppendResult, CheckpointId, Entry, EntryKind, GroupHeartbeat, HeartbeatFlags, LogPosition,
+    };
     use crate::types::{ClusterId, LogIndex, ServerId};
 
     #[test]
@@ -222,7 +224,7 @@ mod tests {
 
     #[test]
     fn golden_bytes_of_the_configured_auth() {
-        let (message, mut out) = (PeerMessage::ConfiguredAuth(Auth::Closed), Vec::new());
+        let (message, mut out) = (PeerMessage::ConfiguredAuth(AuthMode::Closed), Vec::new());
         encode_message(&message, &mut out);
         assert_eq!(out[frame::LENGTH_BYTES..], [5, 2]);
         assert_eq!(decode_message(&[5, 2]), Ok(message));
@@ -232,9 +234,9 @@ mod tests {
     fn golden_bytes_of_a_heartbeat() {
         let server3 = ServerId::new("server3").unwrap();
         let heartbeat = PeerMessage::Heartbeat(Heartbeat {
-            flags: Flags { formed: true, fit: true, stopping: false },
+            flags: HeartbeatFlags { formed: true, fit: true, stopping: false },
             links: vec![server3],
-            groups: vec![GroupBeat {
+            groups: vec![GroupHeartbeat {
                 group: GroupId::ROOT,
                 term: Term(2),
                 leader: Some(server3),

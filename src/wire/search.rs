@@ -9,17 +9,17 @@ use std::borrow::Cow;
 
 use unicode_normalization::UnicodeNormalization;
 
-use super::entry::{moment, open};
+use super::entry::{parse_commands, timestamps};
 use crate::chat::command::Command;
-use crate::talk::{Act, Amendment, Numbered, Search};
+use crate::talk::{Amendment, Operation, Search, SequencedOperation};
 use crate::types::{Lamport, Part, RoomId};
 
 /// The hash of a word, author or room. Collisions are possible but rare.
-pub type Term = u32;
+pub type SearchTerm = u32;
 
 /// A search query, normalized for matching.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Sought {
+pub struct PreparedQuery {
     words: Vec<String>,
     user: Option<String>,
     /// The rooms to search, in ascending order. `None` means all rooms.
@@ -27,22 +27,22 @@ pub struct Sought {
     since_ms: u64,
     /// The exclusive upper bounds for a message's Lamport time and Unix time.
     before: (Lamport, u64),
-    terms: Vec<Term>,
+    terms: Vec<SearchTerm>,
 }
 
-impl Sought {
+impl PreparedQuery {
     /// Prepares a query. `room` is the room that the query names, and `before` is where the previous page of results
     /// ended.
     #[must_use]
-    pub fn new(search: &Search, room: Option<RoomId>, before: Option<Lamport>) -> Sought {
+    pub fn new(search: &Search, room: Option<RoomId>, before: Option<Lamport>) -> PreparedQuery {
         let words = search.words.iter().map(|word| fold(word).into_owned());
         let words: Vec<String> = words.filter(|word| !word.is_empty()).collect();
         let user = search.user.as_ref().map(|user| fold(user).into_owned());
-        let mut terms: Vec<Term> = user.iter().map(|user| term(Kind::User, user.as_bytes())).collect();
-        terms.extend(room.map(|room| term(Kind::Room, &room.0.to_le_bytes())));
-        words.iter().for_each(|word| each_word(word, |word| terms.push(term(Kind::Word, word.as_bytes()))));
+        let mut terms: Vec<SearchTerm> = user.iter().map(|user| term(TermKind::User, user.as_bytes())).collect();
+        terms.extend(room.map(|room| term(TermKind::Room, &room.0.to_le_bytes())));
+        words.iter().for_each(|word| each_word(word, |word| terms.push(term(TermKind::Word, word.as_bytes()))));
         let before = (before.unwrap_or(Lamport(u64::MAX)), search.until_ms.unwrap_or(u64::MAX));
-        Sought { words, user, rooms: room.map(|room| vec![room]), since_ms: search.since_ms, before, terms }
+        PreparedQuery { words, user, rooms: room.map(|room| vec![room]), since_ms: search.since_ms, before, terms }
     }
 
     /// Limits the search to these rooms, which must be in ascending order. Messages in other rooms are then not
@@ -57,39 +57,40 @@ impl Sought {
 
     /// Returns the terms that an entry must all have in order to contain a match.
     #[must_use]
-    pub fn terms(&self) -> &[Term] {
+    pub fn terms(&self) -> &[SearchTerm] {
         &self.terms
     }
 
     /// Returns whether an entry, and therefore every later one, is too new.
     #[must_use]
-    pub fn is_later(&self, payload: &[u8]) -> bool {
-        moment(payload, Part(0)).is_some_and(|(lamport, time_ms)| lamport >= self.before.0 || time_ms >= self.before.1)
+    pub fn is_too_new(&self, payload: &[u8]) -> bool {
+        timestamps(payload, Part(0))
+            .is_some_and(|(lamport, time_ms)| lamport >= self.before.0 || time_ms >= self.before.1)
     }
 
     /// Returns whether an entry, and therefore every earlier one, is too old.
     #[must_use]
-    pub fn is_earlier(&self, payload: &[u8]) -> bool {
-        moment(payload, Part(0)).is_some_and(|(_, time_ms)| time_ms < self.since_ms)
+    pub fn is_too_old(&self, payload: &[u8]) -> bool {
+        timestamps(payload, Part(0)).is_some_and(|(_, time_ms)| time_ms < self.since_ms)
     }
 
     /// Returns the position and room of each matching command in an entry.
     #[must_use]
     pub fn find(&self, payload: &[u8]) -> Vec<(Part, RoomId)> {
         let mut found = Vec::new();
-        let Ok(commands) = open(payload) else { return found };
+        let Ok(commands) = parse_commands(payload) else { return found };
         for (part, (stamp, command)) in (0..).map(Part).zip(commands.map_while(Result::ok)) {
-            let Some(said) = said(&command) else { continue };
-            let is_wanted = stamp.lamport < self.before.0
+            let Some(content) = searchable(&command) else { continue };
+            let is_match = stamp.lamport < self.before.0
                 && (self.since_ms..self.before.1).contains(&stamp.time_ms)
-                && self.covers(said.room)
-                && self.user.as_ref().is_none_or(|user| *user == fold(said.user))
+                && self.covers(content.room)
+                && self.user.as_ref().is_none_or(|user| *user == fold(content.user))
                 && {
-                    let texts = said.texts.map(fold);
-                    self.words.iter().all(|word| texts.iter().any(|text| has(text, word)))
+                    let texts = content.texts.map(fold);
+                    self.words.iter().all(|word| texts.iter().any(|text| contains_word(text, word)))
                 };
-            if is_wanted {
-                found.push((part, said.room));
+            if is_match {
+                found.push((part, content.room));
             }
         }
         found
@@ -97,50 +98,50 @@ impl Sought {
 }
 
 /// Calls `add` for each search term in an entry. Terms may repeat.
-pub fn terms(payload: &[u8], mut add: impl FnMut(Term)) {
+pub fn terms(payload: &[u8], mut add: impl FnMut(SearchTerm)) {
     terms_by_room(payload, |_, term| add(term));
 }
 
 /// Like [`terms`], but also passes the room of each term's message.
-pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, Term)) {
-    let Ok(commands) = open(payload) else { return };
+pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, SearchTerm)) {
+    let Ok(commands) = parse_commands(payload) else { return };
     for (_, command) in commands.map_while(Result::ok) {
-        let Some(said) = said(&command) else { continue };
-        let mut add = |term| add(said.room, term);
-        add(term(Kind::User, fold(said.user).as_bytes()));
-        add(term(Kind::Room, &said.room.0.to_le_bytes()));
-        for text in said.texts {
-            each_word(&fold(text), |word| add(term(Kind::Word, word.as_bytes())));
+        let Some(content) = searchable(&command) else { continue };
+        let mut add = |term| add(content.room, term);
+        add(term(TermKind::User, fold(content.user).as_bytes()));
+        add(term(TermKind::Room, &content.room.0.to_le_bytes()));
+        for text in content.texts {
+            each_word(&fold(text), |word| add(term(TermKind::Word, word.as_bytes())));
         }
     }
 }
 
-struct Said<'a> {
+struct Searchable<'a> {
     room: RoomId,
     user: &'a str,
     texts: [&'a str; 3],
 }
 
 /// Returns the searchable content of a command, if it has any.
-fn said<'a>(command: &'a Command<'_>) -> Option<Said<'a>> {
-    let Command::Act(Numbered { user, act, .. }) = command else { return None };
-    let (room, texts) = match act {
-        Act::Post { room, text, .. } => (*room, [&**text, "", ""]),
-        Act::Notify { room, notice, .. } => (*room, [&*notice.title, &*notice.text, &*notice.tags]),
-        Act::Amend { room, amendment: Amendment::Text(text), .. } => (*room, [&**text, "", ""]),
+fn searchable<'a>(command: &'a Command<'_>) -> Option<Searchable<'a>> {
+    let Command::Act(SequencedOperation { user, act: operation, .. }) = command else { return None };
+    let (room, texts) = match operation {
+        Operation::Post { room, text, .. } => (*room, [&**text, "", ""]),
+        Operation::Notify { room, notice, .. } => (*room, [&*notice.title, &*notice.text, &*notice.tags]),
+        Operation::Amend { room, amendment: Amendment::Text(text), .. } => (*room, [&**text, "", ""]),
         _ => return None,
     };
-    Some(Said { room, user, texts })
+    Some(Searchable { room, user, texts })
 }
 
 #[derive(Clone, Copy)]
-enum Kind {
+enum TermKind {
     Word,
     User,
     Room,
 }
 
-fn term(kind: Kind, bytes: &[u8]) -> Term {
+fn term(kind: TermKind, bytes: &[u8]) -> SearchTerm {
     crc32c::crc32c_append(kind as u32, bytes)
 }
 
@@ -154,30 +155,31 @@ fn fold(text: &str) -> Cow<'_, str> {
 }
 
 /// Returns whether the character counts as a word by itself (Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean).
-fn is_alone(c: char) -> bool {
+fn is_standalone_word(c: char) -> bool {
     matches!(c, '\u{E00}'..='\u{EFF}' | '\u{1000}'..='\u{109F}' | '\u{1780}'..='\u{17FF}' | '\u{3040}'..='\u{30FF}'
         | '\u{3400}'..='\u{9FFF}' | '\u{AC00}'..='\u{D7AF}' | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}')
 }
 
 /// Returns whether the character can be part of a multi-character word.
-fn is_joined(c: char) -> bool {
-    c.is_alphanumeric() && !is_alone(c)
+fn is_word_char(c: char) -> bool {
+    c.is_alphanumeric() && !is_standalone_word(c)
 }
 
 fn each_word(folded: &str, mut add: impl FnMut(&str)) {
-    for run in folded.split(|c| !is_joined(c)).filter(|run| !run.is_empty()) {
+    for run in folded.split(|c| !is_word_char(c)).filter(|run| !run.is_empty()) {
         add(run);
     }
     if !folded.is_ascii() {
-        folded.chars().filter(|&c| is_alone(c)).for_each(|c| add(c.encode_utf8(&mut [0; 4])));
+        folded.chars().filter(|&c| is_standalone_word(c)).for_each(|c| add(c.encode_utf8(&mut [0; 4])));
     }
 }
 
 /// Returns whether `text` contains `word` at word boundaries. Most texts are so short that setting up a substring
 /// searcher would be slower than this scan.
-fn has(text: &str, word: &str) -> bool {
-    let is_within =
-        |left: Option<char>, right: Option<char>| left.zip(right).is_some_and(|(l, r)| is_joined(l) && is_joined(r));
+fn contains_word(text: &str, word: &str) -> bool {
+    let is_within = |left: Option<char>, right: Option<char>| {
+        left.zip(right).is_some_and(|(l, r)| is_word_char(l) && is_word_char(r))
+    };
     let (first, last) = (word.chars().next(), word.chars().next_back());
     let begins = |&at: &usize| text.as_bytes().get(at) == word.as_bytes().first();
     (0..(text.len() + 1).saturating_sub(word.len())).filter(begins).any(|at| {
@@ -192,7 +194,7 @@ mod tests {
     use super::*;
     use crate::chat::command::Stamp;
     use crate::rng::Rng;
-    use crate::talk::Head;
+    use crate::talk::OperationHeader;
     use crate::wire::command::encode_into;
     use crate::wire::entry::payload;
 
@@ -200,8 +202,15 @@ mod tests {
         let stamp = Stamp { lamport: Lamport(70), time_ms: 5000, age_ms: 3 };
         let mut bytes = payload(&stamp, &[]).to_vec();
         for text in texts {
-            let act = Act::Post { room: RoomId(7), text: (*text).into(), dedup: None };
-            encode_into(&Command::Act(Numbered { head: Head::default(), user: "Ann".into(), act }), &mut bytes);
+            let operation = Operation::Post { room: RoomId(7), text: (*text).into(), dedup: None };
+            encode_into(
+                &Command::Act(SequencedOperation {
+                    head: OperationHeader::default(),
+                    user: "Ann".into(),
+                    act: operation,
+                }),
+                &mut bytes,
+            );
         }
         bytes
     }
@@ -232,12 +241,12 @@ mod tests {
             ("", "x", false),
             ("x", "", true),
         ] {
-            let sought = Sought::new(&search(&[word]), None, None);
+            let query = PreparedQuery::new(&search(&[word]), None, None);
             let entry = entry(&[text]);
-            assert_eq!(!sought.find(&entry).is_empty(), is_found, "{word} in {text}");
-            let mut there = Vec::new();
-            terms(&entry, |term| there.push(term));
-            assert!(!is_found || sought.terms().iter().all(|term| there.contains(term)), "{word} in {text}");
+            assert_eq!(!query.find(&entry).is_empty(), is_found, "{word} in {text}");
+            let mut indexed = Vec::new();
+            terms(&entry, |term| indexed.push(term));
+            assert!(!is_found || query.terms().iter().all(|term| indexed.contains(term)), "{word} in {text}");
         }
     }
 
@@ -247,16 +256,15 @@ mod tests {
         let mut rng = Rng::new(7);
         let mut hits = 0;
         for _ in 0..20_000 {
-            let mut text =
-                |most| (0..rng.between(1, most)).filter_map(|_| rng.pick(&parts).copied()).collect::<String>();
-            let (said, word) = (text(8), text(2));
-            let sought = Sought::new(&search(&[&word]), None, None);
-            let entry = entry(&[&said]);
-            let mut there = Vec::new();
-            terms(&entry, |term| there.push(term));
-            let is_found = !sought.find(&entry).is_empty();
+            let mut text = |max| (0..rng.between(1, max)).filter_map(|_| rng.pick(&parts).copied()).collect::<String>();
+            let (content, word) = (text(8), text(2));
+            let query = PreparedQuery::new(&search(&[&word]), None, None);
+            let entry = entry(&[&content]);
+            let mut indexed = Vec::new();
+            terms(&entry, |term| indexed.push(term));
+            let is_found = !query.find(&entry).is_empty();
             hits += usize::from(is_found);
-            assert!(!is_found || sought.terms().iter().all(|term| there.contains(term)), "{word:?} in {said:?}");
+            assert!(!is_found || query.terms().iter().all(|term| indexed.contains(term)), "{word:?} in {content:?}");
         }
         assert!(hits > 1000, "{hits}");
     }
@@ -265,7 +273,7 @@ mod tests {
     fn all_query_conditions_must_match() {
         let entry = entry(&["disk full", "disk empty", "full"]);
         let find = |search: Search, room, before: Option<u64>| {
-            let found = Sought::new(&search, room, before.map(Lamport)).find(&entry);
+            let found = PreparedQuery::new(&search, room, before.map(Lamport)).find(&entry);
             found.iter().map(|(part, _)| part.0).collect::<Vec<_>>()
         };
         let disk = || search(&["disk"]);

@@ -3,7 +3,7 @@
 //! width, followed by the little-endian value.
 
 /// Returns the encoded size of `n`.
-pub fn bytes(n: u64) -> usize {
+pub fn encoded_len(n: u64) -> usize {
     match n {
         0..=250 => 1,
         251..=0xFFFF => 3,
@@ -77,27 +77,30 @@ mod tests {
             push(n, &mut ours);
             encode(&n, &mut theirs);
             assert_eq!(ours, theirs);
-            assert_eq!(bytes(n), ours.len());
+            assert_eq!(encoded_len(n), ours.len());
         }
         // Arbitrary input, including overlong encodings, 128-bit integers and truncated values.
         let mut rng = crate::rng::Rng::new(7);
         for _ in 0..20_000 {
-            let mut some = [0; 10];
-            some.iter_mut().for_each(|byte| *byte = rng.draw() as u8);
-            some[0] = if rng.chance(80) { 245 + rng.below(11) as u8 } else { some[0] };
-            let some = &some[..rng.below(11) as usize];
-            let mut rest = some;
+            let mut input = [0; 10];
+            input.iter_mut().for_each(|byte| *byte = rng.draw() as u8);
+            input[0] = if rng.chance(80) { 245 + rng.below(11) as u8 } else { input[0] };
+            let input = &input[..rng.below(11) as usize];
+            let mut rest = input;
             if let Some(n) = take_u32(&mut rest) {
-                let used = &some[..some.len() - rest.len()];
-                assert_eq!(decode::<u32, 64>(used, "number").ok(), Some(n), "{some:?}");
+                let used = &input[..input.len() - rest.len()];
+                assert_eq!(decode::<u32, 64>(used, "number").ok(), Some(n), "{input:?}");
             }
-            rest = some;
+            rest = input;
             let taken = take(&mut rest);
-            let used = &some[..some.len() - rest.len()];
+            let used = &input[..input.len() - rest.len()];
             match taken {
-                Some(n) => assert_eq!(decode::<u64, 64>(used, "number").ok(), Some(n), "{some:?}"),
+                Some(n) => assert_eq!(decode::<u64, 64>(used, "number").ok(), Some(n), "{input:?}"),
                 None => {
-                    assert!((0..=some.len()).all(|end| decode::<u64, 64>(&some[..end], "number").is_err()), "{some:?}")
+                    assert!(
+                        (0..=input.len()).all(|end| decode::<u64, 64>(&input[..end], "number").is_err()),
+                        "{input:?}"
+                    )
                 }
             }
         }

@@ -4,14 +4,14 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, PoisonError};
 
 use stats_alloc::Region;
-use syncnet::doors::web::Conversation;
-use syncnet::doors::web::page::{Speaker, asked};
-use syncnet::doors::{Next, Said};
+use syncnet::doors::web::HttpProtocol;
+use syncnet::doors::web::page::{WebSocketState, asked};
+use syncnet::doors::{ClientMessage, DecodeResult};
 use syncnet::limits::{CLIENT_FRAME_BYTES_MAX, HTTP_BODY_BYTES_MAX};
-use syncnet::talk::Auth;
+use syncnet::talk::AuthMode;
 use syncnet::types::Origin;
 
-use crate::{ALONE, COUNTED};
+use crate::{ALLOCATOR, SERIAL};
 
 /// Each route with a valid body. `@` marks an array that the route reads, or one that it ignores.
 const ROUTES: [(&str, &str); 8] = [
@@ -41,13 +41,15 @@ fn fill(template: &str, element: &str, bytes: usize) -> String {
 fn post(path: &str, body: &str) -> (Option<String>, usize) {
     let request =
         format!("POST {path} HTTP/1.1\r\nX-GitHub-Event: push\r\nContent-Length: {}\r\n\r\n{body}", body.len());
-    let mut conversation = Conversation::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), Auth::Open);
-    let (region, mut out, mut rest) = (Region::new(COUNTED), Vec::new(), request.as_bytes());
+    let mut conversation = HttpProtocol::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), AuthMode::Open);
+    let (region, mut out, mut rest) = (Region::new(ALLOCATOR), Vec::new(), request.as_bytes());
     let mut title = None;
-    while !rest.is_empty() || conversation.has_wishes() {
-        let Next::Complete(said, used) = conversation.next(rest, 0, &mut out) else { panic!("{path}: incomplete") };
+    while !rest.is_empty() || conversation.has_pending() {
+        let DecodeResult::Complete(parsed, used) = conversation.next(rest, 0, &mut out) else {
+            panic!("{path}: incomplete")
+        };
         rest = &rest[used..];
-        if let Some(Said::Post(posting)) = said {
+        if let Some(ClientMessage::Post(posting)) = parsed {
             title = Some(posting.notice.title.to_string());
         }
     }
@@ -57,7 +59,7 @@ fn post(path: &str, body: &str) -> (Option<String>, usize) {
 
 #[test]
 fn http_bodies_allocate_a_small_multiple_of_their_size() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let _guard = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     for (path, template) in ROUTES {
         for shape in shapes() {
             // The smaller body stays below the limit of values.
@@ -71,7 +73,7 @@ fn http_bodies_allocate_a_small_multiple_of_their_size() {
 
 #[test]
 fn ordinary_bodies_of_the_largest_size_are_posted() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let _guard = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     let element =
         r#"{"status":"firing","labels":{"alertname":"Disk","instance":"db1"},"message":"m","added":["a.rs"]}"#;
     for (path, template) in ROUTES.into_iter().filter(|(_, template)| !template.contains("tags")) {
@@ -86,11 +88,11 @@ fn ordinary_bodies_of_the_largest_size_are_posted() {
 
 #[test]
 fn websocket_requests_allocate_a_small_multiple_of_their_size() {
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let _guard = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     let is_accepted = |template: &str, element: &str| {
         let request = fill(template, element, CLIENT_FRAME_BYTES_MAX);
-        let region = Region::new(COUNTED);
-        let result = asked::read(request.as_bytes(), &Speaker::default());
+        let region = Region::new(ALLOCATOR);
+        let result = asked::read(request.as_bytes(), &WebSocketState::default());
         let allocated = region.change().bytes_allocated;
         assert!(allocated <= 6 * request.len(), "{template} with {element}: {allocated}");
         result.is_ok()

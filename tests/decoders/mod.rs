@@ -7,24 +7,24 @@ use std::os::unix::ffi::OsStringExt;
 use std::path::Path;
 use std::sync::Arc;
 
-use syncnet::chat::Builder;
+use syncnet::chat::SnapshotBuilder;
 use syncnet::chat::command::Command;
 use syncnet::client::settings::{Environment, Settings};
 use syncnet::cluster::members::{decode_members, encode_members};
 use syncnet::config::Secret;
-use syncnet::doors::native::{Decoded, Frame};
-use syncnet::doors::{Next, native, web};
+use syncnet::doors::native::{RequestFrame, ResponseFrame};
+use syncnet::doors::{DecodeResult, native, web};
 use syncnet::limits;
 use syncnet::log::checkpoint::{self, Checkpoints};
-use syncnet::log::data_directory::look_at_identity;
+use syncnet::log::data_directory::read_identity;
 use syncnet::log::disk::simulated::SimDisk;
 use syncnet::log::disk::{Disk, DiskFile};
 use syncnet::log::index::file::{self, IndexFile};
 use syncnet::log::segment::payload;
 use syncnet::log::segment::record::{self, ParsedRecord};
-use syncnet::log::segment::{FOLDER, Segment};
-use syncnet::programs::lines::Splitter;
-use syncnet::talk::{Answer, Auth, Code};
+use syncnet::log::segment::{DIR_NAME, Segment};
+use syncnet::programs::lines::LineSplitter;
+use syncnet::talk::{AuthMode, ErrorCode, Response};
 use syncnet::types::{DirectoryId, LogIndex, Lsn, Origin, RoomId};
 use syncnet::wire::frame::{Split, split};
 use syncnet::wire::{checkpoint as portable, command, datagram, entry as wire_entry, peer};
@@ -111,40 +111,40 @@ fn body(bytes: &[u8]) -> &[u8] {
 
 /// Decodes a request frame.
 pub fn request(bytes: &[u8]) -> bool {
-    let mut again = Vec::new();
+    let mut encoded = Vec::new();
     for version in 1..=2 {
-        match native::decode_ask(version, bytes) {
-            Ok(Frame::Ask(ask)) => {
-                again.clear();
-                native::encode_ask(&ask, &mut again);
-                assert_eq!(native::decode_ask(version, body(&again)), Ok(Frame::Ask(ask)));
+        match native::decode_request(version, bytes) {
+            Ok(RequestFrame::Ask(request)) => {
+                encoded.clear();
+                native::encode_request(&request, &mut encoded);
+                assert_eq!(native::decode_request(version, body(&encoded)), Ok(RequestFrame::Ask(request)));
             }
-            Ok(Frame::Act(act, bytes)) => assert_eq!(command::decode(bytes), Ok(Command::Act(act))),
-            Ok(Frame::Hello { version, .. }) => assert!((1..=2).contains(&version)),
-            Ok(Frame::Unknown(kind)) => assert!(kind > 11),
+            Ok(RequestFrame::Act(operation, bytes)) => assert_eq!(command::decode(bytes), Ok(Command::Act(operation))),
+            Ok(RequestFrame::Hello { version, .. }) => assert!((1..=2).contains(&version)),
+            Ok(RequestFrame::Unknown(kind)) => assert!(kind > 11),
             Err(_) => continue,
         }
-        again.push(0);
+        encoded.push(0);
     }
-    !again.is_empty()
+    !encoded.is_empty()
 }
 
 /// Decodes a response frame.
 pub fn response(bytes: &[u8]) -> bool {
     let mut found = false;
     for version in 1..=2 {
-        if let Some(answer) = native::decode_answer(version, bytes).ok().and_then(Decoded::answer) {
-            let mut again = Vec::new();
-            native::encode_answer(version, &answer, &mut again);
-            let decoded = native::decode_answer(version, body(&again)).map(Decoded::answer);
-            let Ok(Some(decoded)) = decoded else { panic!("{answer:?} became {decoded:?}") };
+        if let Some(response) = native::decode_response(version, bytes).ok().and_then(ResponseFrame::into_response) {
+            let mut encoded = Vec::new();
+            native::encode_response(version, &response, &mut encoded);
+            let decoded = native::decode_response(version, body(&encoded)).map(ResponseFrame::into_response);
+            let Ok(Some(decoded)) = decoded else { panic!("{response:?} became {decoded:?}") };
             if version == 1 {
                 // Newer codes are mapped to those of version 1, so only the second round trip is exact.
                 let mut third = Vec::new();
-                native::encode_answer(version, &decoded, &mut third);
-                assert_eq!(third, again);
+                native::encode_response(version, &decoded, &mut third);
+                assert_eq!(third, encoded);
             } else {
-                assert_eq!(decoded, answer);
+                assert_eq!(decoded, response);
             }
             found = true;
         }
@@ -155,16 +155,16 @@ pub fn response(bytes: &[u8]) -> bool {
 /// Parses HTTP requests.
 pub fn http(bytes: &[u8]) -> bool {
     let mut conversation =
-        web::Conversation::new(Arc::default(), (std::net::Ipv4Addr::LOCALHOST.into(), Origin(0)), Auth::Open);
+        web::HttpProtocol::new(Arc::default(), (std::net::Ipv4Addr::LOCALHOST.into(), Origin(0)), AuthMode::Open);
     let (mut rest, mut found, mut out) = (bytes, false, Vec::new());
     // Every request gets an immediate response, so that the next one is parsed.
-    while let Next::Complete(_, consumed) = conversation.next(rest, 0, &mut out) {
+    while let DecodeResult::Complete(_, consumed) = conversation.next(rest, 0, &mut out) {
         rest = &rest[consumed..];
         found = true;
-        if rest.is_empty() && !conversation.has_wishes() {
+        if rest.is_empty() && !conversation.has_pending() {
             break;
         }
-        conversation.answer(&Answer::Refused { id: 0, code: Code::Busy, text: String::new() }, &mut out);
+        conversation.write_response(&Response::Refused { id: 0, code: ErrorCode::Busy, text: String::new() }, &mut out);
     }
     found
 }
@@ -180,15 +180,15 @@ pub fn command(bytes: &[u8]) -> bool {
 
 /// Decodes an entry payload: the leader's stamp followed by commands.
 pub fn entry(bytes: &[u8]) -> bool {
-    let all = || wire_entry::open(bytes).and_then(|commands| commands.collect::<Result<Vec<_>, _>>());
+    let all = || wire_entry::parse_commands(bytes).and_then(|commands| commands.collect::<Result<Vec<_>, _>>());
     let Ok(decoded) = all() else {
         return false;
     };
-    let mut again = bytes[..wire_entry::STAMP_BYTES].to_vec();
+    let mut encoded = bytes[..wire_entry::STAMP_BYTES].to_vec();
     for (_, one) in &decoded {
-        command::encode_into(one, &mut again);
+        command::encode_into(one, &mut encoded);
     }
-    let opened = wire_entry::open(&again).expect("a valid entry");
+    let opened = wire_entry::parse_commands(&encoded).expect("a valid entry");
     assert_eq!(opened.collect::<Result<Vec<_>, _>>(), Ok(decoded));
     true
 }
@@ -198,9 +198,9 @@ pub fn handshake(bytes: &[u8]) -> bool {
     let Ok(handshake) = peer::decode_handshake(bytes) else {
         return false;
     };
-    let mut again = Vec::new();
-    peer::encode_handshake(&handshake, &mut again);
-    assert_eq!(peer::decode_handshake(body(&again)), Ok(handshake));
+    let mut encoded = Vec::new();
+    peer::encode_handshake(&handshake, &mut encoded);
+    assert_eq!(peer::decode_handshake(body(&encoded)), Ok(handshake));
     true
 }
 
@@ -209,23 +209,26 @@ pub fn message(bytes: &[u8]) -> bool {
     let Ok(message) = peer::decode_message(bytes) else {
         return false;
     };
-    let mut again = Vec::new();
-    peer::encode_message(&message, &mut again);
-    assert_eq!(peer::decode_message(body(&again)), Ok(message));
+    let mut encoded = Vec::new();
+    peer::encode_message(&message, &mut encoded);
+    assert_eq!(peer::decode_message(body(&encoded)), Ok(message));
     true
 }
 
 /// Decodes a datagram, with and without a secret.
 pub fn open_datagram(bytes: &[u8]) -> bool {
     let secret = Secret(vec![7; 32]);
-    assert!(datagram::open(bytes, std::slice::from_ref(&secret)).is_err(), "a forged MAC was accepted");
-    let Ok(sealed) = datagram::open(bytes, &[]) else {
+    assert!(datagram::decode_datagram(bytes, std::slice::from_ref(&secret)).is_err(), "a forged MAC was accepted");
+    let Ok(sealed) = datagram::decode_datagram(bytes, &[]) else {
         return false;
     };
     for secret in [None, Some(&secret)] {
-        let again = datagram::seal(&sealed, secret);
-        if again.len() <= limits::DATAGRAM_BYTES_MAX {
-            assert_eq!(datagram::open(&again, secret.map_or(&[], std::slice::from_ref)).as_ref(), Ok(&sealed));
+        let encoded = datagram::encode_datagram(&sealed, secret);
+        if encoded.len() <= limits::DATAGRAM_BYTES_MAX {
+            assert_eq!(
+                datagram::decode_datagram(&encoded, secret.map_or(&[], std::slice::from_ref)).as_ref(),
+                Ok(&sealed)
+            );
         }
     }
     true
@@ -233,14 +236,14 @@ pub fn open_datagram(bytes: &[u8]) -> bool {
 
 /// Parses the records of a segment, skipping invalid bytes.
 pub fn records(bytes: &[u8]) -> bool {
-    let (mut at, mut again, mut found) = (0, Vec::new(), false);
+    let (mut at, mut encoded, mut found) = (0, Vec::new(), false);
     while at < bytes.len() {
         let lsn = Lsn(SEGMENT.base.0 + at as u64);
         at += match record::parse(&bytes[at..], lsn, DIRECTORY) {
             ParsedRecord::Record(header, payload, size) => {
-                again.clear();
-                record::encode(&mut again, &header, payload, DIRECTORY);
-                assert_eq!(record::parse(&again, lsn, DIRECTORY), ParsedRecord::Record(header, payload, size));
+                encoded.clear();
+                record::encode(&mut encoded, &header, payload, DIRECTORY);
+                assert_eq!(record::parse(&encoded, lsn, DIRECTORY), ParsedRecord::Record(header, payload, size));
                 found = true;
                 size
             }
@@ -283,31 +286,32 @@ pub fn members(bytes: &[u8]) -> bool {
 
 /// Decodes a checkpoint in its transfer format and builds the state from it.
 pub fn portable_checkpoint(bytes: &[u8]) -> bool {
-    let (mut decoder, mut builder, mut rest, mut head) = (portable::Decoder::new(), Builder::new(), bytes, None);
+    let (mut decoder, mut builder, mut rest, mut head) =
+        (portable::Decoder::new(), SnapshotBuilder::new(), bytes, None);
     while let portable::Parsed::Complete { part, consumed } = decoder.next(rest) {
         assert!(consumed > 0 && consumed <= rest.len());
         rest = &rest[consumed..];
         match part {
-            portable::Part::Head(found) => head = Some(found),
+            portable::CheckpointPart::Head(found) => head = Some(found),
             // `finish` reports row errors again.
-            portable::Part::Row(row) => drop(builder.take(row)),
-            portable::Part::End => break,
+            portable::CheckpointPart::Row(row) => drop(builder.push(row)),
+            portable::CheckpointPart::End => break,
         }
     }
     let (true, Some(head), Ok(state)) = (decoder.is_done(), head, builder.finish()) else {
         return false;
     };
-    let mut again = Vec::new();
+    let mut encoded = Vec::new();
     let written = portable::write(&head, &state, |part| {
-        again.extend_from_slice(part);
+        encoded.extend_from_slice(part);
         Ok::<(), ()>(())
     });
     assert_eq!(written, Ok(()));
-    let (mut decoder, mut builder, mut rest) = (portable::Decoder::new(), Builder::new(), again.as_slice());
+    let (mut decoder, mut builder, mut rest) = (portable::Decoder::new(), SnapshotBuilder::new(), encoded.as_slice());
     while let portable::Parsed::Complete { part, consumed } = decoder.next(rest) {
         rest = &rest[consumed..];
-        if let portable::Part::Row(row) = part {
-            builder.take(row).expect("a valid row");
+        if let portable::CheckpointPart::Row(row) = part {
+            builder.push(row).expect("a valid row");
         }
     }
     assert!(decoder.is_done() && builder.finish() == Ok(state), "the state must survive a round trip");
@@ -325,38 +329,38 @@ fn disk_with(folder: &str, name: &str, bytes: &[u8]) -> SimDisk {
 
 /// Reads a checkpoint file.
 pub fn checkpoint_file(bytes: &[u8]) -> bool {
-    let disk = disk_with(checkpoint::FOLDER, &checkpoint::file_name(CHECKPOINT), bytes);
-    let checkpoints = Checkpoints::look(disk, DIRECTORY).expect("corrupt checkpoints are listed too");
-    let mut good = false;
+    let disk = disk_with(checkpoint::DIR_NAME, &checkpoint::file_name(CHECKPOINT), bytes);
+    let checkpoints = Checkpoints::open_read_only(disk, DIRECTORY).expect("corrupt checkpoints are listed too");
+    let mut valid = false;
     for info in checkpoints.list() {
         let whole = checkpoints.verify(&info.id).is_ok();
         let stream = checkpoints.open_stream(&info.id);
         let streamed = stream.map(|stream| stream.take(64).all(|block| block.is_ok()));
         let pending = checkpoints.pending(&info.id);
-        assert!(!whole || (streamed.is_ok_and(|good| good) && pending.is_ok()));
+        assert!(!whole || (streamed.is_ok_and(|valid| valid) && pending.is_ok()));
         for offset in [0, info.id.bytes / 2, info.id.bytes, u64::MAX] {
             let _ = checkpoints.read(&info.id, offset, usize::MAX);
         }
-        good |= whole;
+        valid |= whole;
     }
-    good
+    valid
 }
 
 /// Reads an index file.
 pub fn index_file(bytes: &[u8]) -> bool {
-    let disk = disk_with(FOLDER, &file::file_name(SEGMENT.base), bytes);
+    let disk = disk_with(DIR_NAME, &file::file_name(SEGMENT.base), bytes);
     let Ok(mut file) = IndexFile::open(&disk, DIRECTORY, SEGMENT) else {
         return false;
     };
     let whole = file.verify().is_ok();
-    let indexed = file.head().indexed;
+    let indexed = file.header().indexed;
     for from in [LogIndex(0), indexed.first, indexed.last, LogIndex(u64::MAX)] {
-        let _ = file.places(from, 100);
+        let _ = file.positions(from, 100);
     }
     for room in [0, 1, 7, u64::MAX] {
         if let Ok(Some(row)) = file.room(RoomId(room)) {
-            let _ = file.items(&row, 0, 100);
-            let _ = file.items(&row, u32::MAX, 100);
+            let _ = file.events(&row, 0, 100);
+            let _ = file.events(&row, u32::MAX, 100);
         }
     }
     whole
@@ -364,7 +368,7 @@ pub fn index_file(bytes: &[u8]) -> bool {
 
 /// Reads the identity file of a data directory.
 pub fn identity(bytes: &[u8]) -> bool {
-    look_at_identity(&disk_with("", "identity", bytes), Path::new("data")).is_ok_and(|found| found.is_some())
+    read_identity(&disk_with("", "identity", bytes), Path::new("data")).is_ok_and(|found| found.is_some())
 }
 
 /// Parses a cluster configuration.
@@ -385,7 +389,7 @@ pub fn secret(bytes: &[u8]) -> bool {
 /// Parses a client configuration file, and a server list from the environment.
 pub fn client_file(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
-    let (given, mut environment) = (syncnet::client::settings::Common::default(), Environment::default());
+    let (given, mut environment) = (syncnet::client::settings::ExplicitSettings::default(), Environment::default());
     let read = Settings::combine(&given, &environment, Some((Path::new("client.toml"), &text))).is_ok();
     environment.servers = Some(text.into_owned());
     Settings::combine(&given, &environment, None).is_ok() || read
@@ -394,28 +398,28 @@ pub fn client_file(bytes: &[u8]) -> bool {
 /// Parses the command lines of all programs, with one argument per input line.
 pub fn arguments(bytes: &[u8]) -> bool {
     let words = || bytes.split(|&b| b == b'\n').map(|word| OsString::from_vec(word.to_vec()));
-    let understood = [
+    let accepted = [
         cli::syncnetd::parse(words()).is_ok(),
         cli::syncnet::parse(words()).is_ok(),
         cli::syncnetctl::parse(words()).is_ok(),
     ];
-    understood.contains(&true)
+    accepted.contains(&true)
 }
 
 /// Parses chat commands, and splits standard input into lines.
 pub fn typed_line(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
     let _ = syncnet::programs::chat::commands::parse(&text);
-    let lines = |pieces: &mut dyn Iterator<Item = &[u8]>| {
-        let (mut splitter, mut lines) = (Splitter::default(), Vec::new());
-        let mut give = |number, line| {
+    let lines = |chunks: &mut dyn Iterator<Item = &[u8]>| {
+        let (mut splitter, mut lines) = (LineSplitter::default(), Vec::new());
+        let mut emit = |number, line| {
             lines.push((number, line));
             true
         };
-        for piece in pieces {
-            splitter.feed(piece, &mut give);
+        for chunk in chunks {
+            splitter.feed(chunk, &mut emit);
         }
-        splitter.finish(&mut give);
+        splitter.finish(&mut emit);
         lines
     };
     let whole = lines(&mut std::iter::once(bytes));
@@ -425,7 +429,7 @@ pub fn typed_line(bytes: &[u8]) -> bool {
 
 /// Repairs the checksums of storage files, so that mutated input reaches the code after the checksum test. Other
 /// formats are left unchanged.
-pub fn with_checks(name: &str, bytes: &mut [u8]) {
+pub fn fix_checksums(name: &str, bytes: &mut [u8]) {
     let seed = |parts: &[u64]| {
         let append = |check, part: &u64| crc32c::crc32c_append(check, &part.to_le_bytes());
         parts.iter().fold(0, append)

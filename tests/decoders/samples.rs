@@ -4,30 +4,31 @@ use std::borrow::Cow;
 
 use syncnet::chat::State;
 use syncnet::chat::command::{
-    AccountCommand, By, Change, Command, KeyId, LeaderCommand, NewKey, Open, PasswordHash, SecretHash, ServerCommand,
-    Settings, Stamp,
+    AccountCommand, Actor, Change, Command, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash,
+    ServerCommand, Settings, Stamp,
 };
 use syncnet::cluster::members::encode_members;
 use syncnet::cluster::message::{
-    AppendResult, CheckpointId, ClusterMember, ClusterMembers, ClusterMessage, Datagram, Entry, EntryKind, Flags,
-    GroupBeat, HardState, Heartbeat, LogPosition, PreVoteRefusal, SenderIdentity, Token,
+    AppendResult, CheckpointId, ClusterMember, ClusterMembers, ClusterMessage, Datagram, Entry, EntryKind,
+    GroupHeartbeat, HardState, Heartbeat, HeartbeatFlags, LogPosition, PreVoteRejection, RingToken, SenderIdentity,
 };
 use syncnet::doors::native;
-use syncnet::log::ItemRef;
+use syncnet::log::EventRef;
 use syncnet::log::checkpoint::{self, CheckpointSummary, Checkpoints};
 use syncnet::log::disk::Disk;
 use syncnet::log::disk::simulated::SimDisk;
 use syncnet::log::index::file::{self, IndexFileWriter};
-use syncnet::log::segment::FOLDER;
+use syncnet::log::segment::DIR_NAME;
 use syncnet::log::segment::payload::{self, GroupHead, GroupSeal};
 use syncnet::log::segment::record::{self, Header, RecordKind};
 use syncnet::talk::{
-    AccountAsk, AccountChange, AccountInfo, AccountTold, Ack, Act, AdminAsk, Answer, Ask, Auth, Begin, Code, DedupKey,
-    Doing, Happening, Head, Hidden, Hit, Hits, Item, KeyInfo, KeyOffer, KeySecret, Name, Numbered, Outcome, Past, Rank,
-    Reach, RoomInfo, Sample, Scope, Search, ServerAddress, Shift, Until, What,
+    AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, Ack, ActivityChange, AdminRequest,
+    AuthMode, ClusterEvent, ClusterHistory, ErrorCode, EventKind, Hit, Hits, IdempotencyKey, KeyInfo, KeySecret,
+    KeySpec, Name, Operation, OperationHeader, Outcome, Request, Response, RoomEvent, RoomInfo, Sample, Scope, Search,
+    SecretString, SequencedOperation, ServerActivity, ServerAddress, StartAt, StopAt, TokenScope,
 };
 use syncnet::types::*;
-use syncnet::wire::datagram::{Sealed, seal};
+use syncnet::wire::datagram::{DatagramEnvelope, encode_datagram};
 use syncnet::wire::frame::LENGTH_BYTES;
 use syncnet::wire::peer::{self, Handshake, PeerMessage};
 use syncnet::wire::{checkpoint as portable, command, entry as wire_entry};
@@ -35,7 +36,7 @@ use syncnet::wire::{checkpoint as portable, command, entry as wire_entry};
 use crate::decoders::{CHECKPOINT, DIRECTORY, SEGMENT};
 
 /// Returns the valid samples for a decoder.
-pub fn of(decoder: &str) -> Vec<Vec<u8>> {
+pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
     match decoder {
         "frames" => vec![requests().into_iter().flat_map(|body| framed(&body)).collect()],
         "request" => requests(),
@@ -52,7 +53,7 @@ pub fn of(decoder: &str) -> Vec<Vec<u8>> {
               {\"topic\":\"ops\",\"tags\":[\"a\",1.5],\"message\":{\"b\":null,\"a\":\"\\u00e9\"}}".to_vec(),
         ],
         "command" => commands().iter().map(|command| command::encode(command).to_vec()).collect(),
-        "entry" => commands().iter().map(entry).chain([several()]).collect(),
+        "entry" => commands().iter().map(entry).chain([batch_entry()]).collect(),
         "handshake" => handshakes(),
         "message" => messages(),
         "datagram" => datagrams(),
@@ -118,49 +119,49 @@ fn position(term: u64, index: u64) -> LogPosition {
 
 fn requests() -> Vec<Vec<u8>> {
     let requests = [
-        Ask::Hello { agent: "syncnet".to_owned() },
-        Ask::Open { name: "Ann".to_owned(), key: [1; 32], secret: [2; 16], lamport: Lamport(300), is_guess: false },
-        Ask::Attach { session: SessionId(7), secret: [2; 16] },
+        Request::Hello { agent: "syncnet".to_owned() },
+        Request::Open { name: "Ann".to_owned(), key: [1; 32], secret: [2; 16], lamport: Lamport(300), is_guess: false },
+        Request::Attach { session: SessionId(7), secret: [2; 16] },
         match commands().remove(0) {
-            Command::Act(act) => Ask::Act(act),
+            Command::Act(operation) => Request::Act(operation),
             other => panic!("not an operation: {other:?}"),
         },
-        Ask::Lookup { id: 1, name: "ops".to_owned(), fresh: true },
-        Ask::Rooms { id: 2, after: RoomId(0) },
-        Ask::Who { id: 3, room: RoomId(1) },
-        Ask::Subscribe { id: 4, room: RoomId(1), from: Begin::AfterSeq(Seq(70_000)), until: Until::Now },
-        Ask::Unsubscribe { room: RoomId(1) },
-        Ask::Status { id: 5 },
-        Ask::Ping { id: u64::MAX },
-        Ask::Identify { key: KeySecret([7; 32]) },
-        Ask::Past { id: 9, since_ms: 70_000 },
-        Ask::HandOver { id: 10, to: id(2) },
-        Ask::Search {
+        Request::Lookup { id: 1, name: "ops".to_owned(), fresh: true },
+        Request::Rooms { id: 2, after: RoomId(0) },
+        Request::Who { id: 3, room: RoomId(1) },
+        Request::Subscribe { id: 4, room: RoomId(1), from: StartAt::AfterSeq(Seq(70_000)), until: StopAt::Now },
+        Request::Unsubscribe { room: RoomId(1) },
+        Request::Status { id: 5 },
+        Request::Ping { id: u64::MAX },
+        Request::Identify { key: KeySecret([7; 32]) },
+        Request::Past { id: 9, since_ms: 70_000 },
+        Request::HandOver { id: 10, to: id(2) },
+        Request::Search {
             id: 8,
             search: Search { words: vec!["disk".to_owned()], user: Some("ann".to_owned()), ..Search::default() },
             before: Some(Lamport(9)),
         },
-        Ask::Account {
+        Request::Account {
             id: 6,
             once: 9,
-            ask: AccountAsk::Login {
+            ask: AccountRequest::Login {
                 name: "Ann".to_owned(),
-                password: Hidden("correct horse".to_owned()),
-                key: KeyOffer { label: "laptop".to_owned(), ..KeyOffer::default() },
+                password: SecretString("correct horse".to_owned()),
+                key: KeySpec { label: "laptop".to_owned(), ..KeySpec::default() },
             }
             .into(),
         },
-        Ask::Account {
+        Request::Account {
             id: 7,
             once: 9,
-            ask: AccountAsk::Administer(AdminAsk::Change {
+            ask: AccountRequest::Administer(AdminRequest::Change {
                 name: "Ann".to_owned(),
-                change: AccountChange::Rank(Rank::Administrator),
+                change: AccountChange::Rank(AccountRole::Administrator),
             })
             .into(),
         },
     ];
-    let encode = |request| body(|out| native::encode_ask(request, out));
+    let encode = |request| body(|out| native::encode_request(request, out));
     requests.iter().map(encode).collect()
 }
 
@@ -175,7 +176,7 @@ fn responses() -> Vec<Vec<u8>> {
         seq: Seq(8),
         ..RoomInfo::default()
     };
-    let item = Item {
+    let item = RoomEvent {
         room: RoomId(1),
         position: Position(2),
         seq: Seq(3),
@@ -184,19 +185,19 @@ fn responses() -> Vec<Vec<u8>> {
         session: SessionId(6),
         client_seq: ClientSeq(7),
         user: "ann".into(),
-        what: What::Message("hello".into()),
+        what: EventKind::Message("hello".into()),
     };
     let responses = [
-        Answer::Welcome {
+        Response::Welcome {
             cluster: "test".to_owned(),
             server: id(1),
             servers: vec![server.clone(); 3],
             leader: Some(id(3)),
             quorum: true,
             message_bytes_max: 65_536,
-            auth: Some(Auth::Closed),
+            auth: Some(AuthMode::Closed),
         },
-        Answer::Acks(vec![
+        Response::Acks(vec![
             Ack {
                 seq: ClientSeq(1),
                 outcome: Outcome::Posted {
@@ -207,71 +208,84 @@ fn responses() -> Vec<Vec<u8>> {
                     time_ms: 5,
                 },
             },
-            Ack { seq: ClientSeq(2), outcome: Outcome::Refused(Code::Busy) },
+            Ack { seq: ClientSeq(2), outcome: Outcome::Refused(ErrorCode::Busy) },
         ]),
-        Answer::Redirect { leader: server },
-        Answer::Rooms { id: 1, rooms: vec![room; 2], more: true },
-        Answer::Who { id: 2, users: vec!["ann".to_owned(), "bob".to_owned()], away: vec!["cy".to_owned()] },
-        Answer::Item(item.clone()),
-        Answer::Gap { room: RoomId(1), positions: (Position(1), Position(2)), seqs: (Seq(1), Seq(2)) },
-        Answer::Fatal { text: "why".to_owned() },
+        Response::Redirect { leader: server },
+        Response::Rooms { id: 1, rooms: vec![room; 2], more: true },
+        Response::Who { id: 2, users: vec!["ann".to_owned(), "bob".to_owned()], away: vec!["cy".to_owned()] },
+        Response::Item(item.clone()),
+        Response::Gap { room: RoomId(1), positions: (Position(1), Position(2)), seqs: (Seq(1), Seq(2)) },
+        Response::Fatal { text: "why".to_owned() },
     ];
     let key = KeyInfo { id: "0a0b".to_owned(), label: "laptop".to_owned(), is_own: true, ..KeyInfo::default() };
-    let account = AccountInfo { name: "Ann".to_owned(), rank: Rank::Administrator, keys: 2, ..AccountInfo::default() };
-    let told = [AccountTold::Keys(vec![key; 2]), AccountTold::Accounts(vec![account], true)];
-    let told = told.map(|told| Answer::Account { id: 3, told });
-    let encode = |version, response| body(|out| native::encode_answer(version, response, out));
-    let found = Answer::Found {
+    let account =
+        AccountInfo { name: "Ann".to_owned(), rank: AccountRole::Administrator, keys: 2, ..AccountInfo::default() };
+    let told = [AccountResponse::Keys(vec![key; 2]), AccountResponse::Accounts(vec![account], true)];
+    let told = told.map(|told| Response::Account { id: 3, told });
+    let encode = |version, response| body(|out| native::encode_response(version, response, out));
+    let found = Response::Found {
         id: 4,
         hits: Hits { hits: vec![Hit { room: "ops".to_owned(), item }], more: Some(Lamport(4)) },
     };
-    let past = Past {
-        changes: vec![Shift { at_ms: 5, server: id(1), does: Doing::Leads }; 2],
+    let past = ClusterHistory {
+        changes: vec![ActivityChange { at_ms: 5, server: id(1), does: ServerActivity::Leads }; 2],
         samples: vec![Sample { at_ms: 6, messages_a_minute: 300, write_us: 400 }],
-        events: vec![Happening { at_ms: 7, server: id(2), text: "Went silent.".to_owned() }],
+        events: vec![ClusterEvent { at_ms: 7, server: id(2), text: "Went silent.".to_owned() }],
         heirs: vec![id(2)],
-        ..Past::default()
+        ..ClusterHistory::default()
     };
-    let past = Answer::Past { id: 5, past };
+    let past = Response::Past { id: 5, past };
     let later = told.iter().chain([&found, &past]).map(|told| encode(2, told)).collect::<Vec<_>>();
     let all = (1..=2).flat_map(|version| responses.iter().map(move |response| encode(version, response)));
     all.chain(later).collect()
 }
 
 fn commands() -> Vec<Command<'static>> {
-    let head =
-        Head { session: SessionId(300), seq: ClientSeq(7), unacknowledged: ClientSeq(5), lamport: Lamport(70_000) };
+    let head = OperationHeader {
+        session: SessionId(300),
+        seq: ClientSeq(7),
+        unacknowledged: ClientSeq(5),
+        lamport: Lamport(70_000),
+    };
     let (user, room) = (Cow::Borrowed("ann"), RoomId(1));
     vec![
-        Command::Act(Numbered {
+        Command::Act(SequencedOperation {
             head,
             user: user.clone(),
-            act: Act::Post { room, text: "hello".into(), dedup: Some(DedupKey([3; 16])) },
+            act: Operation::Post { room, text: "hello".into(), dedup: Some(IdempotencyKey([3; 16])) },
         }),
-        Command::Act(Numbered { head, user: user.clone(), act: Act::Create { room: name("Ops"), or_find: true } }),
-        Command::Act(Numbered { head, user: user.clone(), act: Act::Topic { room, text: "new".into() } }),
-        Command::Server(ServerCommand::Skip { head, code: Code::BadText }),
-        Command::Act(Numbered { head, user, act: Act::Close }),
-        Command::Open(Open {
+        Command::Act(SequencedOperation {
+            head,
+            user: user.clone(),
+            act: Operation::Create { room: name("Ops"), or_find: true },
+        }),
+        Command::Act(SequencedOperation {
+            head,
+            user: user.clone(),
+            act: Operation::Topic { room, text: "new".into() },
+        }),
+        Command::Server(ServerCommand::Skip { head, code: ErrorCode::BadText }),
+        Command::Act(SequencedOperation { head, user, act: Operation::Close }),
+        Command::Open(OpenCommand {
             name: name("Ann"),
             key: KeyId([4; 16]),
             secret: SecretHash([5; 16]),
             lamport: Lamport(1),
-            ..Open::default()
+            ..OpenCommand::default()
         }),
         Command::Server(ServerCommand::Touch { server: id(1), sessions: vec![SessionId(1), SessionId(300)] }),
-        Command::Open(Open { name: name("Ann"), is_guess: true, origin: Origin(9), ..Open::default() }),
+        Command::Open(OpenCommand { name: name("Ann"), is_guess: true, origin: Origin(9), ..OpenCommand::default() }),
         Command::Account(
             AccountCommand {
                 ticket: 7,
-                by: By::Operator,
+                by: Actor::Operator,
                 author: "operator".into(),
                 name: "Ann".into(),
                 change: register(),
             }
             .into(),
         ),
-        Command::Leader(LeaderCommand::Admit { auth: Auth::Accounts }),
+        Command::Leader(LeaderCommand::Admit { auth: AuthMode::Accounts }),
         Command::Leader(LeaderCommand::ForgetKeys),
         Command::Leader(LeaderCommand::Settings(Settings::default())),
         Command::Leader(LeaderCommand::Trim { index: LogIndex(9) }),
@@ -284,7 +298,7 @@ fn entry(command: &Command) -> Vec<u8> {
 }
 
 /// Returns an entry with several commands.
-fn several() -> Vec<u8> {
+fn batch_entry() -> Vec<u8> {
     let commands = commands();
     let mut payload = entry(&commands[0]);
     commands[..3].iter().for_each(|command| command::encode_into(command, &mut payload));
@@ -333,7 +347,7 @@ fn messages() -> Vec<Vec<u8>> {
     let of_cluster = [
         ClusterMessage::Ping,
         ClusterMessage::PreVote { group, term, last: position(2, 9), ring: RingPosition(2), transfer: false },
-        ClusterMessage::PreVoteAnswer { group, term, granted: false, refusal: PreVoteRefusal::Outranked },
+        ClusterMessage::PreVoteAnswer { group, term, granted: false, refusal: PreVoteRejection::Outranked },
         ClusterMessage::Append {
             group,
             term,
@@ -356,7 +370,7 @@ fn messages() -> Vec<Vec<u8>> {
     let mut messages: Vec<PeerMessage> = of_cluster.into_iter().map(PeerMessage::Cluster).collect();
     messages.push(PeerMessage::Forward { group, term, commands: commands().iter().map(command::encode).collect() });
     messages.push(PeerMessage::Heartbeat(heartbeat()));
-    messages.push(PeerMessage::ConfiguredAuth(syncnet::talk::Auth::Closed));
+    messages.push(PeerMessage::ConfiguredAuth(syncnet::talk::AuthMode::Closed));
     messages.push(PeerMessage::Presence { is_all: false, here: vec!["ann".into(); 2], gone: vec!["bob".into()] });
     let encode = |message| body(|out| peer::encode_message(message, out));
     messages.iter().map(encode).collect()
@@ -364,9 +378,9 @@ fn messages() -> Vec<Vec<u8>> {
 
 fn heartbeat() -> Heartbeat {
     Heartbeat {
-        flags: Flags { formed: true, fit: true, stopping: false },
+        flags: HeartbeatFlags { formed: true, fit: true, stopping: false },
         links: vec![id(2), id(3)],
-        groups: vec![GroupBeat {
+        groups: vec![GroupHeartbeat {
             group: GroupId::ROOT,
             term: Term(2),
             leader: Some(id(3)),
@@ -381,11 +395,11 @@ fn datagrams() -> Vec<Vec<u8>> {
     let token = Datagram::Token {
         to: id(2),
         group: GroupId::ROOT,
-        token: Token { origin: id(3), round: Term(2), last: position(2, 9), ring: RingPosition(2), hops: 1 },
+        token: RingToken { origin: id(3), round: Term(2), last: position(2, 9), ring: RingPosition(2), hops: 1 },
     };
     let encode = |datagram| {
-        let sealed = Sealed { sender: sender(), sequence: 7, datagram };
-        seal(&sealed, None)
+        let sealed = DatagramEnvelope { sender: sender(), sequence: 7, datagram };
+        encode_datagram(&sealed, None)
     };
     [Datagram::Heartbeat(heartbeat()), token].map(encode).to_vec()
 }
@@ -430,10 +444,10 @@ fn payloads() -> Vec<Vec<u8>> {
 }
 
 fn register() -> Change {
-    let reach = Reach { scope: Scope::Write, rooms: vec!["ops".into()] };
+    let reach = TokenScope { scope: Scope::Write, rooms: vec!["ops".into()] };
     let key = NewKey { id: KeyId([4; 16]), label: "laptop".into(), reach, expires_ms: 9 };
     let password = Some(PasswordHash("$argon2id$".into()));
-    Change::Register { name: name("Ann"), password, rank: Rank::Administrator, key: Some(key), invitation: None }
+    Change::Register { name: name("Ann"), password, rank: AccountRole::Administrator, key: Some(key), invitation: None }
 }
 
 /// Returns a checkpoint of a non-empty state.
@@ -442,34 +456,42 @@ fn portable_checkpoint(level: FeatureLevel) -> Vec<u8> {
     if level > state.level() {
         state.command(&Stamp::default(), &Command::Leader(LeaderCommand::Raise { level }));
     }
-    let head =
-        |seq| Head { session: SessionId(1), seq: ClientSeq(seq), unacknowledged: ClientSeq(1), lamport: Lamport(0) };
+    let head = |seq| OperationHeader {
+        session: SessionId(1),
+        seq: ClientSeq(seq),
+        unacknowledged: ClientSeq(1),
+        lamport: Lamport(0),
+    };
     let (user, room) = (Cow::Borrowed("Ann"), RoomId(2));
     let commands = [
-        Command::Open(Open {
+        Command::Open(OpenCommand {
             name: name("Ann"),
             key: KeyId([4; 16]),
             secret: SecretHash([5; 16]),
             lamport: Lamport(1),
-            ..Open::default()
+            ..OpenCommand::default()
         }),
-        Command::Act(Numbered {
+        Command::Act(SequencedOperation {
             head: head(1),
             user: user.clone(),
-            act: Act::Create { room: name("Ops"), or_find: false },
+            act: Operation::Create { room: name("Ops"), or_find: false },
         }),
-        Command::Act(Numbered { head: head(2), user: user.clone(), act: Act::Join { room: name("Ops") } }),
-        Command::Act(Numbered {
+        Command::Act(SequencedOperation {
+            head: head(2),
+            user: user.clone(),
+            act: Operation::Join { room: name("Ops") },
+        }),
+        Command::Act(SequencedOperation {
             head: head(3),
             user,
-            act: Act::Post { room, text: "hello".into(), dedup: Some(DedupKey([3; 16])) },
+            act: Operation::Post { room, text: "hello".into(), dedup: Some(IdempotencyKey([3; 16])) },
         }),
     ];
     for (n, command) in (1..).zip(commands) {
         let stamp = Stamp { lamport: Lamport(n), time_ms: 1000 * n, age_ms: 10 * n };
         let _ = state.apply(LogIndex(n), &stamp, &command);
     }
-    let head = portable::Head {
+    let head = portable::TransferHeader {
         group: GroupId::ROOT,
         at: position(1, 4),
         chain: 8,
@@ -485,8 +507,8 @@ fn portable_checkpoint(level: FeatureLevel) -> Vec<u8> {
     bytes
 }
 
-fn item(room: u64, position: u64, seq: u64, index: u64) -> ItemRef {
-    ItemRef {
+fn item(room: u64, position: u64, seq: u64, index: u64) -> EventRef {
+    EventRef {
         room: RoomId(room),
         position: Position(position),
         seq: Seq(seq),
@@ -516,15 +538,15 @@ fn checkpoint_file() -> Vec<u8> {
 
 fn index_file() -> Vec<u8> {
     let disk = SimDisk::new();
-    disk.create_folder(FOLDER).expect("an infallible simulated disk");
+    disk.create_folder(DIR_NAME).expect("an infallible simulated disk");
     let rooms = [(RoomId(1), Position(5), Seq(3)), (RoomId(7), Position(9), Seq(9)), (RoomId(6), Position(0), Seq(0))];
     let mut writer = IndexFileWriter::new(SEGMENT, GroupId::ROOT, LogIndex(10), rooms);
     writer.entry(LogIndex(10), Lsn(SEGMENT.base.0 + 64));
     writer.entry(LogIndex(11), Lsn(200_000));
     writer.entry(LogIndex(12), Lsn(SEGMENT.base.0 + 800));
-    writer.item(&item(1, 6, 4, 10));
-    writer.item(&item(8, 1, 1, 11));
-    writer.item(&item(1, 7, 0, 12));
+    writer.event(&item(1, 6, 4, 10));
+    writer.event(&item(8, 1, 1, 11));
+    writer.event(&item(1, 7, 0, 12));
     writer.finish(&disk, DIRECTORY, 9, 77).expect("an infallible simulated disk");
     disk.contents(&file::file_name(SEGMENT.base)).expect("the file")
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use syncnet::limits;
 
-use super::{check_call, package, pages, read};
+use super::{check_call, package_dir, pages, read};
 
 const README: &str = "README.md";
 const PAGES: &[&str] = &[
@@ -88,7 +88,7 @@ fn every_link_leads_somewhere_and_every_page_is_reached_from_the_readme() {
             }
             let (target, heading) = link.split_once('#').unwrap_or((link, ""));
             let path = if target.is_empty() { (*page).to_string() } else { resolve(page, target) };
-            assert!(package().join(&path).exists(), "{page}: {link} leads nowhere");
+            assert!(package_dir().join(&path).exists(), "{page}: {link} leads nowhere");
             assert!(
                 heading.is_empty() || anchors(&read(&path)).contains(&heading.to_string()),
                 "{page}: no heading {link}"
@@ -102,7 +102,7 @@ fn every_link_leads_somewhere_and_every_page_is_reached_from_the_readme() {
     }
     for folder in FOLDERS {
         let page = format!("{folder}/README.md");
-        assert_eq!(package().join(&page).exists(), PAGES.contains(&page.as_str()), "{page} isn't among PAGES");
+        assert_eq!(package_dir().join(&page).exists(), PAGES.contains(&page.as_str()), "{page} isn't among PAGES");
     }
     for (manual, _) in pages() {
         assert!(readme.contains(manual), "README.md doesn't name {manual}");
@@ -118,7 +118,8 @@ fn every_path_exists() {
             let is_path = word.contains('/') && word.chars().all(|c| c.is_ascii_alphanumeric() || "._-/".contains(c));
             let is_ours = FOLDERS.iter().any(|folder| word.split('/').next() == Some(folder));
             if is_path && (is_ours || word.ends_with(".rs")) {
-                let there = [word.to_string(), resolve(page, word)].iter().any(|path| package().join(path).exists());
+                let there =
+                    [word.to_string(), resolve(page, word)].iter().any(|path| package_dir().join(path).exists());
                 assert!(there, "{page}: {word} doesn't exist");
             }
         }

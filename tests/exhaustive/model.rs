@@ -13,9 +13,12 @@ use syncnet::cluster::message::{AppendResult, ClusterMessage, Datagram, Entry};
 use syncnet::config::Config;
 use syncnet::types::{LogIndex, Term};
 
-use super::server::{Disk, Done, Input, SERVERS, Server, id};
-use super::state::{Action, Bounds, Facts, History, PAIRS, Sabotage, Seen, State, Step, WAYS, forge, pair, way};
-use super::table::Table;
+use super::server::{Disk, Input, SERVERS, Server, StepOutput, id};
+use super::state::{
+    Action, Bounds, DIRECTIONS, Facts, History, PAIRS, Sabotage, State, Step, StepCoverage, direction_index, forge,
+    pair,
+};
+use super::table::Interner;
 
 /// The memoization key of a step: server state, input kind, two arguments and message.
 type Key = (u32, u8, u8, u8, u32);
@@ -24,14 +27,14 @@ pub struct Model {
     config: Arc<Config>,
     pub bounds: Bounds,
     pub sabotage: Option<Sabotage>,
-    servers: Table<Server>,
+    servers: Interner<Server>,
     facts: Vec<Facts>,
-    messages: Table<ClusterMessage>,
-    datagrams: Table<Datagram>,
-    queues: Table<Vec<u32>>,
-    entries: Table<Entry>,
-    logs: Table<Vec<u32>>,
-    histories: Table<History>,
+    messages: Interner<ClusterMessage>,
+    datagrams: Interner<Datagram>,
+    queues: Interner<Vec<u32>>,
+    entries: Interner<Entry>,
+    logs: Interner<Vec<u32>>,
+    histories: Interner<History>,
     steps: HashMap<Key, Option<Rc<Step>>>,
     /// Caches the pairs of logs known to satisfy log matching.
     matching: HashSet<(u32, u32)>,
@@ -43,23 +46,23 @@ impl Model {
             config: Arc::new(config),
             bounds: Bounds::default(),
             sabotage: None,
-            servers: Table::new(),
+            servers: Interner::new(),
             facts: Vec::new(),
-            messages: Table::new(),
-            datagrams: Table::new(),
-            queues: Table::new(),
-            entries: Table::new(),
-            logs: Table::new(),
-            histories: Table::new(),
+            messages: Interner::new(),
+            datagrams: Interner::new(),
+            queues: Interner::new(),
+            entries: Interner::new(),
+            logs: Interner::new(),
+            histories: Interner::new(),
             steps: HashMap::new(),
             matching: HashSet::new(),
         };
-        model.queues.put(Vec::new());
+        model.queues.intern(Vec::new());
         model
     }
 
     /// Returns the initial state: all servers are down, with the membership entry on disk.
-    pub fn first(&mut self) -> State {
+    pub fn initial_state(&mut self) -> State {
         let disk = Disk::formed(&self.config);
         let servers = [0, 1, 2].map(|at| self.put_server(Server::new(at, disk.clone())));
         let committed = self.logs.get(self.facts[servers[0] as usize].log).iter();
@@ -70,9 +73,9 @@ impl Model {
             queues: [0; 6],
             heartbeats: [0; 6],
             tokens: [0; 6],
-            history: self.histories.put(history).0,
+            history: self.histories.intern(history).0,
             links: [false; 3],
-            believes: [false; 6],
+            believed_up: [false; 6],
             used: Bounds::default(),
         }
     }
@@ -84,7 +87,7 @@ impl Model {
 
     fn put_server(&mut self, server: Server) -> u32 {
         let mut numbers = |entries: &mut dyn Iterator<Item = &Entry>| -> Vec<u32> {
-            entries.map(|entry| self.entries.put(entry.clone()).0).collect()
+            entries.map(|entry| self.entries.intern(entry.clone()).0).collect()
         };
         let log = numbers(&mut server.log.iter());
         let facts = Facts {
@@ -95,29 +98,29 @@ impl Model {
             commit: server.cluster.as_ref().map_or(0, |cluster| cluster.commit().0 as usize),
             waiting: server.waiting(),
             disk: numbers(&mut server.disk.log.iter().map(|(entry, _)| entry)),
-            log: self.logs.put(log).0,
+            log: self.logs.intern(log).0,
         };
-        let (number, is_new) = self.servers.put(server);
+        let (number, is_new) = self.servers.intern(server);
         if is_new {
             self.facts.push(facts);
         }
         number
     }
 
-    fn of(&self, state: &State, at: usize) -> &Facts {
+    fn facts_of(&self, state: &State, at: usize) -> &Facts {
         &self.facts[state.servers[at] as usize]
     }
 
     /// Returns the leaders in ascending term order.
     pub fn leaders(&self, state: &State) -> Vec<(Term, usize)> {
-        let mut leaders: Vec<_> = (0..SERVERS).filter_map(|at| Some((self.of(state, at).leads?, at))).collect();
+        let mut leaders: Vec<_> = (0..SERVERS).filter_map(|at| Some((self.facts_of(state, at).leads?, at))).collect();
         leaders.sort_unstable();
         leaders
     }
 
     /// Returns the next frame in flight from one server to another.
     pub fn next_frame(&self, state: &State, from: usize, to: usize) -> Option<&ClusterMessage> {
-        let queue = self.queues.get(state.queues[way(from, to)]);
+        let queue = self.queues.get(state.queues[direction_index(from, to)]);
         Some(&**self.messages.get(*queue.first()?))
     }
 
@@ -125,23 +128,23 @@ impl Model {
     pub fn actions(&self, state: &State) -> Vec<Action> {
         let (used, bounds) = (state.used, self.bounds);
         let mut actions = Vec::with_capacity(24);
-        for way in 0..6u8 {
-            let at = usize::from(way);
+        for direction in 0..6u8 {
+            let at = usize::from(direction);
             if state.queues[at] != 0 {
-                actions.push(Action::Deliver(way));
+                actions.push(Action::Deliver(direction));
             }
             if state.tokens[at] != 0 {
-                actions.push(Action::Token(way));
+                actions.push(Action::Token(direction));
             }
             if state.heartbeats[at] != 0 && used.heartbeats < bounds.heartbeats {
-                actions.push(Action::Heartbeat(way));
+                actions.push(Action::Heartbeat(direction));
             }
-            if state.believes[at] && !state.links[pair(WAYS[at].0, WAYS[at].1)] {
-                actions.push(Action::Learn(way));
+            if state.believed_up[at] && !state.links[pair(DIRECTIONS[at].0, DIRECTIONS[at].1)] {
+                actions.push(Action::DetectReset(direction));
             }
         }
         for at in 0..SERVERS {
-            let (facts, server) = (self.of(state, at), at as u8);
+            let (facts, server) = (self.facts_of(state, at), at as u8);
             if !facts.is_up {
                 actions.push(Action::Start(server));
                 continue;
@@ -170,7 +173,7 @@ impl Model {
                 if used.resets < bounds.resets {
                     actions.push(Action::Reset(at as u8));
                 }
-            } else if self.of(state, a).is_up && self.of(state, b).is_up {
+            } else if self.facts_of(state, a).is_up && self.facts_of(state, b).is_up {
                 actions.push(Action::Connect(at as u8));
             }
         }
@@ -178,59 +181,59 @@ impl Model {
     }
 
     /// Returns the state after an action, or `None` if it has no effect. An error describes the violated invariant.
-    pub fn next(&mut self, state: &State, action: Action) -> Result<Option<(State, Seen)>, String> {
+    pub fn next(&mut self, state: &State, action: Action) -> Result<Option<(State, StepCoverage)>, String> {
         let mut next = *state;
-        let mut seen = Seen::default();
+        let mut coverage = StepCoverage::default();
         let used = &mut next.used;
         let alive = match action {
-            Action::Persist(at) => self.step(&mut next, at.into(), (0, 0, 0), Input::Persist, &mut seen)?,
+            Action::Persist(at) => self.step(&mut next, at.into(), (0, 0, 0), Input::Persist, &mut coverage)?,
             Action::Timeout(at) => {
                 used.timeouts += 1;
-                self.step(&mut next, at.into(), (1, 0, 0), Input::Timeout, &mut seen)?
+                self.step(&mut next, at.into(), (1, 0, 0), Input::Timeout, &mut coverage)?
             }
             Action::Timer(at) => {
                 used.timers += 1;
-                self.step(&mut next, at.into(), (2, 0, 0), Input::Timer, &mut seen)?
+                self.step(&mut next, at.into(), (2, 0, 0), Input::Timer, &mut coverage)?
             }
             Action::Propose(at) => {
                 used.proposals += 1;
-                self.step(&mut next, at.into(), (3, 0, 0), Input::Propose, &mut seen)?
+                self.step(&mut next, at.into(), (3, 0, 0), Input::Propose, &mut coverage)?
             }
             Action::Stop(at) => {
                 used.stops += 1;
-                self.step(&mut next, at.into(), (4, 0, 0), Input::Stop, &mut seen)?
+                self.step(&mut next, at.into(), (4, 0, 0), Input::Stop, &mut coverage)?
             }
             Action::Crash(at, keep) => {
                 used.crashes += 1;
                 let input = Input::Crash { keep: keep.into() };
-                self.ended(&mut next, at.into());
-                self.step(&mut next, at.into(), (5, keep, 0), input, &mut seen)?
+                self.on_crash(&mut next, at.into());
+                self.step(&mut next, at.into(), (5, keep, 0), input, &mut coverage)?
             }
-            Action::Start(at) => self.step(&mut next, at.into(), (6, 0, 0), Input::Start, &mut seen)?,
-            Action::Deliver(way) => self.deliver(&mut next, way.into(), &mut seen)?,
-            Action::Heartbeat(way) => {
+            Action::Start(at) => self.step(&mut next, at.into(), (6, 0, 0), Input::Start, &mut coverage)?,
+            Action::Deliver(direction) => self.deliver(&mut next, direction.into(), &mut coverage)?,
+            Action::Heartbeat(direction) => {
                 used.heartbeats += 1;
-                let number = std::mem::take(&mut next.heartbeats[usize::from(way)]) - 1;
-                self.hear(&mut next, way.into(), number, &mut seen)?
+                let number = std::mem::take(&mut next.heartbeats[usize::from(direction)]) - 1;
+                self.deliver_datagram(&mut next, direction.into(), number, &mut coverage)?
             }
-            Action::Token(way) => {
-                let number = std::mem::take(&mut next.tokens[usize::from(way)]) - 1;
-                self.hear(&mut next, way.into(), number, &mut seen)?
+            Action::Token(direction) => {
+                let number = std::mem::take(&mut next.tokens[usize::from(direction)]) - 1;
+                self.deliver_datagram(&mut next, direction.into(), number, &mut coverage)?
             }
             Action::Reset(pair) => {
                 used.resets += 1;
                 next.links[usize::from(pair)] = false;
                 true
             }
-            Action::Learn(way) => {
-                let (other, at) = WAYS[usize::from(way)];
-                next.believes[usize::from(way)] = false;
-                next.queues[usize::from(way)] = 0;
+            Action::DetectReset(direction) => {
+                let (other, at) = DIRECTIONS[usize::from(direction)];
+                next.believed_up[usize::from(direction)] = false;
+                next.queues[usize::from(direction)] = 0;
                 let input = Input::LinkDown { other };
-                self.step(&mut next, at, (7, other as u8, 0), input, &mut seen)?;
+                self.step(&mut next, at, (7, other as u8, 0), input, &mut coverage)?;
                 true
             }
-            Action::Connect(pair) => self.connect(&mut next, pair.into(), &mut seen)?,
+            Action::Connect(pair) => self.connect(&mut next, pair.into(), &mut coverage)?,
         };
         if !alive {
             return Ok(None);
@@ -238,17 +241,17 @@ impl Model {
         if next.used.heartbeats >= self.bounds.heartbeats {
             next.heartbeats = [0; 6];
         }
-        Ok((next != *state).then_some((next, seen)))
+        Ok((next != *state).then_some((next, coverage)))
     }
 
     /// Handles a crash: messages to the process are lost, while those that it sent may still arrive.
-    fn ended(&self, state: &mut State, at: usize) {
-        for (number, &(from, to)) in WAYS.iter().enumerate() {
+    fn on_crash(&self, state: &mut State, at: usize) {
+        for (number, &(from, to)) in DIRECTIONS.iter().enumerate() {
             if to == at {
                 state.queues[number] = 0;
                 state.heartbeats[number] = 0;
                 state.tokens[number] = 0;
-                state.believes[number] = false;
+                state.believed_up[number] = false;
             }
             if to == at || from == at {
                 state.links[pair(from, to)] = false;
@@ -256,61 +259,67 @@ impl Model {
         }
     }
 
-    fn connect(&mut self, state: &mut State, number: usize, seen: &mut Seen) -> Result<bool, String> {
+    fn connect(&mut self, state: &mut State, number: usize, coverage: &mut StepCoverage) -> Result<bool, String> {
         let (a, b) = PAIRS[number];
-        let ways = [way(a, b), way(b, a)];
+        let directions = [direction_index(a, b), direction_index(b, a)];
         state.links[number] = true;
-        for way in ways {
-            state.queues[way] = 0;
-            state.believes[way] = true;
+        for direction in directions {
+            state.queues[direction] = 0;
+            state.believed_up[direction] = true;
         }
         for (at, other) in [(a, b), (b, a)] {
-            let boot = self.of(state, other).boot;
+            let boot = self.facts_of(state, other).boot;
             let input = Input::LinkUp { other, boot };
-            self.step(state, at, (8, other as u8, boot.0 as u8), input, seen)?;
+            self.step(state, at, (8, other as u8, boot.0 as u8), input, coverage)?;
         }
         // Deliver the hello messages as part of connecting.
-        for way in ways {
-            let first = self.queues.get(state.queues[way]).first();
+        for direction in directions {
+            let first = self.queues.get(state.queues[direction]).first();
             if first.is_some_and(|&first| matches!(**self.messages.get(first), ClusterMessage::Hello { .. })) {
-                self.deliver(state, way, seen)?;
+                self.deliver(state, direction, coverage)?;
             }
         }
         Ok(true)
     }
 
-    fn deliver(&mut self, state: &mut State, way: usize, seen: &mut Seen) -> Result<bool, String> {
-        let (from, to) = WAYS[way];
-        let queue = self.queues.get(state.queues[way]);
+    fn deliver(&mut self, state: &mut State, direction: usize, coverage: &mut StepCoverage) -> Result<bool, String> {
+        let (from, to) = DIRECTIONS[direction];
+        let queue = self.queues.get(state.queues[direction]);
         let Some((&first, rest)) = queue.split_first() else {
             return Ok(false);
         };
         let rest = rest.to_vec();
-        state.queues[way] = self.queues.put(rest).0;
+        state.queues[direction] = self.queues.intern(rest).0;
         let mut number = first;
         if let Some(sabotage) = self.sabotage {
-            let receiver = self.of(state, to);
+            let receiver = self.facts_of(state, to);
             let last = LogIndex(self.logs.get(receiver.log).len() as u64);
             let forged = forge(sabotage, self.messages.get(first), receiver.term, last);
-            number = forged.map_or(first, |forged| self.messages.put(forged).0);
+            number = forged.map_or(first, |forged| self.messages.intern(forged).0);
         }
         let message = Rc::clone(self.messages.get(number));
         match &*message {
-            ClusterMessage::VoteAnswer { granted: false, .. } => seen.refused_vote = true,
-            ClusterMessage::AppendAnswer { result: AppendResult::Mismatch { .. }, .. } => seen.mismatch = true,
-            ClusterMessage::TransferNow { .. } => seen.handed_over = true,
+            ClusterMessage::VoteAnswer { granted: false, .. } => coverage.rejected_vote = true,
+            ClusterMessage::AppendAnswer { result: AppendResult::Mismatch { .. }, .. } => coverage.mismatch = true,
+            ClusterMessage::TransferNow { .. } => coverage.transferred = true,
             _ => {}
         }
         let input = Input::Message { from, message: &message };
-        self.step_of(state, to, (9, from as u8, 0, number), input, seen)?;
+        self.step_of(state, to, (9, from as u8, 0, number), input, coverage)?;
         Ok(true)
     }
 
-    fn hear(&mut self, state: &mut State, way: usize, number: u32, seen: &mut Seen) -> Result<bool, String> {
-        let (from, to) = WAYS[way];
+    fn deliver_datagram(
+        &mut self,
+        state: &mut State,
+        direction: usize,
+        number: u32,
+        coverage: &mut StepCoverage,
+    ) -> Result<bool, String> {
+        let (from, to) = DIRECTIONS[direction];
         let datagram = Rc::clone(self.datagrams.get(number));
         let input = Input::Datagram { from, datagram: &datagram };
-        self.step_of(state, to, (10, from as u8, 0, number), input, seen)?;
+        self.step_of(state, to, (10, from as u8, 0, number), input, coverage)?;
         Ok(true)
     }
 
@@ -320,9 +329,9 @@ impl Model {
         at: usize,
         (kind, one, two): (u8, u8, u8),
         input: Input<'_>,
-        seen: &mut Seen,
+        coverage: &mut StepCoverage,
     ) -> Result<bool, String> {
-        self.step_of(state, at, (kind, one, two, 0), input, seen)
+        self.step_of(state, at, (kind, one, two, 0), input, coverage)
     }
 
     /// Steps one server and enqueues its messages.
@@ -332,7 +341,7 @@ impl Model {
         at: usize,
         (kind, one, two, message): (u8, u8, u8, u32),
         input: Input<'_>,
-        seen: &mut Seen,
+        coverage: &mut StepCoverage,
     ) -> Result<bool, String> {
         let before = state.servers[at];
         let key = (before, kind, one, two, message);
@@ -348,33 +357,33 @@ impl Model {
             return Ok(false);
         };
         state.servers[at] = step.server;
-        seen.cut |= step.is_cut;
-        seen.lost |= step.has_lost;
+        coverage.truncated |= step.truncated;
+        coverage.lost |= step.has_lost;
         for &(to, message) in &step.sends {
             let to = usize::from(to);
-            self.judge_answer(state, at, to, message)?;
+            self.check_append_response(state, at, to, message)?;
             if state.links[pair(at, to)] {
-                self.enqueue(state, way(at, to), message);
+                self.enqueue(state, direction_index(at, to), message);
             }
         }
         if let Some(heartbeat) = step.heartbeat {
             for to in (0..SERVERS).filter(|&to| to != at) {
-                if self.of(state, to).is_up {
-                    state.heartbeats[way(at, to)] = heartbeat + 1;
+                if self.facts_of(state, to).is_up {
+                    state.heartbeats[direction_index(at, to)] = heartbeat + 1;
                 }
             }
         }
         for &(to, token) in &step.tokens {
-            if self.of(state, to.into()).is_up {
-                state.tokens[way(at, to.into())] = token + 1;
+            if self.facts_of(state, to.into()).is_up {
+                state.tokens[direction_index(at, to.into())] = token + 1;
             }
         }
-        self.judge(state, at, before, seen)?;
+        self.check_invariants(state, at, before, coverage)?;
         Ok(true)
     }
 
-    fn enqueue(&mut self, state: &mut State, way: usize, message: u32) {
-        let queue = self.queues.get(state.queues[way]);
+    fn enqueue(&mut self, state: &mut State, direction: usize, message: u32) {
+        let queue = self.queues.get(state.queues[direction]);
         // A repeated empty append adds no information.
         let is_empty =
             matches!(&**self.messages.get(message), ClusterMessage::Append { entries, .. } if entries.is_empty());
@@ -382,7 +391,7 @@ impl Model {
             return;
         }
         let longer = queue.iter().copied().chain([message]).collect();
-        state.queues[way] = self.queues.put(longer).0;
+        state.queues[direction] = self.queues.intern(longer).0;
     }
 
     fn take_step(&mut self, before: u32, input: Input<'_>) -> Result<Option<Step>, String> {
@@ -390,19 +399,19 @@ impl Model {
         let lies = self.sabotage == Some(Sabotage::LyingDisks);
         let result = catch_unwind(AssertUnwindSafe(|| server.step(&self.config, input, lies)));
         let result = result.unwrap_or_else(|_| Err(format!("{} panicked", id(server.at))));
-        let Some((after, done)) = result? else {
+        let Some((after, output)) = result? else {
             return Ok(None);
         };
         if after.cluster.is_none() && !lies {
-            after.judge_crash()?;
+            after.check_crash()?;
         }
-        let Done { sends, heartbeat, tokens, is_cut, has_lost, .. } = done;
+        let StepOutput { sends, heartbeat, tokens, truncated: is_cut, has_lost, .. } = output;
         Ok(Some(Step {
             server: self.put_server(after),
-            sends: sends.into_iter().map(|(to, message)| (to as u8, self.messages.put(message).0)).collect(),
-            heartbeat: heartbeat.map(|heartbeat| self.datagrams.put(heartbeat).0),
-            tokens: tokens.into_iter().map(|(to, token)| (to as u8, self.datagrams.put(token).0)).collect(),
-            is_cut,
+            sends: sends.into_iter().map(|(to, message)| (to as u8, self.messages.intern(message).0)).collect(),
+            heartbeat: heartbeat.map(|heartbeat| self.datagrams.intern(heartbeat).0),
+            tokens: tokens.into_iter().map(|(to, token)| (to as u8, self.datagrams.intern(token).0)).collect(),
+            truncated: is_cut,
             has_lost,
         }))
     }
@@ -410,13 +419,13 @@ impl Model {
     // --- Invariants --- ---------------------------------------------------------------------------
 
     /// Checks a follower's append response against the log of the leader that receives it.
-    fn judge_answer(&self, state: &State, at: usize, to: usize, message: u32) -> Result<(), String> {
+    fn check_append_response(&self, state: &State, at: usize, to: usize, message: u32) -> Result<(), String> {
         let ClusterMessage::AppendAnswer { term, result: AppendResult::Matched { received, durable }, .. } =
             **self.messages.get(message)
         else {
             return Ok(());
         };
-        let (leader, follower) = (self.of(state, to), self.of(state, at));
+        let (leader, follower) = (self.facts_of(state, to), self.facts_of(state, at));
         if leader.leads != Some(term) {
             return Ok(());
         }
@@ -432,7 +441,13 @@ impl Model {
     }
 
     /// Checks figure 3 of the Raft paper for the server that just stepped.
-    fn judge(&mut self, state: &mut State, at: usize, before: u32, seen: &mut Seen) -> Result<(), String> {
+    fn check_invariants(
+        &mut self,
+        state: &mut State,
+        at: usize,
+        before: u32,
+        coverage: &mut StepCoverage,
+    ) -> Result<(), String> {
         let me = id(at);
         let facts = &self.facts[state.servers[at] as usize];
         let history = Rc::clone(self.histories.get(state.history));
@@ -446,8 +461,8 @@ impl Model {
                 Some(_) => {}
                 None => {
                     changed.get_or_insert_with(|| (*history).clone()).leaders.push((term, at, facts.boot));
-                    seen.elected = true;
-                    seen.elected_after_commit = history.committed.len() > 2;
+                    coverage.elected = true;
+                    coverage.elected_after_commit = history.committed.len() > 2;
                 }
             }
             let missing = |&(index, &(entry, by)): &(usize, &(u32, Term))| by < term && log.get(index) != Some(&entry);
@@ -465,20 +480,20 @@ impl Model {
                 }
                 Some(_) => {}
                 None => {
-                    let holds = |at: &usize| self.of(state, *at).disk.get(index) == Some(&entry);
+                    let holds = |at: &usize| self.facts_of(state, *at).disk.get(index) == Some(&entry);
                     if (0..SERVERS).filter(holds).count() <= SERVERS / 2 {
                         return Err(format!("{me} committed entry {}, which is not durable on a majority", index + 1));
                     }
                     let changed = changed.get_or_insert_with(|| (*history).clone());
                     changed.committed.push((entry, facts.term));
-                    seen.committed = true;
+                    coverage.committed = true;
                 }
             }
         }
         if facts.log != self.facts[before as usize].log {
             let mine = facts.log;
             for other in (0..SERVERS).filter(|&other| other != at) {
-                let theirs = self.of(state, other).log;
+                let theirs = self.facts_of(state, other).log;
                 if !self.matches(mine, theirs) {
                     return Err(format!("log matching: the logs of {me} and {} differ below a match", id(other)));
                 }
@@ -486,7 +501,7 @@ impl Model {
         }
         if let Some(mut changed) = changed {
             changed.leaders.sort_unstable();
-            state.history = self.histories.put(changed).0;
+            state.history = self.histories.intern(changed).0;
         }
         Ok(())
     }
@@ -507,20 +522,20 @@ impl Model {
     }
 
     /// Describes an action taken from `state`.
-    pub fn tell(&self, state: &State, action: Action) -> String {
-        let between = |way: u8| {
-            let (from, to) = WAYS[usize::from(way)];
+    pub fn describe(&self, state: &State, action: Action) -> String {
+        let between = |direction: u8| {
+            let (from, to) = DIRECTIONS[usize::from(direction)];
             format!("{} to {}", id(from), id(to))
         };
         match action {
-            Action::Deliver(way) => {
-                let queue = self.queues.get(state.queues[usize::from(way)]);
+            Action::Deliver(direction) => {
+                let queue = self.queues.get(state.queues[usize::from(direction)]);
                 let message = queue.first().map(|&first| self.messages.get(first));
-                format!("{}: {message:?}", between(way))
+                format!("{}: {message:?}", between(direction))
             }
-            Action::Heartbeat(way) => format!("heartbeat from {}", between(way)),
-            Action::Token(way) => format!("token from {}", between(way)),
-            Action::Learn(way) => format!("link from {} is detected as broken", between(way)),
+            Action::Heartbeat(direction) => format!("heartbeat from {}", between(direction)),
+            Action::Token(direction) => format!("token from {}", between(direction)),
+            Action::DetectReset(direction) => format!("link from {} is detected as broken", between(direction)),
             Action::Reset(pair) | Action::Connect(pair) => {
                 let (a, b) = PAIRS[usize::from(pair)];
                 format!("{action:?}: {} and {}", id(a), id(b))

@@ -8,7 +8,7 @@ use syncnet::config::{Config, Election, parse};
 use syncnet::types::LogIndex;
 
 use super::model::Model;
-use super::state::{Action, Bounds, PAIRS, State, WAYS};
+use super::state::{Action, Bounds, DIRECTIONS, PAIRS, State};
 
 /// A start state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +55,7 @@ struct Script<'a> {
 
 impl Script<'_> {
     /// Applies an action. Returns false if it has no effect.
-    fn act(&mut self, action: Action) -> bool {
+    fn apply(&mut self, action: Action) -> bool {
         match self.model.next(&self.state, action) {
             Ok(Some((next, _))) => {
                 self.state = next;
@@ -67,25 +67,25 @@ impl Script<'_> {
     }
 
     /// Applies an action if it is enabled. Returns whether it had an effect.
-    fn try_act(&mut self, action: Action) -> bool {
-        self.model.actions(&self.state).contains(&action) && self.act(action)
+    fn try_apply(&mut self, action: Action) -> bool {
+        self.model.actions(&self.state).contains(&action) && self.apply(action)
     }
 
-    fn must(&mut self, action: Action) {
-        assert!(self.try_act(action), "{action:?} should be possible while building the root state");
+    fn must_apply(&mut self, action: Action) {
+        assert!(self.try_apply(action), "{action:?} should be possible while building the root state");
     }
 
     /// Syncs disks and delivers messages among `servers` until nothing is left to do or `done` holds.
     fn settle(&mut self, servers: &[usize], heartbeats: bool, done: impl Fn(&Model, &State) -> bool) {
         for _ in 0..1000 {
-            let within = |way: u8| {
-                let (from, to) = WAYS[usize::from(way)];
+            let within = |direction: u8| {
+                let (from, to) = DIRECTIONS[usize::from(direction)];
                 servers.contains(&from) && servers.contains(&to)
             };
             let wanted = |action: &Action| match *action {
                 Action::Persist(at) => servers.contains(&usize::from(at)),
-                Action::Deliver(way) | Action::Token(way) => within(way),
-                Action::Heartbeat(way) => heartbeats && within(way),
+                Action::Deliver(direction) | Action::Token(direction) => within(direction),
+                Action::Heartbeat(direction) => heartbeats && within(direction),
                 _ => false,
             };
             if done(self.model, &self.state) {
@@ -94,7 +94,7 @@ impl Script<'_> {
             let mut actions = self.model.actions(&self.state);
             actions.sort_by_key(|action| !matches!(action, Action::Persist(_)));
             // Skip actions without effect, which would otherwise be chosen forever.
-            if !actions.into_iter().filter(wanted).any(|action| self.act(action)) {
+            if !actions.into_iter().filter(wanted).any(|action| self.apply(action)) {
                 return;
             }
         }
@@ -106,20 +106,20 @@ impl Script<'_> {
     }
 
     fn crash(&mut self, at: usize) {
-        self.must(Action::Crash(at as u8, 0));
-        for (number, &(from, _)) in WAYS.iter().enumerate() {
+        self.must_apply(Action::Crash(at as u8, 0));
+        for (number, &(from, _)) in DIRECTIONS.iter().enumerate() {
             if from == at {
-                self.must(Action::Learn(number as u8));
+                self.must_apply(Action::DetectReset(number as u8));
             }
         }
     }
 
     fn cut(&mut self, a: usize, b: usize) {
         let number = PAIRS.iter().position(|&pair| pair == (a, b)).expect("a pair") as u8;
-        self.must(Action::Reset(number));
-        for (number, &way) in WAYS.iter().enumerate() {
-            if way == (a, b) || way == (b, a) {
-                self.must(Action::Learn(number as u8));
+        self.must_apply(Action::Reset(number));
+        for (number, &direction) in DIRECTIONS.iter().enumerate() {
+            if direction == (a, b) || direction == (b, a) {
+                self.must_apply(Action::DetectReset(number as u8));
             }
         }
     }
@@ -132,7 +132,7 @@ impl Script<'_> {
             if won(self.model, &self.state) {
                 return;
             }
-            self.try_act(Action::Timeout(at as u8));
+            self.try_apply(Action::Timeout(at as u8));
         }
         panic!("server {at} was not elected");
     }
@@ -145,7 +145,7 @@ fn has_old_entry(model: &Model, state: &State) -> bool {
 }
 
 /// Builds the state for a root.
-pub fn reach(model: &mut Model, root: Root) -> State {
+pub fn build(model: &mut Model, root: Root) -> State {
     let (bounds, sabotage) = (model.bounds, model.sabotage.take());
     let many = u8::MAX;
     model.bounds = Bounds {
@@ -157,18 +157,18 @@ pub fn reach(model: &mut Model, root: Root) -> State {
         stops: 0,
         heartbeats: many,
     };
-    let state = model.first();
+    let state = model.initial_state();
     let mut script = Script { model, state };
     for at in 0..3 {
-        script.must(Action::Start(at));
+        script.must_apply(Action::Start(at));
     }
     for pair in 0..3 {
-        script.must(Action::Connect(pair));
+        script.must_apply(Action::Connect(pair));
     }
     if root == Root::Gathered {
         // Deliver the startup heartbeats. The last one starts the election.
-        for way in 0..6 {
-            script.must(Action::Heartbeat(way));
+        for direction in 0..6 {
+            script.must_apply(Action::Heartbeat(direction));
         }
     } else {
         script.settle(&[0, 1, 2], true, |_, _| false);
@@ -176,25 +176,25 @@ pub fn reach(model: &mut Model, root: Root) -> State {
     }
     if root == Root::Committed {
         script.cut(1, 2);
-        script.must(Action::Propose(2));
+        script.must_apply(Action::Propose(2));
         script.settle(&[0, 1, 2], false, |_, _| false);
         assert_eq!(script.leader(), Some(2), "s2 alone must not depose the leader");
     }
     if matches!(root, Root::Divergent | Root::Figure8) {
-        script.must(Action::Propose(2));
-        script.must(Action::Persist(2));
+        script.must_apply(Action::Propose(2));
+        script.must_apply(Action::Persist(2));
         script.crash(2);
         script.elect(1, 0);
-        script.must(Action::Persist(1));
-        script.must(Action::Start(2));
+        script.must_apply(Action::Persist(1));
+        script.must_apply(Action::Start(2));
     }
     if root == Root::Divergent {
-        script.must(Action::Connect(1));
-        script.must(Action::Connect(2));
+        script.must_apply(Action::Connect(1));
+        script.must_apply(Action::Connect(2));
     }
     if root == Root::Figure8 {
         script.cut(0, 1);
-        script.must(Action::Connect(1));
+        script.must_apply(Action::Connect(1));
         script.elect(2, 0);
         script.settle(&[0, 2], false, has_old_entry);
         assert!(has_old_entry(script.model, &script.state), "the response should be in flight");
@@ -202,6 +202,6 @@ pub fn reach(model: &mut Model, root: Root) -> State {
     let mut state = script.state;
     model.bounds = bounds;
     model.sabotage = sabotage;
-    state.begin();
+    state.make_root();
     state
 }

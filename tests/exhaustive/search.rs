@@ -7,13 +7,13 @@ use std::hash::{BuildHasherDefault, Hasher};
 use std::time::{Duration, Instant};
 
 use super::model::Model;
-use super::state::{Action, Seen, State};
+use super::state::{Action, State, StepCoverage};
 
 /// An identity hasher, since fingerprints are already uniformly distributed.
 #[derive(Clone, Copy, Debug, Default)]
-struct Spread(u64);
+struct IdentityHasher(u64);
 
-impl Hasher for Spread {
+impl Hasher for IdentityHasher {
     fn finish(&self) -> u64 {
         self.0
     }
@@ -53,38 +53,38 @@ pub struct Report {
     pub elected: u64,
     pub elected_after_commit: u64,
     pub committed: u64,
-    pub cut: u64,
+    pub truncated: u64,
     pub lost: u64,
-    pub refused_votes: u64,
+    pub rejected_votes: u64,
     pub mismatches: u64,
-    pub handed_over: u64,
+    pub transfers: u64,
 }
 
 impl Report {
-    fn saw(&mut self, seen: Seen) {
-        self.elected += u64::from(seen.elected);
-        self.elected_after_commit += u64::from(seen.elected_after_commit);
-        self.committed += u64::from(seen.committed);
-        self.cut += u64::from(seen.cut);
-        self.lost += u64::from(seen.lost);
-        self.refused_votes += u64::from(seen.refused_vote);
-        self.mismatches += u64::from(seen.mismatch);
-        self.handed_over += u64::from(seen.handed_over);
+    fn record(&mut self, coverage: StepCoverage) {
+        self.elected += u64::from(coverage.elected);
+        self.elected_after_commit += u64::from(coverage.elected_after_commit);
+        self.committed += u64::from(coverage.committed);
+        self.truncated += u64::from(coverage.truncated);
+        self.lost += u64::from(coverage.lost);
+        self.rejected_votes += u64::from(coverage.rejected_vote);
+        self.mismatches += u64::from(coverage.mismatch);
+        self.transfers += u64::from(coverage.transferred);
     }
 
     /// Formats the coverage counters.
-    pub fn met(&self) -> String {
+    pub fn format_coverage(&self) -> String {
         format!(
             "leaders elected {}, after a commit {}; entries committed {}, logs truncated {}, unsynced records lost {}, \
              votes rejected {}, log mismatches {}, leadership transfers {}",
             self.elected,
             self.elected_after_commit,
             self.committed,
-            self.cut,
+            self.truncated,
             self.lost,
-            self.refused_votes,
+            self.rejected_votes,
             self.mismatches,
-            self.handed_over
+            self.transfers
         )
     }
 
@@ -95,11 +95,11 @@ impl Report {
         self.elected += other.elected;
         self.elected_after_commit += other.elected_after_commit;
         self.committed += other.committed;
-        self.cut += other.cut;
+        self.truncated += other.truncated;
         self.lost += other.lost;
-        self.refused_votes += other.refused_votes;
+        self.rejected_votes += other.rejected_votes;
         self.mismatches += other.mismatches;
-        self.handed_over += other.handed_over;
+        self.transfers += other.transfers;
     }
 }
 
@@ -115,41 +115,41 @@ impl fmt::Display for Report {
             self.local.0,
             self.local.1,
             self.seconds,
-            self.met()
+            self.format_coverage()
         )
     }
 }
 
 /// An invariant violation.
 #[derive(Clone, Debug)]
-pub struct Finding {
+pub struct Violation {
     pub text: String,
     /// The actions from the root to the violation.
     pub path: Vec<Action>,
     pub report: Report,
 }
 
-impl Finding {
+impl Violation {
     /// Formats the violation with its full trace.
-    pub fn story(&self, model: &mut Model, root: State) -> String {
-        let mut story = format!("{}\nafter {} states, at depth {}:", self.text, self.report.states, self.path.len());
+    pub fn format_trace(&self, model: &mut Model, root: State) -> String {
+        let mut trace = format!("{}\nafter {} states, at depth {}:", self.text, self.report.states, self.path.len());
         let mut state = root;
         for &action in &self.path {
-            story.push_str("\n  ");
-            story.push_str(&model.tell(&state, action));
+            trace.push_str("\n  ");
+            trace.push_str(&model.describe(&state, action));
             if let Ok(Some((next, _))) = model.next(&state, action) {
                 state = next;
             }
         }
-        story
+        trace
     }
 }
 
 /// Explores all states reachable from `root`.
-pub fn explore(model: &mut Model, root: State, limits: Limits) -> Result<Report, Box<Finding>> {
-    let began = Instant::now();
+pub fn explore(model: &mut Model, root: State, limits: Limits) -> Result<Report, Box<Violation>> {
+    let started = Instant::now();
     let mut report = Report { states: 1, levels: vec![1], ..Report::default() };
-    let mut visited: HashSet<u128, BuildHasherDefault<Spread>> = HashSet::default();
+    let mut visited: HashSet<u128, BuildHasherDefault<IdentityHasher>> = HashSet::default();
     visited.insert(root.fingerprint());
     // The parent and action of each state, by state number.
     let mut parents: Vec<(u32, Action)> = vec![(0, Action::Start(0))];
@@ -164,25 +164,25 @@ pub fn explore(model: &mut Model, root: State, limits: Limits) -> Result<Report,
                 report.transitions += 1;
                 match result {
                     Ok(None) => {}
-                    Ok(Some((next, seen))) => {
+                    Ok(Some((next, coverage))) => {
                         if visited.insert(next.fingerprint()) {
                             report.states += 1;
-                            report.saw(seen);
+                            report.record(coverage);
                             parents.push((number as u32, action));
                             next_level.push(next);
                         }
                     }
                     Err(text) => {
-                        report.seconds = began.elapsed().as_secs_f64();
+                        report.seconds = started.elapsed().as_secs_f64();
                         report.local = model.local();
                         let path = path(&parents, number, action);
-                        return Err(Box::new(Finding { text, path, report }));
+                        return Err(Box::new(Violation { text, path, report }));
                     }
                 }
             }
-            let is_late = number % 4096 == 0 && began.elapsed() > limits.time;
+            let is_late = number % 4096 == 0 && started.elapsed() > limits.time;
             if report.states as usize >= limits.states || is_late {
-                report.seconds = began.elapsed().as_secs_f64();
+                report.seconds = started.elapsed().as_secs_f64();
                 report.local = model.local();
                 return Ok(report);
             }
@@ -196,7 +196,7 @@ pub fn explore(model: &mut Model, root: State, limits: Limits) -> Result<Report,
         first_of_level += level.len();
         level = next_level;
     }
-    report.seconds = began.elapsed().as_secs_f64();
+    report.seconds = started.elapsed().as_secs_f64();
     report.local = model.local();
     Ok(report)
 }

@@ -13,7 +13,7 @@ use syncnet::cluster::message::{
 use syncnet::cluster::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
 use syncnet::config::Config;
 use syncnet::types::{
-    AppendId, Blob, Boot, ClusterId, DirectoryId, Level, LogIndex, Now, RingPosition, ServerId, Span, Term, Tick,
+    AppendId, Blob, Boot, ClusterId, DirectoryId, LogIndex, LogLevel, Now, RingPosition, ServerId, Span, Term, Tick,
 };
 
 /// The number of servers in the model.
@@ -98,7 +98,7 @@ pub fn id(at: usize) -> ServerId {
 }
 
 /// Returns a server's index.
-pub fn at(id: ServerId) -> usize {
+pub fn index_of(id: ServerId) -> usize {
     (0..SERVERS).find(|&at| self::id(at) == id).expect("one of the servers")
 }
 
@@ -122,9 +122,9 @@ pub struct Server {
     /// The log, including unsynced entries.
     pub log: Vec<Entry>,
     /// The last vote that was granted or counted. It must survive a crash.
-    promised: Option<(Term, ServerId)>,
+    last_vote: Option<(Term, ServerId)>,
     /// The last entry reported as durable, with the leader's term. Only a later leader may replace it.
-    claimed: (Term, LogIndex),
+    acknowledged: (Term, LogIndex),
 }
 
 /// An input to one server.
@@ -163,15 +163,15 @@ pub enum Input<'a> {
 
 /// The output of a step.
 #[derive(Debug, Default)]
-pub struct Done {
+pub struct StepOutput {
     pub sends: Vec<(usize, ClusterMessage)>,
     pub heartbeat: Option<Datagram>,
     pub tokens: Vec<(usize, Datagram)>,
     /// Whether the log was truncated.
-    pub is_cut: bool,
+    pub truncated: bool,
     /// Whether a crash lost unsynced records.
     pub has_lost: bool,
-    stands: bool,
+    became_candidate: bool,
 }
 
 impl Server {
@@ -186,8 +186,8 @@ impl Server {
             earlier: None,
             unsynced: VecDeque::new(),
             next_append: AppendId(0),
-            promised: None,
-            claimed: (Term(0), LogIndex(0)),
+            last_vote: None,
+            acknowledged: (Term(0), LogIndex(0)),
         }
     }
 
@@ -206,18 +206,23 @@ impl Server {
         Now { tick: self.clock, wall_ms: 0 }
     }
 
-    /// Returns the server after an input, or `None` if the input has no effect. With `lies`, a crash loses the last
+    /// Returns the server after an input, or `None` if the input has no effect. With `loses_last_sync`, a crash loses the last
     /// sync.
-    pub fn step(&self, config: &Arc<Config>, input: Input<'_>, lies: bool) -> Result<Option<(Server, Done)>, String> {
+    pub fn step(
+        &self,
+        config: &Arc<Config>,
+        input: Input<'_>,
+        loses_last_sync: bool,
+    ) -> Result<Option<(Server, StepOutput)>, String> {
         let mut server = self.clone();
-        let mut done = Done::default();
+        let mut step_output = StepOutput::default();
         let now = self.now();
         match input {
             Input::Start => server.start(config)?,
-            Input::Crash { keep } => server.crash(keep, lies, &mut done)?,
-            Input::Persist => server.persist(lies)?,
+            Input::Crash { keep } => server.crash(keep, loses_last_sync, &mut step_output)?,
+            Input::Persist => server.persist(loses_last_sync)?,
             Input::Timeout => {
-                if !server.time_out(&mut done)? {
+                if !server.time_out(&mut step_output)? {
                     return Ok(None);
                 }
             }
@@ -246,9 +251,9 @@ impl Server {
                 }
             }
         }
-        server.drain(&mut done)?;
-        server.judge(self)?;
-        Ok(Some((server, done)))
+        server.drain(&mut step_output)?;
+        server.check_invariants(self)?;
+        Ok(Some((server, step_output)))
     }
 
     // --- Lifecycle and time -----------------------------------------------------------------------
@@ -268,10 +273,10 @@ impl Server {
         Ok(())
     }
 
-    fn crash(&mut self, keep: usize, lies: bool, done: &mut Done) -> Result<(), String> {
+    fn crash(&mut self, keep: usize, loses_last_sync: bool, step_output: &mut StepOutput) -> Result<(), String> {
         self.cluster = None;
-        done.has_lost = keep < self.waiting();
-        if lies && let Some(earlier) = self.earlier.take() {
+        step_output.has_lost = keep < self.waiting();
+        if loses_last_sync && let Some(earlier) = self.earlier.take() {
             self.disk = *earlier;
             self.unsynced.clear();
         }
@@ -284,11 +289,11 @@ impl Server {
         Ok(())
     }
 
-    fn persist(&mut self, lies: bool) -> Result<(), String> {
+    fn persist(&mut self, loses_last_sync: bool) -> Result<(), String> {
         let Some((append, records)) = self.unsynced.pop_front() else {
             return Ok(());
         };
-        if lies {
+        if loses_last_sync {
             self.earlier = Some(Box::new(self.disk.clone()));
         }
         for record in &records {
@@ -312,7 +317,7 @@ impl Server {
     }
 
     /// Advances the clock until a timeout fires. Returns false if none does.
-    fn time_out(&mut self, done: &mut Done) -> Result<bool, String> {
+    fn time_out(&mut self, step_output: &mut StepOutput) -> Result<bool, String> {
         let Some(cluster) = &self.cluster else {
             return Ok(false);
         };
@@ -320,11 +325,11 @@ impl Server {
         for _ in 0..TIMERS_MAX {
             // Drop messages sent meanwhile. They would only reset the peers' timers, which are independent of this
             // clock.
-            done.sends.clear();
+            step_output.sends.clear();
             self.timer();
-            self.drain(done)?;
+            self.drain(step_output)?;
             let after = self.cluster.as_ref().map(|cluster| (cluster.role(), cluster.leader(), cluster.term()));
-            if done.stands || after != Some(before) {
+            if step_output.became_candidate || after != Some(before) {
                 return Ok(true);
             }
         }
@@ -333,26 +338,26 @@ impl Server {
 
     // --- Outputs ----- ----------------------------------------------------------------------------
 
-    fn drain(&mut self, done: &mut Done) -> Result<(), String> {
+    fn drain(&mut self, step_output: &mut StepOutput) -> Result<(), String> {
         loop {
             let mut records = Vec::new();
             let mut reads = Vec::new();
             while let Some(output) = self.cluster.as_mut().and_then(Cluster::poll) {
                 match output {
                     ClusterOutput::Record(record) => {
-                        done.is_cut |= self.wrote(&record)?;
+                        step_output.truncated |= self.apply_record(&record)?;
                         records.push(record);
                     }
                     // A ping only resets the receiver's timer, which the model controls anyway.
                     ClusterOutput::Send(_, ClusterMessage::Ping) => {}
                     ClusterOutput::Send(to, message) => {
-                        self.says(to, &message)?;
-                        done.sends.push((at(to), message));
+                        self.check_send(to, &message)?;
+                        step_output.sends.push((index_of(to), message));
                     }
                     ClusterOutput::Datagram(Datagram::Token { to, group, token }) => {
-                        done.tokens.push((at(to), Datagram::Token { to, group, token }));
+                        step_output.tokens.push((index_of(to), Datagram::Token { to, group, token }));
                     }
-                    ClusterOutput::Datagram(heartbeat) => done.heartbeat = Some(heartbeat),
+                    ClusterOutput::Datagram(heartbeat) => step_output.heartbeat = Some(heartbeat),
                     ClusterOutput::ReadEntries { follower, purpose, from, to, .. } => {
                         reads.push((follower, purpose, from, to))
                     }
@@ -363,10 +368,10 @@ impl Server {
                     }
                     ClusterOutput::ReadDone { .. } | ClusterOutput::LeaderChanged => {}
                     ClusterOutput::Event { level, text } => {
-                        if level == Level::Error {
+                        if level == LogLevel::Error {
                             return Err(format!("{} logged an error: {text}", id(self.at)));
                         }
-                        done.stands |= text.contains(" stands for term ");
+                        step_output.became_candidate |= text.contains(" stands for term ");
                     }
                     ClusterOutput::Misconfigured(text) => return Err(text),
                 }
@@ -394,7 +399,7 @@ impl Server {
     }
 
     /// Applies a record to the in-memory log. Returns true if that truncated the log.
-    fn wrote(&mut self, record: &Record) -> Result<bool, String> {
+    fn apply_record(&mut self, record: &Record) -> Result<bool, String> {
         let Record::Entry { entry, .. } = record else {
             return Ok(false);
         };
@@ -411,15 +416,15 @@ impl Server {
     // --- Invariants --- ---------------------------------------------------------------------------
 
     /// Checks outgoing votes and acknowledgments against the disk.
-    fn says(&mut self, to: ServerId, message: &ClusterMessage) -> Result<(), String> {
+    fn check_send(&mut self, to: ServerId, message: &ClusterMessage) -> Result<(), String> {
         let me = id(self.at);
         match *message {
             ClusterMessage::VoteAnswer { term, granted: true, .. } => {
-                let vote = Some((to, directory(at(to))));
+                let vote = Some((to, directory(index_of(to))));
                 if (self.disk.state.term, self.disk.state.vote) != (term, vote) {
                     return Err(format!("{me} granted its vote to {to} before the vote was durable"));
                 }
-                self.promise(term, to)
+                self.record_vote(term, to)
             }
             ClusterMessage::AppendAnswer { term, result: AppendResult::Matched { received, durable }, .. } => {
                 let held = durable.0 as usize;
@@ -429,7 +434,7 @@ impl Server {
                 if !self.has_on_disk(held) {
                     return Err(format!("{me} reported {durable} as durable, but it is not on disk"));
                 }
-                self.claimed = self.claimed.max((term, durable));
+                self.acknowledged = self.acknowledged.max((term, durable));
                 Ok(())
             }
             _ => Ok(()),
@@ -445,19 +450,19 @@ impl Server {
         }
     }
 
-    fn promise(&mut self, term: Term, to: ServerId) -> Result<(), String> {
-        if let Some((before, candidate)) = self.promised
+    fn record_vote(&mut self, term: Term, to: ServerId) -> Result<(), String> {
+        if let Some((before, candidate)) = self.last_vote
             && (before > term || (before == term && candidate != to))
         {
             let me = id(self.at);
             return Err(format!("{me} votes for {to} in term {term}, after {candidate} in term {before}"));
         }
-        self.promised = Some((term, to));
+        self.last_vote = Some((term, to));
         Ok(())
     }
 
     /// Checks the single-server invariants against the previous state.
-    fn judge(&mut self, before: &Server) -> Result<(), String> {
+    fn check_invariants(&mut self, before: &Server) -> Result<(), String> {
         let me = id(self.at);
         let Some(cluster) = &self.cluster else {
             return Ok(());
@@ -486,21 +491,21 @@ impl Server {
             if (self.disk.state.term, self.disk.state.vote) != own {
                 return Err(format!("{me} leads term {term}, but its own vote is not durable"));
             }
-            self.promise(term, me)?;
+            self.record_vote(term, me)?;
         }
         Ok(())
     }
 
     /// Checks that votes and acknowledged entries survived a crash.
-    pub fn judge_crash(&self) -> Result<(), String> {
+    pub fn check_crash(&self) -> Result<(), String> {
         let (me, state) = (id(self.at), self.disk.state);
-        if let Some((term, to)) = self.promised {
-            let kept = state.vote == Some((to, directory(at(to))));
+        if let Some((term, to)) = self.last_vote {
+            let kept = state.vote == Some((to, directory(index_of(to))));
             if state.term < term || (state.term == term && !kept) {
                 return Err(format!("{me} forgot that it voted for {to} in term {term}"));
             }
         }
-        let (term, index) = self.claimed;
+        let (term, index) = self.acknowledged;
         if state.term <= term && self.disk.log.len() < index.0 as usize {
             return Err(format!("{me} lost entry {index}, which it reported as durable"));
         }

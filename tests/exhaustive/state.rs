@@ -1,18 +1,18 @@
 //! The compact global state, the possible actions, their bounds, and the sabotages.
 
-use syncnet::cluster::message::{AppendResult, ClusterMessage, PreVoteRefusal};
+use syncnet::cluster::message::{AppendResult, ClusterMessage, PreVoteRejection};
 use syncnet::rng::mix;
 use syncnet::types::{Boot, LogIndex, Term};
 
 use super::server::SERVERS;
 
 /// The ordered pairs of servers: (from, to).
-pub const WAYS: [(usize, usize); 6] = [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)];
+pub const DIRECTIONS: [(usize, usize); 6] = [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)];
 /// Unordered pairs.
 pub const PAIRS: [(usize, usize); 3] = [(0, 1), (0, 2), (1, 2)];
 
-pub fn way(from: usize, to: usize) -> usize {
-    WAYS.iter().position(|&way| way == (from, to)).expect("two servers")
+pub fn direction_index(from: usize, to: usize) -> usize {
+    DIRECTIONS.iter().position(|&direction| direction == (from, to)).expect("two servers")
 }
 
 pub fn pair(a: usize, b: usize) -> usize {
@@ -74,7 +74,7 @@ pub enum Action {
     /// A link breaks. Frames in flight may still arrive until the receiver detects that.
     Reset(u8),
     /// The receiver of a direction detects that its link is broken.
-    Learn(u8),
+    DetectReset(u8),
     Connect(u8),
 }
 
@@ -104,13 +104,13 @@ pub struct State {
     /// Whether each pair's link is up.
     pub links: [bool; 3],
     /// Whether the receiver of each direction believes that the link is up.
-    pub believes: [bool; 6],
+    pub believed_up: [bool; 6],
     pub used: Bounds,
 }
 
 impl State {
     /// Makes this a root state: resets the used bounds and drops datagrams in flight.
-    pub fn begin(&mut self) {
+    pub fn make_root(&mut self) {
         self.used = Bounds::default();
         self.heartbeats = [0; 6];
         self.tokens = [0; 6];
@@ -123,7 +123,7 @@ impl State {
         let words = self.servers.iter().chain(&self.queues).chain(&self.heartbeats).chain(&self.tokens);
         let rest = [
             self.history,
-            bits(&self.links) << 8 | bits(&self.believes),
+            bits(&self.links) << 8 | bits(&self.believed_up),
             u32::from_le_bytes([used.crashes, used.resets, used.timeouts, used.timers]),
             u32::from_le_bytes([used.proposals, used.stops, used.heartbeats, 0]),
         ];
@@ -138,16 +138,16 @@ impl State {
 
 /// The coverage flags of a transition.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Seen {
+pub struct StepCoverage {
     pub elected: bool,
     /// A leader was elected after a proposed entry had been committed.
     pub elected_after_commit: bool,
     pub committed: bool,
-    pub cut: bool,
+    pub truncated: bool,
     pub lost: bool,
-    pub refused_vote: bool,
+    pub rejected_vote: bool,
     pub mismatch: bool,
-    pub handed_over: bool,
+    pub transferred: bool,
 }
 
 /// The history needed by the invariants.
@@ -178,7 +178,7 @@ pub struct Step {
     pub sends: Vec<(u8, u32)>,
     pub heartbeat: Option<u32>,
     pub tokens: Vec<(u8, u32)>,
-    pub is_cut: bool,
+    pub truncated: bool,
     pub has_lost: bool,
 }
 
@@ -192,7 +192,7 @@ pub fn forge(sabotage: Sabotage, message: &ClusterMessage, receiver: Term, last:
             group,
             term: receiver.next(),
             granted: true,
-            refusal: PreVoteRefusal::None,
+            refusal: PreVoteRejection::None,
         }),
         (
             Sabotage::ForgedDurable,

@@ -6,18 +6,18 @@ use std::rc::Rc;
 
 /// An intern table. The map is never iterated, so its order is not observable.
 #[derive(Debug)]
-pub struct Table<T> {
+pub struct Interner<T> {
     numbers: HashMap<Rc<T>, u32>,
     values: Vec<Rc<T>>,
 }
 
-impl<T: Eq + Hash> Table<T> {
-    pub fn new() -> Table<T> {
-        Table { numbers: HashMap::new(), values: Vec::new() }
+impl<T: Eq + Hash> Interner<T> {
+    pub fn new() -> Interner<T> {
+        Interner { numbers: HashMap::new(), values: Vec::new() }
     }
 
     /// Returns a value's number, and whether the value is new.
-    pub fn put(&mut self, value: T) -> (u32, bool) {
+    pub fn intern(&mut self, value: T) -> (u32, bool) {
         if let Some(&number) = self.numbers.get(&value) {
             return (number, false);
         }

@@ -15,7 +15,7 @@ pub const ROOT: u64 = 1;
 
 /// Counts what power cuts did to unsynced data.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Tally {
+pub struct LossStats {
     pub pages_kept: u64,
     pub pages_lost: u64,
     pub pages_torn: u64,
@@ -28,15 +28,15 @@ pub struct Tally {
 #[derive(Debug)]
 pub struct Disk {
     nodes: BTreeMap<u64, Node>,
-    nodes_made: u64,
+    last_inode: u64,
     /// Unsynced changes to directory entries, in order.
-    changes: Vec<Change>,
+    changes: Vec<EntryChange>,
 }
 
 #[derive(Debug)]
 pub enum Node {
     File(File),
-    Folder(Folder),
+    Directory(Directory),
 }
 
 #[derive(Debug, Default)]
@@ -47,38 +47,38 @@ pub struct File {
     pub bytes: Vec<u8>,
     durable_size: usize,
     /// The durable contents of each page that may differ from `bytes`.
-    old: BTreeMap<usize, Old>,
+    old: BTreeMap<usize, DurablePage>,
 }
 
 #[derive(Debug)]
-struct Old {
+struct DurablePage {
     bytes: Vec<u8>,
     /// Whether the next sync writes the page. False after a failed sync, because the kernel then marks the page clean.
     dirty: bool,
 }
 
 #[derive(Debug, Default)]
-pub struct Folder {
+pub struct Directory {
     pub names: BTreeMap<String, u64>,
     durable: BTreeMap<String, u64>,
 }
 
 #[derive(Clone, Debug)]
-struct Place {
-    folder: u64,
+struct DirEntry {
+    directory: u64,
     name: String,
 }
 
 #[derive(Clone, Debug)]
-enum Change {
-    Added(Place, u64),
-    Removed(Place, u64),
-    Moved(Place, Place, u64),
+enum EntryChange {
+    Added(DirEntry, u64),
+    Removed(DirEntry, u64),
+    Moved(DirEntry, DirEntry, u64),
 }
 
 /// What a power cut does to unsynced data.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Luck {
+enum Survival {
     /// Everything is lost.
     None,
     /// Everything is kept.
@@ -92,7 +92,11 @@ enum Luck {
 
 impl Disk {
     pub fn new() -> Disk {
-        Disk { nodes: BTreeMap::from([(ROOT, Node::Folder(Folder::default()))]), nodes_made: ROOT, changes: Vec::new() }
+        Disk {
+            nodes: BTreeMap::from([(ROOT, Node::Directory(Directory::default()))]),
+            last_inode: ROOT,
+            changes: Vec::new(),
+        }
     }
 
     pub fn node(&self, ino: u64) -> Result<&Node, Errno> {
@@ -102,102 +106,103 @@ impl Disk {
     pub fn file(&mut self, ino: u64) -> Result<&mut File, Errno> {
         match self.nodes.get_mut(&ino) {
             Some(Node::File(file)) => Ok(file),
-            Some(Node::Folder(_)) => Err(Errno::EISDIR),
+            Some(Node::Directory(_)) => Err(Errno::EISDIR),
             None => Err(Errno::ENOENT),
         }
     }
 
-    pub fn folder(&self, ino: u64) -> Result<&Folder, Errno> {
+    pub fn directory(&self, ino: u64) -> Result<&Directory, Errno> {
         match self.node(ino)? {
-            Node::Folder(folder) => Ok(folder),
+            Node::Directory(directory) => Ok(directory),
             Node::File(_) => Err(Errno::ENOTDIR),
         }
     }
 
-    fn folder_mut(&mut self, ino: u64) -> Option<&mut Folder> {
+    fn directory_mut(&mut self, ino: u64) -> Option<&mut Directory> {
         match self.nodes.get_mut(&ino) {
-            Some(Node::Folder(folder)) => Some(folder),
+            Some(Node::Directory(directory)) => Some(directory),
             _ => None,
         }
     }
 
-    pub fn find(&self, folder: u64, name: &str) -> Result<u64, Errno> {
-        self.folder(folder)?.names.get(name).copied().ok_or(Errno::ENOENT)
+    pub fn find(&self, directory: u64, name: &str) -> Result<u64, Errno> {
+        self.directory(directory)?.names.get(name).copied().ok_or(Errno::ENOENT)
     }
 
     /// Checks whether a path exists.
-    pub fn has(&self, path: &str) -> bool {
-        let found = path.split('/').try_fold(ROOT, |folder, name| self.find(folder, name));
+    pub fn exists(&self, path: &str) -> bool {
+        let found = path.split('/').try_fold(ROOT, |directory, name| self.find(directory, name));
         found.is_ok()
     }
 
-    pub fn add(&mut self, folder: u64, name: &str, node: Node) -> Result<u64, Errno> {
-        if self.folder(folder)?.names.contains_key(name) {
+    pub fn add(&mut self, directory: u64, name: &str, node: Node) -> Result<u64, Errno> {
+        if self.directory(directory)?.names.contains_key(name) {
             return Err(Errno::EEXIST);
         }
-        self.nodes_made += 1;
-        let ino = self.nodes_made;
+        self.last_inode += 1;
+        let ino = self.last_inode;
         self.nodes.insert(ino, node);
-        let place = Place::new(folder, name);
-        self.change(Change::Added(place, ino));
+        let place = DirEntry::new(directory, name);
+        self.change(EntryChange::Added(place, ino));
         Ok(ino)
     }
 
-    pub fn remove(&mut self, folder: u64, name: &str) -> Result<(), Errno> {
-        let ino = self.find(folder, name)?;
-        if self.folder(ino).is_ok_and(|folder| !folder.names.is_empty()) {
+    pub fn remove(&mut self, directory: u64, name: &str) -> Result<(), Errno> {
+        let ino = self.find(directory, name)?;
+        if self.directory(ino).is_ok_and(|directory| !directory.names.is_empty()) {
             return Err(Errno::ENOTEMPTY);
         }
-        self.change(Change::Removed(Place::new(folder, name), ino));
+        self.change(EntryChange::Removed(DirEntry::new(directory, name), ino));
         Ok(())
     }
 
     pub fn rename(&mut self, from: (u64, &str), to: (u64, &str)) -> Result<(), Errno> {
         let ino = self.find(from.0, from.1)?;
-        self.folder(to.0)?;
-        if self.find(to.0, to.1).is_ok_and(|taken| self.folder(taken).is_ok()) {
+        self.directory(to.0)?;
+        if self.find(to.0, to.1).is_ok_and(|taken| self.directory(taken).is_ok()) {
             return Err(Errno::EEXIST);
         }
-        self.change(Change::Moved(Place::new(from.0, from.1), Place::new(to.0, to.1), ino));
+        self.change(EntryChange::Moved(DirEntry::new(from.0, from.1), DirEntry::new(to.0, to.1), ino));
         if let Ok(file) = self.file(ino) {
             file.name = to.1.to_owned();
         }
         Ok(())
     }
 
-    fn change(&mut self, change: Change) {
-        self.apply(&change, |folder| &mut folder.names);
+    fn change(&mut self, change: EntryChange) {
+        self.apply(&change, |directory| &mut directory.names);
         self.changes.push(change);
     }
 
-    fn apply(&mut self, change: &Change, names: impl Fn(&mut Folder) -> &mut BTreeMap<String, u64>) {
-        let (gone, there, ino) = match change {
-            Change::Added(place, ino) => (None, Some(place), *ino),
-            Change::Removed(place, ino) => (Some(place), None, *ino),
-            Change::Moved(from, to, ino) => (Some(from), Some(to), *ino),
+    fn apply(&mut self, change: &EntryChange, names: impl Fn(&mut Directory) -> &mut BTreeMap<String, u64>) {
+        let (removed, added, ino) = match change {
+            EntryChange::Added(place, ino) => (None, Some(place), *ino),
+            EntryChange::Removed(place, ino) => (Some(place), None, *ino),
+            EntryChange::Moved(from, to, ino) => (Some(from), Some(to), *ino),
         };
         // Keep the entry if it now refers to a different inode.
-        if let Some(place) = gone
-            && let Some(folder) = self.folder_mut(place.folder)
-            && names(folder).get(&place.name) == Some(&ino)
+        if let Some(place) = removed
+            && let Some(directory) = self.directory_mut(place.directory)
+            && names(directory).get(&place.name) == Some(&ino)
         {
-            names(folder).remove(&place.name);
+            names(directory).remove(&place.name);
         }
-        if let Some(place) = there
-            && let Some(folder) = self.folder_mut(place.folder)
+        if let Some(place) = added
+            && let Some(directory) = self.directory_mut(place.directory)
         {
-            names(folder).insert(place.name.clone(), ino);
+            names(directory).insert(place.name.clone(), ino);
         }
     }
 
     /// Makes a directory's entries durable. A move to another directory becomes durable with that directory.
-    pub fn sync_folder(&mut self, ino: u64) -> Result<(), Errno> {
-        self.folder(ino)?;
-        let (done, left) = std::mem::take(&mut self.changes).into_iter().partition(|change| change.home() == ino);
+    pub fn sync_directory(&mut self, ino: u64) -> Result<(), Errno> {
+        self.directory(ino)?;
+        let (done, left) =
+            std::mem::take(&mut self.changes).into_iter().partition(|change| change.owning_directory() == ino);
         self.changes = left;
-        let done: Vec<Change> = done;
+        let done: Vec<EntryChange> = done;
         for change in &done {
-            self.apply(change, |folder| &mut folder.durable);
+            self.apply(change, |directory| &mut directory.durable);
         }
         Ok(())
     }
@@ -205,32 +210,32 @@ impl Disk {
     /// Checks whether a power cut could lose anything now, ignoring the lock file, whose contents do not matter.
     pub fn is_unsynced(&self) -> bool {
         let unsynced = |node: &Node| matches!(node, Node::File(file) if file.is_unsynced() && file.name != "lock");
-        let of_lock = |change: &Change| matches!(change, Change::Added(place, _) if place.name == "lock");
+        let of_lock = |change: &EntryChange| matches!(change, EntryChange::Added(place, _) if place.name == "lock");
         !self.changes.iter().all(of_lock) || self.nodes.values().any(unsynced)
     }
 
     /// Simulates a power cut. Whatever survives becomes both the visible and the durable state.
-    pub fn power_cut(&mut self, rng: &mut Rng, tally: &mut Tally) {
-        let luck = match rng.below(10) {
-            0..=2 => Luck::None,
-            3 => Luck::Full,
-            4..=6 => Luck::Mixed,
-            _ => Luck::Journal,
+    pub fn power_cut(&mut self, rng: &mut Rng, stats: &mut LossStats) {
+        let survival = match rng.below(10) {
+            0..=2 => Survival::None,
+            3 => Survival::Full,
+            4..=6 => Survival::Mixed,
+            _ => Survival::Journal,
         };
         let changes = std::mem::take(&mut self.changes);
         let up_to = rng.below(changes.len() as u64 + 1) as usize;
         for (at, change) in changes.iter().enumerate() {
-            let kept = match luck {
-                Luck::None => false,
-                Luck::Full => true,
-                Luck::Mixed => rng.chance(50),
-                Luck::Journal => at < up_to,
+            let kept = match survival {
+                Survival::None => false,
+                Survival::Full => true,
+                Survival::Mixed => rng.chance(50),
+                Survival::Journal => at < up_to,
             };
             if kept {
-                self.apply(change, |folder| &mut folder.durable);
-                tally.names_kept += 1;
+                self.apply(change, |directory| &mut directory.durable);
+                stats.names_kept += 1;
             } else {
-                tally.names_lost += 1;
+                stats.names_lost += 1;
             }
         }
         let mut left = BTreeMap::new();
@@ -240,10 +245,10 @@ impl Disk {
                 continue;
             };
             match &mut node {
-                Node::File(file) => file.power_cut(luck, rng, tally),
-                Node::Folder(folder) => {
-                    folder.names = folder.durable.clone();
-                    reached.extend(folder.names.values());
+                Node::File(file) => file.power_cut(survival, rng, stats),
+                Node::Directory(directory) => {
+                    directory.names = directory.durable.clone();
+                    reached.extend(directory.names.values());
                 }
             }
             left.insert(ino, node);
@@ -252,17 +257,19 @@ impl Disk {
     }
 }
 
-impl Place {
-    fn new(folder: u64, name: &str) -> Place {
-        Place { folder, name: name.to_owned() }
+impl DirEntry {
+    fn new(directory: u64, name: &str) -> DirEntry {
+        DirEntry { directory, name: name.to_owned() }
     }
 }
 
-impl Change {
+impl EntryChange {
     /// Returns the directory whose sync makes this change durable.
-    fn home(&self) -> u64 {
+    fn owning_directory(&self) -> u64 {
         match self {
-            Change::Added(place, _) | Change::Removed(place, _) | Change::Moved(_, place, _) => place.folder,
+            EntryChange::Added(place, _) | EntryChange::Removed(place, _) | EntryChange::Moved(_, place, _) => {
+                place.directory
+            }
         }
     }
 }
@@ -299,7 +306,10 @@ impl File {
     /// Saves the durable contents of the pages that overlap `from..to`, before they change.
     fn touch(&mut self, from: usize, to: usize) {
         for page in from / PAGE..to.div_ceil(PAGE) {
-            let old = self.old.entry(page).or_insert_with(|| Old { bytes: whole_page(&self.bytes, page), dirty: true });
+            let old = self
+                .old
+                .entry(page)
+                .or_insert_with(|| DurablePage { bytes: padded_page(&self.bytes, page), dirty: true });
             old.dirty = true;
         }
     }
@@ -314,14 +324,14 @@ impl File {
         self.old.values_mut().for_each(|old| old.dirty = false);
     }
 
-    fn power_cut(&mut self, luck: Luck, rng: &mut Rng, tally: &mut Tally) {
+    fn power_cut(&mut self, survival: Survival, rng: &mut Rng, stats: &mut LossStats) {
         let mut size = self.bytes.len();
         if size != self.durable_size {
-            let kept = luck == Luck::Full || luck != Luck::None && rng.chance(50);
+            let kept = survival == Survival::Full || survival != Survival::None && rng.chance(50);
             if kept {
-                tally.sizes_kept += 1;
+                stats.sizes_kept += 1;
             } else {
-                tally.sizes_lost += 1;
+                stats.sizes_lost += 1;
                 size = self.durable_size;
             }
         }
@@ -331,17 +341,17 @@ impl File {
             let Some(bytes) = self.bytes.get_mut(page * PAGE..(page + 1) * PAGE) else {
                 continue;
             };
-            let fate = match luck {
-                Luck::None => 0,
-                Luck::Full => 1,
-                Luck::Mixed | Luck::Journal => rng.below(3),
+            let outcome = match survival {
+                Survival::None => 0,
+                Survival::Full => 1,
+                Survival::Mixed | Survival::Journal => rng.below(3),
             };
-            match fate {
+            match outcome {
                 0 => {
                     bytes.copy_from_slice(&old.bytes);
-                    tally.pages_lost += 1;
+                    stats.pages_lost += 1;
                 }
-                1 => tally.pages_kept += 1,
+                1 => stats.pages_kept += 1,
                 _ => {
                     // Sectors are usually written in order, but a disk may reorder them.
                     let in_order = rng.chance(50);
@@ -352,7 +362,7 @@ impl File {
                             bytes[range.clone()].copy_from_slice(&old.bytes[range]);
                         }
                     }
-                    tally.pages_torn += 1;
+                    stats.pages_torn += 1;
                 }
             }
         }
@@ -362,7 +372,7 @@ impl File {
 }
 
 /// Returns a page of a file, padded with zeros.
-fn whole_page(bytes: &[u8], page: usize) -> Vec<u8> {
+fn padded_page(bytes: &[u8], page: usize) -> Vec<u8> {
     let from = (page * PAGE).min(bytes.len());
     let mut copy = bytes[from..bytes.len().min(from + PAGE)].to_vec();
     copy.resize(PAGE, 0);

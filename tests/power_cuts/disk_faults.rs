@@ -8,38 +8,38 @@ use std::time::Duration;
 use syncnet::rng::Rng;
 use tempfile::TempDir;
 
-use super::disk::{PAGE, Tally};
+use super::disk::{LossStats, PAGE};
 use super::machine::{Fault, Machine};
 use super::mount::mount;
-use super::rig::{IDS, QUICK, Rig};
+use super::rig::{FAST_TIMING, IDS, Rig};
 use super::writers::Writer;
 use crate::support::cluster::Options;
 use crate::support::wait_until;
 
 /// Timeouts long enough that a busy machine causes no election.
-const PATIENT: Options = Options {
+const SLOW_TIMING: Options = Options {
     cluster: "[timing]\nheartbeat_interval = \"100ms\"\nfailure_timeout = \"5s\"\nelection_timeout = \"5s\"",
     unicast: false,
     secret: false,
-    alone: false,
-    descriptors: None,
-    calm: false,
+    single_server: false,
+    descriptor_limit: None,
+    slow_timing: false,
 };
 
 #[test]
 fn the_simulated_disk_loses_only_unsynced_data() {
-    let folder = TempDir::with_prefix("syncnet-disk-").expect("a temporary directory");
+    let directory = TempDir::with_prefix("syncnet-disk-").expect("a temporary directory");
     let machine = Arc::new(Machine::new(1));
-    let Some(session) = mount(&machine, 0, folder.path()) else {
+    let Some(session) = mount(&machine, 0, directory.path()) else {
         return;
     };
-    let mut fates = [0; 4];
+    let mut outcomes = [0; 4];
     for seed in 0..60 {
         let mut rng = Rng::new(seed);
-        let path = folder.path().join(format!("{seed}"));
-        let sync = |folder: &std::path::Path| fs::File::open(folder).and_then(|f| f.sync_all()).expect("a sync");
+        let path = directory.path().join(format!("{seed}"));
+        let sync = |directory: &std::path::Path| fs::File::open(directory).and_then(|f| f.sync_all()).expect("a sync");
         fs::create_dir(&path).expect("a directory");
-        sync(folder.path());
+        sync(directory.path());
         fs::write(path.join("lost"), b"its name isn't synced").expect("a file");
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path.join("file.tmp"));
         let file = file.expect("a file");
@@ -53,7 +53,7 @@ fn the_simulated_disk_loses_only_unsynced_data() {
         file.read_exact_at(&mut bytes, 0).expect("a read");
         assert!(bytes[..PAGE].iter().all(|&b| b == 1) && bytes[PAGE..].iter().all(|&b| b == 2));
         drop(file);
-        machine.restore(&[0], &mut rng, &mut Tally::default());
+        machine.restore(&[0], &mut rng, &mut LossStats::default());
 
         let (old, new) = (path.join("file").exists(), path.join("other").exists());
         assert!(old != new, "the file must have exactly one of its two names");
@@ -61,31 +61,31 @@ fn the_simulated_disk_loses_only_unsynced_data() {
         assert_eq!(bytes.len(), 2 * PAGE);
         assert!(bytes[..PAGE].iter().all(|&b| b == 1), "synced data must survive");
         let written = bytes[PAGE..].iter().filter(|&&b| b == 2).count();
-        fates[0] += usize::from(new);
-        fates[1] += usize::from(written == 0);
-        fates[2] += usize::from(written == PAGE);
-        fates[3] += usize::from(written % PAGE != 0);
+        outcomes[0] += usize::from(new);
+        outcomes[1] += usize::from(written == 0);
+        outcomes[2] += usize::from(written == PAGE);
+        outcomes[3] += usize::from(written % PAGE != 0);
         assert!(!path.join("file.tmp").exists());
     }
-    assert!(fates.iter().all(|&count| (5..55).contains(&count)), "{fates:?}");
+    assert!(outcomes.iter().all(|&count| (5..55).contains(&count)), "{outcomes:?}");
     session.umount_and_join().expect("the mount is unused");
 }
 
 /// Checks that a server whose disk fails exits with 6 and logs the cause, that the others continue, and that it
 /// recovers all acknowledged messages.
-fn fails(fault: Fault, says: &str) {
-    let Some(mut rig) = Rig::new(QUICK) else { return };
+fn assert_fault_is_fatal(fault: Fault, expected: &str) {
+    let Some(mut rig) = Rig::new(FAST_TIMING) else { return };
     rig.cluster.launch_all();
-    rig.settle();
+    rig.await_healthy();
     let writers = [Writer::stream("stream", rig.sender())];
     for drive in [2, 0] {
-        goes_on(&writers[0]);
+        await_progress(&writers[0]);
         rig.fail(drive, fault);
         let log = fs::read_to_string(rig.cluster.path(&format!("{}.log", IDS[drive]))).expect("a log");
         let last = log.lines().rev().find(|line| line.starts_with("syncnetd: "));
-        assert!(last.is_some_and(|line| line.contains(says)), "{log}");
-        goes_on(&writers[0]);
-        rig.settle();
+        assert!(last.is_some_and(|line| line.contains(expected)), "{log}");
+        await_progress(&writers[0]);
+        rig.await_healthy();
         rig.check(&writers, false);
     }
     rig.check(&writers, true);
@@ -93,60 +93,60 @@ fn fails(fault: Fault, says: &str) {
 
 /// Waits until more lines are acknowledged.
 #[track_caller]
-fn goes_on(writer: &Writer) {
+fn await_progress(writer: &Writer) {
     let before = writer.acknowledged();
     wait_until("more lines are acknowledged", || writer.acknowledged() > before + 50);
 }
 
 #[test]
 fn a_failed_sync_is_fatal_and_never_retried() {
-    fails(Fault::Syncs, "error");
+    assert_fault_is_fatal(Fault::Syncs, "error");
 }
 
 #[test]
 fn a_failed_write_is_fatal() {
-    fails(Fault::Writes, "error");
+    assert_fault_is_fatal(Fault::Writes, "error");
 }
 
 #[test]
 fn a_leader_whose_disk_hangs_is_replaced_and_comes_back() {
-    let Some(mut rig) = Rig::new(QUICK) else { return };
+    let Some(mut rig) = Rig::new(FAST_TIMING) else { return };
     rig.cluster.launch_all();
     rig.cluster.await_leader("server3");
     let writers = [Writer::stream("stream", rig.sender())];
-    goes_on(&writers[0]);
+    await_progress(&writers[0]);
     rig.machine.hold(&[2]);
     rig.cluster.await_other_leader("server3");
-    goes_on(&writers[0]);
+    await_progress(&writers[0]);
     rig.machine.release(&[2]);
-    rig.settle();
+    rig.await_healthy();
     rig.check(&writers, true);
     rig.cluster.await_leader("server3");
 }
 
 #[test]
 fn a_follower_whose_disk_hangs_does_not_affect_the_cluster() {
-    let Some(mut rig) = Rig::new(PATIENT) else { return };
+    let Some(mut rig) = Rig::new(SLOW_TIMING) else { return };
     rig.cluster.launch_all();
     rig.cluster.await_leader("server3");
     let term = |rig: &Rig| {
         let report = rig.cluster.status(&["--json"]).json().pop().unwrap_or_default();
         let rows = report["servers"].as_array().cloned().unwrap_or_default();
-        let leads = rows.into_iter().find(|row| row["role"] == "leader");
-        leads.map(|row| (row["id"].clone(), row["term"].clone()))
+        let leader = rows.into_iter().find(|row| row["role"] == "leader");
+        leader.map(|row| (row["id"].clone(), row["term"].clone()))
     };
     let before = term(&rig);
     assert!(before.is_some());
     let writers = [Writer::stream("stream", rig.sender())];
-    goes_on(&writers[0]);
+    await_progress(&writers[0]);
     rig.machine.hold(&[0]);
-    goes_on(&writers[0]);
+    await_progress(&writers[0]);
     // Wait longer than the failure timeout.
     std::thread::sleep(Duration::from_secs(6));
-    goes_on(&writers[0]);
+    await_progress(&writers[0]);
     assert_eq!(term(&rig), before);
     rig.machine.release(&[0]);
-    rig.settle();
+    rig.await_healthy();
     rig.check(&writers, true);
     assert_eq!(term(&rig), before);
 }

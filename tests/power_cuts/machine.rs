@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use fuser::Errno;
 use syncnet::rng::Rng;
 
-use super::disk::{Disk, Tally};
+use super::disk::{Disk, LossStats};
 
 /// The simulated disks, addressed by index.
 pub struct Machine {
@@ -17,8 +17,8 @@ pub struct Machine {
 
 struct State {
     drives: Vec<Drive>,
-    trap: Option<Trap>,
-    sprung: Option<Sprung>,
+    scheduled: Option<ScheduledCut>,
+    outcome: Option<CutOutcome>,
 }
 
 struct Drive {
@@ -30,7 +30,7 @@ struct Drive {
     /// Inode of the most recent failed operation.
     failed: Option<u64>,
     /// Number of writes and syncs on that inode since the failure.
-    tried_again: u64,
+    retries: u64,
 }
 
 /// Whether a disk responds.
@@ -38,7 +38,7 @@ struct Drive {
 enum Power {
     On,
     /// All operations block.
-    Held,
+    Blocked,
     /// All operations fail.
     Off,
 }
@@ -46,7 +46,7 @@ enum Power {
 /// An injected disk fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    Nothing,
+    Healthy,
     /// File syncs fail, and the dirty pages are marked clean.
     Syncs,
     /// Writes fail.
@@ -55,7 +55,7 @@ pub enum Fault {
 
 /// The kind of a disk operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub enum OperationKind {
     /// A write to a log segment.
     LogWrite,
     /// A sync of a log segment that has unsynced data.
@@ -65,66 +65,67 @@ pub enum Kind {
     /// Any other file sync.
     Sync,
     /// A change to a directory entry.
-    Name,
+    DirEntry,
     /// A directory sync.
-    NameSync,
+    DirSync,
 }
 
-impl Kind {
-    pub const ALL: [Kind; 6] = [Kind::LogWrite, Kind::LogSync, Kind::Write, Kind::Sync, Kind::Name, Kind::NameSync];
+impl OperationKind {
+    pub const ALL: [OperationKind; 6] = [
+        OperationKind::LogWrite,
+        OperationKind::LogSync,
+        OperationKind::Write,
+        OperationKind::Sync,
+        OperationKind::DirEntry,
+        OperationKind::DirSync,
+    ];
 
     /// Checks whether a log batch, which acknowledgments depend on, is being written or synced.
     pub fn is_mid_batch(self) -> bool {
-        matches!(self, Kind::LogWrite | Kind::LogSync)
+        matches!(self, OperationKind::LogWrite | OperationKind::LogSync)
     }
 }
 
 /// A scheduled power cut.
 #[derive(Clone, Debug)]
-pub struct Trap {
+pub struct ScheduledCut {
     /// The disk whose operations are counted.
     pub drive: usize,
     /// The kind of operation to count, or `None` for all.
-    pub kind: Option<Kind>,
+    pub kind: Option<OperationKind>,
     /// Number of operations that complete before the cut.
     pub after: u64,
     /// Fraction of the interrupted write that reaches the page cache, in thousandths.
-    pub part: u64,
+    pub write_permille: u64,
     /// The disks that lose power.
     pub victims: Vec<usize>,
 }
 
 /// What a power cut interrupted.
 #[derive(Clone, Copy, Debug)]
-pub struct Sprung {
+pub struct CutOutcome {
     /// The interrupted operation, or `None` if there was none.
-    pub kind: Option<Kind>,
+    pub kind: Option<OperationKind>,
     /// Whether any affected disk had unsynced data.
     pub unsynced: bool,
 }
 
 /// A disk operation and its target.
-pub enum Change<'c> {
+pub enum DiskOperation<'c> {
     Write(u64, u64, &'c [u8]),
     Size(u64),
     Sync(u64),
-    Name,
-    NameSync,
+    DirEntry,
+    DirSync,
 }
 
 impl Machine {
     /// Creates empty disks.
     pub fn new(disks: usize) -> Machine {
-        let drive = |_| Drive {
-            disk: Disk::new(),
-            power: Power::On,
-            fault: Fault::Nothing,
-            cuts: 0,
-            failed: None,
-            tried_again: 0,
-        };
+        let drive =
+            |_| Drive { disk: Disk::new(), power: Power::On, fault: Fault::Healthy, cuts: 0, failed: None, retries: 0 };
         Machine {
-            state: Mutex::new(State { drives: (0..disks).map(drive).collect(), trap: None, sprung: None }),
+            state: Mutex::new(State { drives: (0..disks).map(drive).collect(), scheduled: None, outcome: None }),
             changed: Condvar::new(),
         }
     }
@@ -138,33 +139,33 @@ impl Machine {
         let mut state = self.lock();
         let cuts = state.drives[drive].cuts;
         loop {
-            let now = &state.drives[drive];
-            match now.power {
-                _ if now.cuts != cuts => return Err(Errno::EIO),
+            let current = &state.drives[drive];
+            match current.power {
+                _ if current.cuts != cuts => return Err(Errno::EIO),
                 Power::On => return Ok(state),
                 Power::Off => return Err(Errno::EIO),
-                Power::Held => state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner),
+                Power::Blocked => state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner),
             }
         }
     }
 
     /// Runs a read-only operation on a disk.
-    pub fn look<T>(&self, drive: usize, look: impl FnOnce(&mut Disk) -> Result<T, Errno>) -> Result<T, Errno> {
-        look(&mut self.powered(drive)?.drives[drive].disk)
+    pub fn inspect<T>(&self, drive: usize, read: impl FnOnce(&mut Disk) -> Result<T, Errno>) -> Result<T, Errno> {
+        read(&mut self.powered(drive)?.drives[drive].disk)
     }
 
     /// Runs a modifying operation on a disk, unless a power cut or an injected fault prevents it.
     pub fn change<T>(
         &self,
         drive: usize,
-        change: &Change<'_>,
-        act: impl FnOnce(&mut Disk) -> Result<T, Errno>,
+        change: &DiskOperation<'_>,
+        operation: impl FnOnce(&mut Disk) -> Result<T, Errno>,
     ) -> Result<T, Errno> {
         let mut state = self.powered(drive)?;
         let kind = state.drives[drive].disk.kind(change)?;
-        if let Some(part) = state.spring(drive, kind) {
-            if let Change::Write(ino, offset, bytes) = *change {
-                let reached = bytes.len() * part as usize / 1000;
+        if let Some(write_permille) = state.trigger(drive, kind) {
+            if let DiskOperation::Write(ino, offset, bytes) = *change {
+                let reached = bytes.len() * write_permille as usize / 1000;
                 state.drives[drive].disk.file(ino)?.write(offset, &bytes[..reached]);
             }
             self.changed.notify_all();
@@ -172,45 +173,45 @@ impl Machine {
             // Block until the disk is marked as off.
             return self.powered(drive).and(Err(Errno::EIO));
         }
-        let now = &mut state.drives[drive];
-        if let Change::Write(ino, ..) | Change::Size(ino) | Change::Sync(ino) = *change {
-            now.tried_again += u64::from(now.failed == Some(ino));
-            let fails = match now.fault {
-                Fault::Nothing => false,
-                Fault::Writes => !matches!(change, Change::Sync(_)),
-                Fault::Syncs => matches!(change, Change::Sync(_)),
+        let current = &mut state.drives[drive];
+        if let DiskOperation::Write(ino, ..) | DiskOperation::Size(ino) | DiskOperation::Sync(ino) = *change {
+            current.retries += u64::from(current.failed == Some(ino));
+            let fails = match current.fault {
+                Fault::Healthy => false,
+                Fault::Writes => !matches!(change, DiskOperation::Sync(_)),
+                Fault::Syncs => matches!(change, DiskOperation::Sync(_)),
             };
             if fails {
-                now.failed = Some(ino);
-                if now.fault == Fault::Syncs {
-                    now.disk.file(ino)?.fail_to_sync();
+                current.failed = Some(ino);
+                if current.fault == Fault::Syncs {
+                    current.disk.file(ino)?.fail_to_sync();
                 }
                 return Err(Errno::EIO);
             }
         }
-        act(&mut now.disk)
+        operation(&mut current.disk)
     }
 
     /// Schedules a power cut.
-    pub fn set(&self, trap: Trap) {
+    pub fn schedule(&self, scheduled: ScheduledCut) {
         let mut state = self.lock();
-        state.sprung = None;
-        state.trap = Some(trap);
+        state.outcome = None;
+        state.scheduled = Some(scheduled);
     }
 
     /// Waits for the scheduled cut, and forces it after `limit`.
-    pub fn await_cut(&self, limit: Duration) -> Sprung {
+    pub fn await_cut(&self, limit: Duration) -> CutOutcome {
         let deadline = Instant::now() + limit;
         let mut state = self.lock();
         loop {
-            if let Some(sprung) = state.sprung.take() {
-                return sprung;
+            if let Some(outcome) = state.outcome.take() {
+                return outcome;
             }
             let left = deadline.saturating_duration_since(Instant::now());
             if left.is_zero()
-                && let Some(trap) = state.trap.take()
+                && let Some(scheduled) = state.scheduled.take()
             {
-                state.hold(&trap.victims, None);
+                state.hold(&scheduled.victims, None);
                 continue;
             }
             let waited = self.changed.wait_timeout(state, left);
@@ -242,76 +243,76 @@ impl Machine {
     }
 
     /// Restores power, after losing, keeping or tearing the unsynced data.
-    pub fn restore(&self, drives: &[usize], rng: &mut Rng, tally: &mut Tally) {
+    pub fn restore(&self, drives: &[usize], rng: &mut Rng, stats: &mut LossStats) {
         let mut state = self.lock();
         for &drive in drives {
-            let now = &mut state.drives[drive];
-            now.disk.power_cut(rng, tally);
-            now.power = Power::On;
-            now.cuts += 1;
+            let current = &mut state.drives[drive];
+            current.disk.power_cut(rng, stats);
+            current.power = Power::On;
+            current.cuts += 1;
         }
         self.changed.notify_all();
     }
 
     /// Injects a fault and resets the failure counters.
     pub fn set_fault(&self, drive: usize, fault: Fault) {
-        let now = &mut self.lock().drives[drive];
-        (now.fault, now.failed, now.tried_again) = (fault, None, 0);
+        let current = &mut self.lock().drives[drive];
+        (current.fault, current.failed, current.retries) = (fault, None, 0);
     }
 
     /// Returns whether an operation has failed since the fault was set, and how often that file was written or synced
     /// afterward.
     pub fn failures(&self, drive: usize) -> (bool, u64) {
-        let now = &self.lock().drives[drive];
-        (now.failed.is_some(), now.tried_again)
+        let current = &self.lock().drives[drive];
+        (current.failed.is_some(), current.retries)
     }
 
     /// Checks whether a path exists on a disk, even if it has no power.
-    pub fn has(&self, drive: usize, path: &str) -> bool {
-        self.lock().drives[drive].disk.has(path)
+    pub fn exists(&self, drive: usize, path: &str) -> bool {
+        self.lock().drives[drive].disk.exists(path)
     }
 }
 
 impl State {
-    fn hold(&mut self, victims: &[usize], kind: Option<Kind>) {
+    fn hold(&mut self, victims: &[usize], kind: Option<OperationKind>) {
         let unsynced = victims.iter().any(|&victim| self.drives[victim].disk.is_unsynced());
         for &victim in victims {
-            self.drives[victim].power = Power::Held;
+            self.drives[victim].power = Power::Blocked;
         }
-        self.sprung = Some(Sprung { kind, unsynced });
+        self.outcome = Some(CutOutcome { kind, unsynced });
     }
 
     /// Counts an operation. If it triggers the cut on this disk, returns the fraction of it that still takes effect.
-    fn spring(&mut self, drive: usize, kind: Kind) -> Option<u64> {
-        let trap = self.trap.as_mut()?;
-        if trap.drive != drive || trap.kind.is_some_and(|wanted| wanted != kind) {
+    fn trigger(&mut self, drive: usize, kind: OperationKind) -> Option<u64> {
+        let scheduled = self.scheduled.as_mut()?;
+        if scheduled.drive != drive || scheduled.kind.is_some_and(|wanted| wanted != kind) {
             return None;
         }
-        if trap.after > 0 {
-            trap.after -= 1;
+        if scheduled.after > 0 {
+            scheduled.after -= 1;
             return None;
         }
-        let trap = self.trap.take()?;
-        self.hold(&trap.victims, Some(kind));
+        let scheduled = self.scheduled.take()?;
+        self.hold(&scheduled.victims, Some(kind));
         // If the triggering disk keeps its power, the operation proceeds normally.
-        trap.victims.contains(&drive).then_some(trap.part)
+        scheduled.victims.contains(&drive).then_some(scheduled.write_permille)
     }
 }
 
 impl Disk {
-    fn kind(&mut self, change: &Change<'_>) -> Result<Kind, Errno> {
+    fn kind(&mut self, change: &DiskOperation<'_>) -> Result<OperationKind, Errno> {
         let ino = match *change {
-            Change::Write(ino, ..) | Change::Size(ino) | Change::Sync(ino) => ino,
-            Change::Name => return Ok(Kind::Name),
-            Change::NameSync => return Ok(Kind::NameSync),
+            DiskOperation::Write(ino, ..) | DiskOperation::Size(ino) | DiskOperation::Sync(ino) => ino,
+            DiskOperation::DirEntry => return Ok(OperationKind::DirEntry),
+            DiskOperation::DirSync => return Ok(OperationKind::DirSync),
         };
         let file = self.file(ino)?;
         let log = file.name.ends_with(".seg");
         Ok(match change {
-            Change::Sync(_) if log && file.is_unsynced() => Kind::LogSync,
-            Change::Sync(_) => Kind::Sync,
-            Change::Write(..) if log => Kind::LogWrite,
-            _ => Kind::Write,
+            DiskOperation::Sync(_) if log && file.is_unsynced() => OperationKind::LogSync,
+            DiskOperation::Sync(_) => OperationKind::Sync,
+            DiskOperation::Write(..) if log => OperationKind::LogWrite,
+            _ => OperationKind::Write,
         })
     }
 }

@@ -12,15 +12,15 @@ use fuser::{
     ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs, ReplyWrite, Request, Session, TimeOrNow, WriteFlags,
 };
 
-use super::disk::{Disk, File, Folder, Node, PAGE};
-use super::machine::{Change, Machine};
+use super::disk::{Directory, Disk, File, Node, PAGE};
+use super::machine::{DiskOperation, Machine};
 
 /// Disables kernel caching, which would return stale data after a power cut.
 const TTL: Duration = Duration::ZERO;
 const GENERATION: Generation = Generation(0);
 
 /// One of the machine's disks as a FUSE file system.
-struct Mounted {
+struct FuseDisk {
     machine: Arc<Machine>,
     drive: usize,
 }
@@ -30,16 +30,16 @@ struct Mounted {
 /// # Panics
 /// If mounting fails although it should be possible.
 pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<BackgroundSession> {
-    let mounted = Mounted { machine: Arc::clone(machine), drive };
+    let mounted = FuseDisk { machine: Arc::clone(machine), drive };
     let mut config = Config::default();
     config.mount_options = vec![MountOption::FSName("syncnet-test".to_owned()), MountOption::NoAtime];
     match Session::new(mounted, path, &config).and_then(Session::spawn) {
         Ok(session) => Some(session),
         Err(error) => {
-            let why = obstacle();
-            assert!(why.is_some(), "mount failed although FUSE is available: {error}");
+            let reason = skip_reason();
+            assert!(reason.is_some(), "mount failed although FUSE is available: {error}");
             // Bypass the test harness, which only shows the output of failed tests.
-            let line = format!("SKIPPED: power cut tests: {}: {error}\n", why.unwrap_or_default());
+            let line = format!("SKIPPED: power cut tests: {}: {error}\n", reason.unwrap_or_default());
             let _ = io::stderr().write_all(line.as_bytes());
             assert!(std::env::var("CI").is_err(), "tests must not be skipped in CI");
             None
@@ -48,7 +48,7 @@ pub fn mount(machine: &Arc<Machine>, drive: usize, path: &Path) -> Option<Backgr
 }
 
 /// Returns the reason why FUSE file systems cannot be mounted here, if there is one.
-fn obstacle() -> Option<String> {
+fn skip_reason() -> Option<String> {
     let opened = std::fs::OpenOptions::new().read(true).write(true).open("/dev/fuse");
     if let Err(error) = opened {
         return Some(format!("cannot open /dev/fuse ({error})"));
@@ -67,7 +67,7 @@ fn obstacle() -> Option<String> {
         return None;
     }
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let helper = |name| std::env::split_paths(&path).any(|folder| folder.join(name).exists());
+    let helper = |name| std::env::split_paths(&path).any(|directory| directory.join(name).exists());
     if helper("fusermount3") || helper("fusermount") {
         return None;
     }
@@ -81,7 +81,7 @@ fn name_of(name: &OsStr) -> Result<&str, Errno> {
 fn attributes(disk: &Disk, ino: u64, request: &Request) -> Result<FileAttr, Errno> {
     let (kind, size, perm) = match disk.node(ino)? {
         Node::File(file) => (FileType::RegularFile, file.bytes.len() as u64, 0o600),
-        Node::Folder(_) => (FileType::Directory, 0, 0o700),
+        Node::Directory(_) => (FileType::Directory, 0, 0o700),
     };
     Ok(FileAttr {
         ino: INodeNo(ino),
@@ -102,26 +102,33 @@ fn attributes(disk: &Disk, ino: u64, request: &Request) -> Result<FileAttr, Errn
     })
 }
 
-impl Mounted {
-    fn look<T>(&self, look: impl FnOnce(&mut Disk) -> Result<T, Errno>) -> Result<T, Errno> {
-        self.machine.look(self.drive, look)
+impl FuseDisk {
+    fn inspect<T>(&self, read: impl FnOnce(&mut Disk) -> Result<T, Errno>) -> Result<T, Errno> {
+        self.machine.inspect(self.drive, read)
     }
 
-    fn change<T>(&self, change: &Change<'_>, act: impl FnOnce(&mut Disk) -> Result<T, Errno>) -> Result<T, Errno> {
-        self.machine.change(self.drive, change, act)
+    fn change<T>(
+        &self,
+        change: &DiskOperation<'_>,
+        operation: impl FnOnce(&mut Disk) -> Result<T, Errno>,
+    ) -> Result<T, Errno> {
+        self.machine.change(self.drive, change, operation)
     }
 
-    fn add(&self, request: &Request, folder: INodeNo, name: &OsStr, file: bool) -> Result<FileAttr, Errno> {
+    fn add(&self, request: &Request, directory: INodeNo, name: &OsStr, file: bool) -> Result<FileAttr, Errno> {
         let name = name_of(name)?;
-        let node = if file { Node::File(File::named(name)) } else { Node::Folder(Folder::default()) };
-        self.change(&Change::Name, |disk| {
-            let ino = disk.add(folder.0, name, node)?;
+        let node = if file { Node::File(File::named(name)) } else { Node::Directory(Directory::default()) };
+        self.change(&DiskOperation::DirEntry, |disk| {
+            let ino = disk.add(directory.0, name, node)?;
             attributes(disk, ino, request)
         })
     }
 
-    fn remove(&self, folder: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        done(reply, name_of(name).and_then(|name| self.change(&Change::Name, |disk| disk.remove(folder.0, name))));
+    fn remove(&self, directory: INodeNo, name: &OsStr, reply: ReplyEmpty) {
+        done(
+            reply,
+            name_of(name).and_then(|name| self.change(&DiskOperation::DirEntry, |disk| disk.remove(directory.0, name))),
+        );
     }
 }
 
@@ -146,10 +153,10 @@ fn attr(reply: ReplyAttr, outcome: Result<FileAttr, Errno>) {
     }
 }
 
-impl Filesystem for Mounted {
+impl Filesystem for FuseDisk {
     fn lookup(&self, request: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
         let found = name_of(name).and_then(|name| {
-            self.look(|disk| {
+            self.inspect(|disk| {
                 let ino = disk.find(parent.0, name)?;
                 attributes(disk, ino, request)
             })
@@ -158,7 +165,7 @@ impl Filesystem for Mounted {
     }
 
     fn getattr(&self, request: &Request, ino: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
-        attr(reply, self.look(|disk| attributes(disk, ino.0, request)));
+        attr(reply, self.inspect(|disk| attributes(disk, ino.0, request)));
     }
 
     fn setattr(
@@ -180,13 +187,13 @@ impl Filesystem for Mounted {
         reply: ReplyAttr,
     ) {
         let sized = match size {
-            Some(size) => self.change(&Change::Size(ino.0), |disk| {
+            Some(size) => self.change(&DiskOperation::Size(ino.0), |disk| {
                 disk.file(ino.0)?.set_size(size as usize);
                 Ok(())
             }),
             None => Ok(()),
         };
-        attr(reply, sized.and_then(|()| self.look(|disk| attributes(disk, ino.0, request))));
+        attr(reply, sized.and_then(|()| self.inspect(|disk| attributes(disk, ino.0, request))));
     }
 
     fn mkdir(&self, request: &Request, parent: INodeNo, name: &OsStr, _: u32, _: u32, reply: ReplyEntry) {
@@ -214,7 +221,7 @@ impl Filesystem for Mounted {
         let renamed = match (name_of(name), name_of(new_name)) {
             _ if !flags.is_empty() => Err(Errno::EINVAL),
             (Ok(name), Ok(new_name)) => {
-                self.change(&Change::Name, |disk| disk.rename((parent.0, name), (new_parent.0, new_name)))
+                self.change(&DiskOperation::DirEntry, |disk| disk.rename((parent.0, name), (new_parent.0, new_name)))
             }
             (Err(error), _) | (_, Err(error)) => Err(error),
         };
@@ -240,7 +247,7 @@ impl Filesystem for Mounted {
     }
 
     fn open(&self, _: &Request, ino: INodeNo, _: OpenFlags, reply: ReplyOpen) {
-        match self.look(|disk| disk.file(ino.0).map(|_| ())) {
+        match self.inspect(|disk| disk.file(ino.0).map(|_| ())) {
             Ok(()) => reply.opened(FileHandle(0), FopenFlags::FOPEN_DIRECT_IO),
             Err(error) => reply.error(error),
         }
@@ -257,7 +264,7 @@ impl Filesystem for Mounted {
         _lock_owner: Option<LockOwner>,
         reply: ReplyData,
     ) {
-        match self.look(|disk| Ok(disk.file(ino.0)?.read(offset, size as usize).to_vec())) {
+        match self.inspect(|disk| Ok(disk.file(ino.0)?.read(offset, size as usize).to_vec())) {
             Ok(bytes) => reply.data(&bytes),
             Err(error) => reply.error(error),
         }
@@ -275,7 +282,7 @@ impl Filesystem for Mounted {
         _lock_owner: Option<LockOwner>,
         reply: ReplyWrite,
     ) {
-        let written = self.change(&Change::Write(ino.0, offset, bytes), |disk| {
+        let written = self.change(&DiskOperation::Write(ino.0, offset, bytes), |disk| {
             disk.file(ino.0)?.write(offset, bytes);
             Ok(())
         });
@@ -286,7 +293,7 @@ impl Filesystem for Mounted {
     }
 
     fn fsync(&self, _: &Request, ino: INodeNo, _: FileHandle, _datasync: bool, reply: ReplyEmpty) {
-        let synced = self.change(&Change::Sync(ino.0), |disk| {
+        let synced = self.change(&DiskOperation::Sync(ino.0), |disk| {
             disk.file(ino.0)?.sync();
             Ok(())
         });
@@ -294,17 +301,17 @@ impl Filesystem for Mounted {
     }
 
     fn fsyncdir(&self, _: &Request, ino: INodeNo, _: FileHandle, _datasync: bool, reply: ReplyEmpty) {
-        done(reply, self.change(&Change::NameSync, |disk| disk.sync_folder(ino.0)));
+        done(reply, self.change(&DiskOperation::DirSync, |disk| disk.sync_directory(ino.0)));
     }
 
     fn readdir(&self, _: &Request, ino: INodeNo, _: FileHandle, offset: u64, mut reply: ReplyDirectory) {
-        let listed = self.look(|disk| {
+        let listed = self.inspect(|disk| {
             let mut all = vec![(ino.0, FileType::Directory, ".".to_owned())];
             all.push((ino.0, FileType::Directory, "..".to_owned()));
-            for (name, &ino) in &disk.folder(ino.0)?.names {
+            for (name, &ino) in &disk.directory(ino.0)?.names {
                 let kind = match disk.node(ino)? {
                     Node::File(_) => FileType::RegularFile,
-                    Node::Folder(_) => FileType::Directory,
+                    Node::Directory(_) => FileType::Directory,
                 };
                 all.push((ino, kind, name.clone()));
             }

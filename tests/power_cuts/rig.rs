@@ -11,26 +11,26 @@ use rustix::process::Signal;
 use syncnet::rng::Rng;
 use tempfile::TempDir;
 
-use super::disk::Tally;
-use super::machine::{Fault, Kind, Machine, Sprung, Trap};
+use super::disk::LossStats;
+use super::machine::{CutOutcome, Fault, Machine, OperationKind, ScheduledCut};
 use super::mount::mount;
 use super::writers::{Writer, text};
 use crate::support::cluster::{Cluster, Options};
-use crate::support::run::{again, run};
+use crate::support::run::{clone_command, run};
 use crate::support::wait_until;
 
 /// Server ids, indexed by disk.
 pub const IDS: [&str; 3] = ["server1", "server2", "server3"];
 
 /// Small segments, frequent checkpoints and short timeouts, so that more happens between two cuts.
-pub const QUICK: Options = Options {
+pub const FAST_TIMING: Options = Options {
     cluster: "[timing]\nheartbeat_interval = \"50ms\"\nfailure_timeout = \"250ms\"\nelection_timeout = \"250ms\"\n\
               [log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 150",
     unicast: false,
     secret: false,
-    alone: false,
-    descriptors: None,
-    calm: false,
+    single_server: false,
+    descriptor_limit: None,
+    slow_timing: false,
 };
 
 /// A scheduled cut that has not triggered is forced after this time.
@@ -42,63 +42,63 @@ pub struct Rig {
     pub machine: Arc<Machine>,
     mounts: Vec<BackgroundSession>,
     /// Number of bytes of each server's log that were already scanned.
-    looked: [usize; 3],
+    log_offsets: [usize; 3],
     /// For each room, the last line that was verified on every server.
     verified: BTreeMap<&'static str, u64>,
     // Must be dropped last, because it contains the mount points.
-    _folder: TempDir,
+    _mount_dir: TempDir,
 }
 
 impl Rig {
     /// Configures a cluster with empty disks, without starting it. Returns `None` if FUSE is unavailable.
     pub fn new(options: Options) -> Option<Rig> {
-        let folder = TempDir::with_prefix("syncnet-disks-").expect("a temporary directory");
+        let mount_dir = TempDir::with_prefix("syncnet-disks-").expect("a temporary directory");
         let machine = Arc::new(Machine::new(IDS.len()));
         let mut mounts = Vec::new();
         for (drive, id) in IDS.into_iter().enumerate() {
-            let path = folder.path().join(id);
+            let path = mount_dir.path().join(id);
             fs::create_dir(&path).expect("a writable directory");
             mounts.push(mount(&machine, drive, &path)?);
         }
         let mut cluster = Cluster::configured(options);
-        cluster.disks = Some(folder.path().to_path_buf());
-        Some(Rig { cluster, machine, mounts, looked: [0; 3], verified: BTreeMap::new(), _folder: folder })
+        cluster.disks = Some(mount_dir.path().to_path_buf());
+        Some(Rig { cluster, machine, mounts, log_offsets: [0; 3], verified: BTreeMap::new(), _mount_dir: mount_dir })
     }
 
     /// Returns a factory for a writer's commands.
     pub fn sender(&self) -> impl Fn() -> Command + Send + 'static {
         let command = self.cluster.command("syncnet", &[]);
-        move || again(&command)
+        move || clone_command(&command)
     }
 
     /// Performs the scheduled power cut, restores power and restarts the affected servers.
-    pub fn cut(&mut self, trap: &Trap, rng: &mut Rng, tally: &mut Tally) -> Sprung {
-        self.machine.set(trap.clone());
-        let sprung = self.machine.await_cut(CUT_AFTER);
+    pub fn cut(&mut self, scheduled: &ScheduledCut, rng: &mut Rng, stats: &mut LossStats) -> CutOutcome {
+        self.machine.schedule(scheduled.clone());
+        let outcome = self.machine.await_cut(CUT_AFTER);
         // The disks are now blocked. Kill the processes before failing their pending operations, so that they never see
         // the errors.
-        self.nobody_has_ended(&trap.victims);
-        for &victim in &trap.victims {
+        self.assert_running(&scheduled.victims);
+        for &victim in &scheduled.victims {
             self.cluster.signal(IDS[victim], Signal::KILL);
         }
-        self.machine.fail(&trap.victims);
-        for &victim in &trap.victims {
+        self.machine.fail(&scheduled.victims);
+        for &victim in &scheduled.victims {
             self.cluster.kill(IDS[victim]);
         }
-        self.machine.restore(&trap.victims, rng, tally);
-        for &victim in &trap.victims {
+        self.machine.restore(&scheduled.victims, rng, stats);
+        for &victim in &scheduled.victims {
             self.cluster.launch(IDS[victim]);
         }
-        sprung
+        outcome
     }
 
     /// Kills a server at the given disk operation. The disk keeps its power, so unsynced data is neither lost nor made
     /// durable.
-    pub fn kill(&mut self, drive: usize, kind: Option<Kind>, after: u64) {
+    pub fn kill(&mut self, drive: usize, kind: Option<OperationKind>, after: u64) {
         let victims = vec![drive];
-        self.machine.set(Trap { drive, kind, after, part: 1000, victims });
+        self.machine.schedule(ScheduledCut { drive, kind, after, write_permille: 1000, victims });
         self.machine.await_cut(CUT_AFTER);
-        self.nobody_has_ended(&[drive]);
+        self.assert_running(&[drive]);
         self.cluster.signal(IDS[drive], Signal::KILL);
         self.machine.fail(&[drive]);
         self.cluster.kill(IDS[drive]);
@@ -111,20 +111,20 @@ impl Rig {
     #[track_caller]
     pub fn fail(&mut self, drive: usize, fault: Fault) {
         self.machine.set_fault(drive, fault);
-        let code = self.await_end(drive);
-        let (failed, again) = self.machine.failures(drive);
+        let code = self.await_exit(drive);
+        let (failed, retries) = self.machine.failures(drive);
         assert!(failed, "{} exited with {code:?} although no disk operation failed", IDS[drive]);
         assert_eq!(code, Some(6), "{} after {fault:?} failed", IDS[drive]);
-        assert_eq!(again, 0, "{} retried after {fault:?} failed", IDS[drive]);
-        self.machine.set_fault(drive, Fault::Nothing);
+        assert_eq!(retries, 0, "{} retried after {fault:?} failed", IDS[drive]);
+        self.machine.set_fault(drive, Fault::Healthy);
         self.cluster.launch(IDS[drive]);
     }
 
     /// Waits for a server to exit, and returns its exit code.
-    pub fn await_end(&mut self, drive: usize) -> Option<i32> {
+    pub fn await_exit(&mut self, drive: usize) -> Option<i32> {
         let mut status = None;
         wait_until(&format!("{} exits", IDS[drive]), || {
-            status = self.cluster.ended(IDS[drive]);
+            status = self.cluster.exit_status(IDS[drive]);
             status.is_some()
         });
         status.and_then(|status| status.code())
@@ -132,34 +132,34 @@ impl Rig {
 
     /// Asserts that these servers are still running.
     #[track_caller]
-    fn nobody_has_ended(&mut self, drives: &[usize]) {
+    fn assert_running(&mut self, drives: &[usize]) {
         for &drive in drives {
-            let status = self.cluster.ended(IDS[drive]);
+            let status = self.cluster.exit_status(IDS[drive]);
             assert!(status.is_none(), "{} exited unexpectedly: {status:?}", IDS[drive]);
         }
     }
 
     /// Asserts that all servers are running and none has reported corrupt or missing data.
     #[track_caller]
-    pub fn nothing_is_damaged(&mut self) {
-        self.nobody_has_ended(&[0, 1, 2]);
+    pub fn assert_no_corruption(&mut self) {
+        self.assert_running(&[0, 1, 2]);
         for (drive, id) in IDS.into_iter().enumerate() {
             let log = fs::read_to_string(self.cluster.path(&format!("{id}.log"))).unwrap_or_default();
-            let new = &log[self.looked[drive]..];
+            let new = &log[self.log_offsets[drive]..];
             let bad = ["damaged", "begins anew", "missing", "has lost"];
             let found = new.lines().find(|line| bad.iter().any(|word| line.contains(word)));
             assert!(found.is_none(), "{id} logged: {}", found.unwrap_or_default());
-            self.looked[drive] = log.len();
-            let aside = self.machine.has(drive, "data/quarantine");
-            assert!(!aside, "{id} quarantined its data directory");
+            self.log_offsets[drive] = log.len();
+            let quarantined = self.machine.exists(drive, "data/quarantine");
+            assert!(!quarantined, "{id} quarantined its data directory");
         }
     }
 
     /// Waits until the cluster is healthy.
     #[track_caller]
-    pub fn settle(&mut self) {
+    pub fn await_healthy(&mut self) {
         wait_until("the cluster is healthy", || {
-            self.nothing_is_damaged();
+            self.assert_no_corruption();
             self.cluster.status(&["--simple", "--timeout", "1"]).status.success()
         });
     }
@@ -169,14 +169,14 @@ impl Rig {
     #[track_caller]
     pub fn check(&mut self, writers: &[Writer], all: bool) {
         for writer in writers {
-            assert!(!writer.has_ended(), "the writer to {} has exited", writer.room);
+            assert!(!writer.has_exited(), "the writer to {} has exited", writer.room);
             let acknowledged = writer.acknowledged();
             if acknowledged == 0 {
                 continue;
             }
             let before = if all { 0 } else { self.verified.get(writer.room).copied().unwrap_or(0) };
             for id in IDS {
-                self.has(id, writer.room, before, acknowledged);
+                self.assert_has_lines(id, writer.room, before, acknowledged);
             }
             self.verified.insert(writer.room, acknowledged);
         }
@@ -184,10 +184,10 @@ impl Rig {
 
     /// Checks that a server has the lines of a room from `before + 1` to at least `last`.
     #[track_caller]
-    fn has(&mut self, id: &str, room: &str, before: u64, last: u64) {
+    fn assert_has_lines(&mut self, id: &str, room: &str, before: u64, last: u64) {
         let mut ran = None;
         wait_until(&format!("{id} shows {room}"), || {
-            self.nothing_is_damaged();
+            self.assert_no_corruption();
             let tail = self.cluster.tail(id, room, before, &[]);
             // This fails without a quorum, which can be missing briefly after a cut.
             let shown = tail.status.success();
@@ -207,7 +207,7 @@ impl Rig {
     /// Stops all servers and verifies their data directories.
     #[track_caller]
     pub fn finish(mut self) {
-        self.nothing_is_damaged();
+        self.assert_no_corruption();
         for id in IDS {
             let (status, _) = self.cluster.stop(id);
             assert_eq!(status.code(), Some(0), "{id}");

@@ -10,7 +10,7 @@ use std::time::Duration;
 use syncnet::rng::mix;
 
 /// Maximum number of lines in flight.
-const UNACKNOWLEDGED: u64 = 24;
+const IN_FLIGHT_MAX: u64 = 24;
 /// Number of lines per `send --id`.
 const BATCH: u64 = 20;
 
@@ -78,14 +78,14 @@ impl Writer {
     ///
     /// # Panics
     /// If it received an unexpected acknowledgment.
-    pub fn end(mut self) {
+    pub fn finish(mut self) {
         if let Err(text) = self.join() {
             panic!("{}: {text}", self.room);
         }
     }
 
     /// Checks whether the writer has exited, which it only does on an error.
-    pub fn has_ended(&self) -> bool {
+    pub fn has_exited(&self) -> bool {
         self.thread.as_ref().is_none_or(JoinHandle::is_finished)
     }
 
@@ -132,18 +132,18 @@ fn stream(shared: &Shared, mut command: Command) -> Result<(), String> {
     let mut child = spawn(command)?;
     let (mut stdin, stdout) = (child.stdin.take(), child.stdout.take());
     let reader = read(shared, stdout.ok_or("no pipe")?, 0);
-    let mut said = 0;
+    let mut sent = 0;
     let mut outcome = Ok(());
     while !shared.stop.load(Ordering::SeqCst) {
         if reader.is_finished() {
             outcome = Err("syncnet exited".to_owned());
             break;
         }
-        if said < shared.acknowledged.load(Ordering::SeqCst) + UNACKNOWLEDGED
+        if sent < shared.acknowledged.load(Ordering::SeqCst) + IN_FLIGHT_MAX
             && let Some(stdin) = &mut stdin
         {
-            said += 1;
-            let _ = stdin.write_all(format!("{}\n", text(shared.room, said)).as_bytes());
+            sent += 1;
+            let _ = stdin.write_all(format!("{}\n", text(shared.room, sent)).as_bytes());
         }
         std::thread::sleep(Duration::from_millis(1));
     }

@@ -6,28 +6,28 @@ use std::process::Command;
 use rustix::process::Signal;
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::run::{Ran, run, spawn};
+use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;
 
 pub const CLOSED: Options = Options {
     cluster: "[chat]\nauth = \"closed\"",
     unicast: false,
     secret: true,
-    alone: false,
-    descriptors: None,
-    calm: false,
+    single_server: false,
+    descriptor_limit: None,
+    slow_timing: false,
 };
 
 /// A user with their own key file and a preferred server.
-struct Somebody<'a> {
+struct TestUser<'a> {
     cluster: &'a Cluster,
     name: &'a str,
-    at: &'a str,
+    server: &'a str,
 }
 
-impl Somebody<'_> {
+impl TestUser<'_> {
     fn command(&self, args: &[&str]) -> Command {
-        let server = self.cluster.address(self.at);
+        let server = self.cluster.address(self.server);
         // The other servers are tried too.
         let mut command = self.cluster.command("syncnet", args);
         let others = self.cluster.servers.iter().map(|server| self.cluster.address(&server.id));
@@ -41,13 +41,13 @@ impl Somebody<'_> {
     }
 
     #[track_caller]
-    fn does(&self, args: &[&str]) -> Ran {
+    fn run(&self, args: &[&str]) -> RunOutput {
         run(self.command(args), "")
     }
 }
 
 #[track_caller]
-pub fn operator(cluster: &Cluster, args: &[&str]) -> Ran {
+pub fn operator(cluster: &Cluster, args: &[&str]) -> RunOutput {
     run(cluster.bare_command("syncnetctl", &[args, &["--config", "cluster.toml"]].concat()), "")
 }
 
@@ -56,37 +56,37 @@ fn a_login_survives_the_failure_of_any_server() {
     let mut cluster = Cluster::start(CLOSED);
     let code = operator(&cluster, &["invite", "new", "--uses", "2"]).code(0).stdout;
     {
-        let ann = Somebody { cluster: &cluster, name: "ann", at: "server1" };
-        let bob = Somebody { cluster: &cluster, name: "bob", at: "server2" };
-        let refused = ann.does(&["send", "ops", "hello"]).code(5);
-        assert!(refused.stderr.contains("syncnet login"), "{refused:?}");
-        ann.does(&["login", "ann", "--new"]).code(5);
-        ann.does(&["login", "ann", "--invitation", code.trim()]).code(0);
-        bob.does(&["login", "bob", "--invitation", &code.trim().to_lowercase()]).code(0);
-        ann.does(&["send", "ops", "hello bob"]).code(0);
-        bob.does(&["send", "ops", "hello ann"]).code(0);
+        let ann = TestUser { cluster: &cluster, name: "ann", server: "server1" };
+        let bob = TestUser { cluster: &cluster, name: "bob", server: "server2" };
+        let rejected = ann.run(&["send", "ops", "hello"]).code(5);
+        assert!(rejected.stderr.contains("syncnet login"), "{rejected:?}");
+        ann.run(&["login", "ann", "--new"]).code(5);
+        ann.run(&["login", "ann", "--invitation", code.trim()]).code(0);
+        bob.run(&["login", "bob", "--invitation", &code.trim().to_lowercase()]).code(0);
+        ann.run(&["send", "ops", "hello bob"]).code(0);
+        bob.run(&["send", "ops", "hello ann"]).code(0);
     }
     for server in ["server3", "server1"] {
         cluster.kill(server);
         cluster.await_other_leader(server);
-        let ann = Somebody { cluster: &cluster, name: "ann", at: "server1" };
-        ann.does(&["send", "ops", &format!("without {server}")]).code(0);
+        let ann = TestUser { cluster: &cluster, name: "ann", server: "server1" };
+        ann.run(&["send", "ops", &format!("without {server}")]).code(0);
         cluster.launch(server);
         cluster.await_leader("server3");
     }
-    let bob = Somebody { cluster: &cluster, name: "bob", at: "server2" };
-    let read = bob.does(&["tail", "--json", "--no-follow", "ops"]).code(0);
+    let bob = TestUser { cluster: &cluster, name: "bob", server: "server2" };
+    let read = bob.run(&["tail", "--json", "--no-follow", "ops"]).code(0);
     assert_eq!(read.texts("user"), ["ann", "bob", "ann", "ann"]);
-    let stranger = Somebody { cluster: &cluster, name: "stranger", at: "server2" };
+    let stranger = TestUser { cluster: &cluster, name: "stranger", server: "server2" };
     for args in [&["tail", "--no-follow", "ops"][..], &["tail", "--no-follow", "nothing"], &["send", "ops", "hello"]] {
-        let refused = stranger.does(args);
-        assert!(refused.status.code() == Some(5) && refused.stdout.is_empty(), "{refused:?}");
+        let rejected = stranger.run(args);
+        assert!(rejected.status.code() == Some(5) && rejected.stdout.is_empty(), "{rejected:?}");
     }
 }
 
 #[test]
 fn a_token_authenticates_over_http_until_it_is_revoked() {
-    let cluster = Cluster::start(Options { alone: true, ..CLOSED });
+    let cluster = Cluster::start(Options { single_server: true, ..CLOSED });
     let users = |args: &[&str]| {
         let mut command =
             cluster.bare_command("syncnetctl", &[&["user"], args, &["--config", "cluster.toml"]].concat());
@@ -94,10 +94,10 @@ fn a_token_authenticates_over_http_until_it_is_revoked() {
         run(command, "").code(0)
     };
     users(&["add", "ann"]);
-    let ann = Somebody { cluster: &cluster, name: "ann", at: "server1" };
-    ann.does(&["login", "ann"]).code(0);
-    let token = ann.does(&["token", "new", "--room", "ops", "ci"]).code(0).stdout;
-    let ask = |what: &str, token: &str| {
+    let ann = TestUser { cluster: &cluster, name: "ann", server: "server1" };
+    ann.run(&["login", "ann"]).code(0);
+    let token = ann.run(&["token", "new", "--room", "ops", "ci"]).code(0).stdout;
+    let request = |what: &str, token: &str| {
         let body = "built";
         let length = if what.starts_with("POST") { body.len() } else { 0 };
         let head = format!(
@@ -105,40 +105,40 @@ fn a_token_authenticates_over_http_until_it_is_revoked() {
             token.trim(),
             &body[..length]
         );
-        cluster.ask("server1", &head)
+        cluster.http_request("server1", &head)
     };
-    assert!(ask("POST /ops", &token).starts_with("HTTP/1.1 200 "), "{}", ask("POST /ops", &token));
-    assert!(ask("GET /ops/raw?poll=1", &token).contains("built"));
-    assert!(ask("POST /dev", &token).starts_with("HTTP/1.1 403 "), "{}", ask("POST /dev", &token));
-    for nobody in ["", "syncnet_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"] {
+    assert!(request("POST /ops", &token).starts_with("HTTP/1.1 200 "), "{}", request("POST /ops", &token));
+    assert!(request("GET /ops/raw?poll=1", &token).contains("built"));
+    assert!(request("POST /dev", &token).starts_with("HTTP/1.1 403 "), "{}", request("POST /dev", &token));
+    for invalid_token in ["", "syncnet_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"] {
         for what in ["POST /ops", "GET /ops/raw?poll=1", "GET /ops/auth"] {
-            let answer = ask(what, nobody);
-            assert!(!answer.contains("built") && !answer.starts_with("HTTP/1.1 200 "), "{what}: {answer}");
+            let response = request(what, invalid_token);
+            assert!(!response.contains("built") && !response.starts_with("HTTP/1.1 200 "), "{what}: {response}");
         }
     }
-    let read = ann.does(&["tail", "--json", "--no-follow", "ops"]).code(0);
+    let read = ann.run(&["tail", "--json", "--no-follow", "ops"]).code(0);
     assert!(read.texts("user").iter().all(|user| user == "ann"), "{read:?}");
-    ann.does(&["token", "revoke", "ci"]).code(0);
-    assert!(ask("POST /ops", &token).starts_with("HTTP/1.1 401 "), "{}", ask("POST /ops", &token));
+    ann.run(&["token", "revoke", "ci"]).code(0);
+    assert!(request("POST /ops", &token).starts_with("HTTP/1.1 401 "), "{}", request("POST /ops", &token));
 
     // Suspending an account also ends its subscriptions.
     let following = spawn(ann.command(&["tail", "--timeout", "0", "ops"]));
     wait_until("ann receives the message", || following.output().contains("built"));
     users(&["suspend", "ann"]);
-    assert_eq!(following.end().status.code(), Some(5));
-    ann.does(&["send", "ops", "me again"]).code(5);
+    assert_eq!(following.wait().status.code(), Some(5));
+    ann.run(&["send", "ops", "me again"]).code(5);
     users(&["restore", "ann"]);
-    ann.does(&["send", "ops", "me again"]).code(0);
+    ann.run(&["send", "ops", "me again"]).code(0);
     let audit = operator(&cluster, &["audit", "--json"]).code(0);
     let entries = audit.texts("text");
-    let id = syncnet::wire::auth::key_id(&syncnet::talk::KeySecret::of_token(&token).expect("a token").0).short();
+    let id = syncnet::wire::auth::key_id(&syncnet::talk::KeySecret::from_token(&token).expect("a token").0).short();
     let (created, revoked) = (format!("created the token \"ci\" ({id}, scope write)"), format!("revoked 1 key ({id})"));
     assert_eq!(entries[0], "made the account ann (member)");
     // The label of a login key is the host name.
     assert!(entries[1].starts_with("logged in with the key "), "{entries:?}");
     assert_eq!(entries[2..], [&created, &revoked, "suspended ann", "let ann in again"]);
     for secret in ["ann's password", token.trim()] {
-        assert_eq!(holding(&cluster.path(""), secret.as_bytes()), Vec::<PathBuf>::new(), "{secret}");
+        assert_eq!(files_containing(&cluster.path(""), secret.as_bytes()), Vec::<PathBuf>::new(), "{secret}");
     }
 }
 
@@ -152,13 +152,13 @@ fn the_secret_can_be_rotated_without_downtime() {
         std::fs::write(&file, text).expect("a writable file");
         let ids: Vec<String> = cluster.servers.iter().map(|server| server.id.clone()).collect();
         for id in &ids {
-            let told = |log: &str| match what {
+            let is_logged = |log: &str| match what {
                 "both" => log.contains("were read again: 2 and 0"),
                 "none" => log.contains("the secret and the tokens from before stay"),
                 _ => log.contains("were read again: 1 and 0"),
             };
             cluster.signal(id, Signal::HUP);
-            wait_until(&format!("{id} has reloaded the secret file ({what})"), || told(&cluster.log(id)));
+            wait_until(&format!("{id} has reloaded the secret file ({what})"), || is_logged(&cluster.log(id)));
         }
         if what != "none" {
             operator(&cluster, &["user", "list"]).code(0);
@@ -173,12 +173,12 @@ fn the_secret_can_be_rotated_without_downtime() {
 }
 
 /// Returns the files in a directory tree that contain these bytes.
-fn holding(folder: &Path, bytes: &[u8]) -> Vec<PathBuf> {
+fn files_containing(directory: &Path, bytes: &[u8]) -> Vec<PathBuf> {
     let mut found = Vec::new();
-    for entry in std::fs::read_dir(folder).expect("a readable directory") {
+    for entry in std::fs::read_dir(directory).expect("a readable directory") {
         let path = entry.expect("a readable directory").path();
         if path.is_dir() {
-            found.extend(holding(&path, bytes));
+            found.extend(files_containing(&path, bytes));
         } else if std::fs::read(&path).is_ok_and(|text| text.windows(bytes.len()).any(|part| part == bytes)) {
             found.push(path);
         }

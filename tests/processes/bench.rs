@@ -6,16 +6,16 @@ use std::fs;
 use serde_json::Value;
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::run::{Ran, run, spawn};
+use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;
 
 #[track_caller]
-fn bench(cluster: &Cluster, args: &[&str]) -> Ran {
+fn bench(cluster: &Cluster, args: &[&str]) -> RunOutput {
     run(cluster.command("syncnetctl", &[&["bench"], args].concat()), "")
 }
 
 #[track_caller]
-fn result(ran: &Ran) -> Value {
+fn result(ran: &RunOutput) -> Value {
     ran.json().pop().unwrap_or_else(|| panic!("no result: {ran:?}"))
 }
 
@@ -45,20 +45,20 @@ fn benchmark_counts_match_the_stored_messages() {
     assert!(published["servers_cpu_s"].as_f64() > Some(0.0), "{published}");
 
     let args = ["publish", "--json", "--rate", "100", "--seconds", "0.5", "--size", "1000"];
-    let paced = result(&bench(&cluster, &args).code(0));
-    assert_eq!(paced["messages"], 50, "an open-loop benchmark must not skip messages");
-    assert!(paced["late_ms"]["p50"].is_number());
+    let rate_limited = result(&bench(&cluster, &args).code(0));
+    assert_eq!(rate_limited["messages"], 50, "an open-loop benchmark must not skip messages");
+    assert!(rate_limited["late_ms"]["p50"].is_number());
     assert_eq!(messages(&cluster, "bench-1"), one + 50);
 
     let args = ["fanout", "--json", "--readers", "7", "--outstanding", "5", "--seconds", "0.5"];
-    let fanned = result(&bench(&cluster, &args).code(0));
-    let posted = fanned["messages"].as_u64().expect("a count");
-    assert!(posted > 5, "{fanned}");
-    assert_eq!(fanned["deliveries"], 7 * posted);
+    let fanout = result(&bench(&cluster, &args).code(0));
+    let posted = fanout["messages"].as_u64().expect("a count");
+    assert!(posted > 5, "{fanout}");
+    assert_eq!(fanout["deliveries"], 7 * posted);
     let server = cluster.address("server2");
     let args = ["fanout", "--json", "--readers", "3", "--rate", "50", "--seconds", "0.5", "-s", &server];
-    let paced = result(&bench(&cluster, &args).code(0));
-    assert_eq!((&paced["messages"], &paced["deliveries"]), (&25.into(), &75.into()));
+    let rate_limited = result(&bench(&cluster, &args).code(0));
+    assert_eq!((&rate_limited["messages"], &rate_limited["deliveries"]), (&25.into(), &75.into()));
     assert_eq!(messages(&cluster, "bench-fanout") as u64, posted + 25);
 
     // Use table output, and run twice to check that the user names were released.
@@ -86,7 +86,7 @@ fn a_benchmark_fails_on_messages_that_it_did_not_post() {
         !tail.lines().is_empty()
     });
     cluster.syncnet(&["send", "bench-fanout", "a foreign word"], "").code(0);
-    let ran = fanout.end().code(1);
+    let ran = fanout.wait().code(1);
     assert!(ran.stderr.contains("is another bench running?"), "{ran:?}");
 }
 
@@ -103,7 +103,7 @@ fn the_failover_benchmark_reports_pauses_and_loses_nothing() {
     });
     cluster.kill("server3");
     cluster.launch("server3");
-    let ran = watching.end().code(0);
+    let ran = watching.wait().code(0);
     let found = result(&ran);
     assert_eq!(found["problems"], Value::Array(Vec::new()), "{ran:?}");
     assert_eq!(found["messages"], messages(&cluster, "bench-failover"));

@@ -7,28 +7,29 @@ use std::net::{Ipv4Addr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use syncnet::doors::native::{Decoded, decode_answer};
+use syncnet::doors::native::{ResponseFrame, decode_response};
 use syncnet::limits;
 use syncnet::rng::Rng;
 use syncnet::talk::{
-    AccountAsk, Act, AdminAsk, Answer, Ask, Begin, Head, Hidden, KeyOffer, KeySecret, Numbered, Rank, Until,
+    AccountRequest, AccountRole, AdminRequest, KeySecret, KeySpec, Operation, OperationHeader, Request, Response,
+    SecretString, SequencedOperation, StartAt, StopAt,
 };
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 use syncnet::wire::frame::{Split, split};
 
 use super::accounts::{CLOSED, operator};
-use super::hostile::{Normal, frame_of, hello, middle_and_worst};
-use crate::support::PATIENCE;
+use super::hostile::{NormalClient, frame_of, hello, median_and_p99};
+use crate::support::TIMEOUT;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
 
 /// Number of requests per pipelined batch.
-const TOGETHER: usize = 50;
+const BATCH_SIZE: usize = 50;
 const MEMBER: &str = "member";
 
 /// The kinds of attempts.
 #[derive(Clone, Copy, Debug)]
-enum Guess {
+enum Attempt {
     Passwords,
     Invitations,
     Keys,
@@ -43,15 +44,15 @@ enum Guess {
     Handshakes,
 }
 
-const GUESSES: [Guess; 8] = [
-    Guess::Passwords,
-    Guess::Invitations,
-    Guess::Keys,
-    Guess::Sessions,
-    Guess::Administration,
-    Guess::Requests,
-    Guess::Tokens,
-    Guess::Handshakes,
+const ATTEMPTS: [Attempt; 8] = [
+    Attempt::Passwords,
+    Attempt::Invitations,
+    Attempt::Keys,
+    Attempt::Sessions,
+    Attempt::Administration,
+    Attempt::Requests,
+    Attempt::Tokens,
+    Attempt::Handshakes,
 ];
 
 fn random(rng: &mut Rng) -> [u8; 32] {
@@ -60,108 +61,117 @@ fn random(rng: &mut Rng) -> [u8; 32] {
 
 fn connect(port: u16) -> TcpStream {
     let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connect to the server");
-    stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
+    stream.set_read_timeout(Some(TIMEOUT)).expect("a socket option");
     stream
 }
 
 /// Sends the bytes and reads `count` responses.
-fn ask(stream: &mut TcpStream, bytes: &[u8], count: usize) -> Vec<Answer> {
+fn exchange(stream: &mut TcpStream, bytes: &[u8], count: usize) -> Vec<Response> {
     stream.write_all(bytes).expect("write to the server");
-    let (mut input, mut answers) = (Vec::new(), Vec::new());
-    while answers.len() < count {
+    let (mut input, mut responses) = (Vec::new(), Vec::new());
+    while responses.len() < count {
         let mut more = [0; 65_536];
         let n = stream.read(&mut more).expect("a response");
-        assert!(n > 0, "disconnected after {answers:?}");
+        assert!(n > 0, "disconnected after {responses:?}");
         input.extend_from_slice(&more[..n]);
         while let Split::Complete { body, consumed } = split(&input, limits::CLIENT_FRAME_BYTES_MAX) {
-            let answer = decode_answer(2, body).ok().and_then(Decoded::answer).expect("a valid frame from the server");
+            let response = decode_response(2, body)
+                .ok()
+                .and_then(ResponseFrame::into_response)
+                .expect("a valid frame from the server");
             // Skip unsolicited notifications.
-            if !matches!(answer, Answer::Quorum { leader: None, .. }) {
-                answers.push(answer);
+            if !matches!(response, Response::Quorum { leader: None, .. }) {
+                responses.push(response);
             }
             input.drain(..consumed);
         }
     }
-    answers
+    responses
 }
 
-impl Guess {
+impl Attempt {
     /// Returns one attempt as a native request, or `None` if this kind does not use the native protocol.
-    fn request(self, rng: &mut Rng, id: u64) -> Option<Ask> {
-        let key = KeyOffer { secret: KeySecret(random(rng)), label: "x".to_owned(), ..KeyOffer::default() };
-        let text = Hidden(format!("{:016X}", rng.draw()));
-        let account = |ask| Some(Ask::Account { id, once: 0, ask: Box::new(ask) });
+    fn request(self, rng: &mut Rng, id: u64) -> Option<Request> {
+        let key = KeySpec { secret: KeySecret(random(rng)), label: "x".to_owned(), ..KeySpec::default() };
+        let text = SecretString(format!("{:016X}", rng.draw()));
+        let account = |request| Some(Request::Account { id, once: 0, ask: Box::new(request) });
         let session = SessionId(rng.below(200));
         match self {
-            Guess::Passwords => account(AccountAsk::Login { name: MEMBER.to_owned(), password: text, key }),
-            Guess::Invitations => {
+            Attempt::Passwords => account(AccountRequest::Login { name: MEMBER.to_owned(), password: text, key }),
+            Attempt::Invitations => {
                 let name = format!("guest{id}");
-                account(AccountAsk::Register { name, password: text.clone(), key, invitation: text })
+                account(AccountRequest::Register { name, password: text.clone(), key, invitation: text })
             }
-            Guess::Keys => Some(Ask::Identify { key: key.secret }),
-            Guess::Sessions => Some(Ask::Attach { session, secret: std::array::from_fn(|_| rng.draw() as u8) }),
-            Guess::Administration => {
-                let add = AdminAsk::Add { name: "mallory".to_owned(), password: text, rank: Rank::Administrator };
-                let asks = [add, AdminAsk::Accounts { after: String::new() }, AdminAsk::Invitations, AdminAsk::Bans];
-                account(AccountAsk::Administer(rng.pick(&asks).cloned().expect("a non-empty list")))
-            }
-            Guess::Requests => {
-                let room = RoomId(rng.below(100));
-                let (from, until) = (Begin::Last(10), Until::Now);
-                let (seq, user) = (ClientSeq(id), MEMBER.into());
-                let head = Head { session, seq, unacknowledged: seq, lamport: Lamport(0) };
-                let post = Act::Post { room, text: "x".into(), dedup: None };
-                let asks = [
-                    Ask::Rooms { id, after: RoomId(0) },
-                    Ask::Who { id, room },
-                    Ask::Lookup { id, name: MEMBER.to_owned(), fresh: false },
-                    Ask::Subscribe { id, room, from, until },
-                    Ask::Status { id },
-                    Ask::Usage { id },
-                    Ask::Act(Numbered { head, user, act: post }),
+            Attempt::Keys => Some(Request::Identify { key: key.secret }),
+            Attempt::Sessions => Some(Request::Attach { session, secret: std::array::from_fn(|_| rng.draw() as u8) }),
+            Attempt::Administration => {
+                let add =
+                    AdminRequest::Add { name: "mallory".to_owned(), password: text, rank: AccountRole::Administrator };
+                let requests = [
+                    add,
+                    AdminRequest::Accounts { after: String::new() },
+                    AdminRequest::Invitations,
+                    AdminRequest::Bans,
                 ];
-                rng.pick(&asks).cloned()
+                account(AccountRequest::Administer(rng.pick(&requests).cloned().expect("a non-empty list")))
             }
-            Guess::Tokens | Guess::Handshakes => None,
+            Attempt::Requests => {
+                let room = RoomId(rng.below(100));
+                let (from, until) = (StartAt::Last(10), StopAt::Now);
+                let (seq, user) = (ClientSeq(id), MEMBER.into());
+                let head = OperationHeader { session, seq, unacknowledged: seq, lamport: Lamport(0) };
+                let post = Operation::Post { room, text: "x".into(), dedup: None };
+                let requests = [
+                    Request::Rooms { id, after: RoomId(0) },
+                    Request::Who { id, room },
+                    Request::Lookup { id, name: MEMBER.to_owned(), fresh: false },
+                    Request::Subscribe { id, room, from, until },
+                    Request::Status { id },
+                    Request::Usage { id },
+                    Request::Act(SequencedOperation { head, user, act: post }),
+                ];
+                rng.pick(&requests).cloned()
+            }
+            Attempt::Tokens | Attempt::Handshakes => None,
         }
     }
 
     /// Makes `tries` attempts, all of which must fail.
-    fn go_on(self, cluster: &Cluster, rng: &mut Rng, tries: usize) {
+    fn run(self, cluster: &Cluster, rng: &mut Rng, tries: usize) {
         let port = cluster.servers[0].client_port;
         match self {
-            Guess::Tokens => (0..tries).for_each(|_| {
+            Attempt::Tokens => (0..tries).for_each(|_| {
                 let token = KeySecret(random(rng)).token();
                 let request =
                     format!("GET /{MEMBER}/raw?poll=1 HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}\r\n\r\n");
-                let answer = cluster.ask("server1", &request);
-                assert!(answer.starts_with("HTTP/1.1 401 ") || answer.starts_with("HTTP/1.1 503 "), "{answer}");
+                let response = cluster.http_request("server1", &request);
+                assert!(response.starts_with("HTTP/1.1 401 ") || response.starts_with("HTTP/1.1 503 "), "{response}");
             }),
-            Guess::Handshakes => (0..tries).for_each(|_| {
+            Attempt::Handshakes => (0..tries).for_each(|_| {
                 let mut stream = connect(port);
                 let length = rng.below(64) as u8;
                 let mut bytes = vec![22, 3, 1, 0, length, 1, 0, 0];
                 bytes.extend((0..length).map(|_| rng.draw() as u8));
                 // The server may close the connection before everything is written.
                 let _ = stream.write_all(&bytes).and_then(|()| stream.shutdown(std::net::Shutdown::Write));
-                let mut told = Vec::new();
-                let _ = stream.read_to_end(&mut told);
-                assert!(told.len() < 100, "expected at most a TLS alert: {told:?}");
+                let mut received = Vec::new();
+                let _ = stream.read_to_end(&mut received);
+                assert!(received.len() < 100, "expected at most a TLS alert: {received:?}");
             }),
             _ => {
                 let mut stream = connect(port);
-                ask(&mut stream, &hello(), 1);
-                for from in (0..tries).step_by(TOGETHER) {
-                    let count = TOGETHER.min(tries - from);
+                exchange(&mut stream, &hello(), 1);
+                for from in (0..tries).step_by(BATCH_SIZE) {
+                    let count = BATCH_SIZE.min(tries - from);
                     let requests = (0..count).filter_map(|n| self.request(rng, (1 << 41) + (from + n) as u64));
                     let bytes: Vec<u8> = requests.flat_map(|request| frame_of(&request)).collect();
-                    for answer in ask(&mut stream, &bytes, count) {
-                        let is_nothing = match &answer {
-                            Answer::Refused { .. } | Answer::OpenRefused { .. } => true,
-                            Answer::Welcome { cluster, servers, .. } => cluster.is_empty() && servers.is_empty(),
+                    for response in exchange(&mut stream, &bytes, count) {
+                        let is_rejected = match &response {
+                            Response::Refused { .. } | Response::OpenRefused { .. } => true,
+                            Response::Welcome { cluster, servers, .. } => cluster.is_empty() && servers.is_empty(),
                             _ => false,
                         };
-                        assert!(is_nothing, "{self:?}: {answer:?}");
+                        assert!(is_rejected, "{self:?}: {response:?}");
                     }
                 }
             }
@@ -171,8 +181,8 @@ impl Guess {
 
 /// Makes `tries` attempts of each kind while a member posts. Returns the member's latency at baseline and during each
 /// kind.
-fn try_everything(tries: usize) -> Vec<(String, (Duration, Duration))> {
-    let cluster = Cluster::start(Options { calm: true, ..CLOSED });
+fn run_all_attempts(tries: usize) -> Vec<(String, (Duration, Duration))> {
+    let cluster = Cluster::start(Options { slow_timing: true, ..CLOSED });
     let mut add = cluster.bare_command("syncnetctl", &["user", "add", MEMBER, "--config", "cluster.toml"]);
     add.env("SYNCNET_PASSWORD", "correct horse");
     run(add, "").code(0);
@@ -180,15 +190,16 @@ fn try_everything(tries: usize) -> Vec<(String, (Duration, Duration))> {
     // Log in with the key that the member's client will use.
     let mut secret = [0; 32];
     secret[..MEMBER.len()].copy_from_slice(MEMBER.as_bytes());
-    let key = KeyOffer { secret: KeySecret(secret), label: "test".to_owned(), ..KeyOffer::default() };
-    let login = AccountAsk::Login { name: MEMBER.to_owned(), password: Hidden("correct horse".to_owned()), key };
-    let login = Ask::Account { id: 1 << 41, once: 0, ask: login.into() };
-    let told = ask(&mut connect(port), &[hello(), frame_of(&login)].concat(), 2);
-    assert!(matches!(told[1], Answer::Account { .. }), "{told:?}");
+    let key = KeySpec { secret: KeySecret(secret), label: "test".to_owned(), ..KeySpec::default() };
+    let login =
+        AccountRequest::Login { name: MEMBER.to_owned(), password: SecretString("correct horse".to_owned()), key };
+    let login = Request::Account { id: 1 << 41, once: 0, ask: login.into() };
+    let received = exchange(&mut connect(port), &[hello(), frame_of(&login)].concat(), 2);
+    assert!(matches!(received[1], Response::Account { .. }), "{received:?}");
 
     let before = operator(&cluster, &["user", "list", "--json"]).code(0).stdout;
-    let mut member = Normal::connect(port, MEMBER);
-    let mut beside = |what: &str, work: &(dyn Fn() + Sync)| {
+    let mut member = NormalClient::connect(port, MEMBER);
+    let mut measure_during = |what: &str, work: &(dyn Fn() + Sync)| {
         let (is_over, mut times) = (AtomicBool::new(false), Vec::new());
         std::thread::scope(|scope| {
             let working = scope.spawn(|| {
@@ -196,16 +207,16 @@ fn try_everything(tries: usize) -> Vec<(String, (Duration, Duration))> {
                 is_over.store(true, Ordering::Relaxed);
             });
             while !working.is_finished() || times.is_empty() {
-                times.push(member.say(MEMBER));
+                times.push(member.post(MEMBER));
                 std::thread::sleep(Duration::from_millis(5));
             }
         });
         assert!(is_over.load(Ordering::Relaxed), "an attempt of kind {what} was not rejected");
-        (what.to_owned(), middle_and_worst(times))
+        (what.to_owned(), median_and_p99(times))
     };
-    let mut table = vec![beside("none", &|| std::thread::sleep(Duration::from_millis(tries as u64 / 10)))];
-    for (seed, guess) in (1..).zip(GUESSES) {
-        table.push(beside(&format!("{guess:?}"), &|| guess.go_on(&cluster, &mut Rng::new(seed), tries)));
+    let mut table = vec![measure_during("none", &|| std::thread::sleep(Duration::from_millis(tries as u64 / 10)))];
+    for (seed, attempt) in (1..).zip(ATTEMPTS) {
+        table.push(measure_during(&format!("{attempt:?}"), &|| attempt.run(&cluster, &mut Rng::new(seed), tries)));
     }
     assert_eq!(operator(&cluster, &["user", "list", "--json"]).code(0).stdout, before);
     assert_eq!(operator(&cluster, &["invite", "list"]).code(0).lines().len(), 1);
@@ -214,7 +225,7 @@ fn try_everything(tries: usize) -> Vec<(String, (Duration, Duration))> {
 
 #[test]
 fn brute_force_attempts_never_gain_access() {
-    try_everything(200);
+    run_all_attempts(200);
 }
 
 /// Run by `scripts/hostile.sh`.
@@ -222,14 +233,14 @@ fn brute_force_attempts_never_gain_access() {
 #[ignore = "slow latency measurement: run scripts/hostile.sh"]
 fn a_hundred_thousand_tries_of_each_kind_slow_nobody() {
     let tries = std::env::var("SYNCNET_TRIES").map_or(100_000, |text| text.parse().expect("a number"));
-    let began = Instant::now();
-    let table = try_everything(tries);
-    println!("{tries} attempts of each kind in {:.0?}", began.elapsed());
+    let start = Instant::now();
+    let table = run_all_attempts(tries);
+    println!("{tries} attempts of each kind in {:.0?}", start.elapsed());
     println!("{:<16} {:>12} {:>12}", "attempt", "median", "p99");
-    for (what, (middle, worst)) in &table {
-        println!("{what:<16} {middle:>12.1?} {worst:>12.1?}");
+    for (what, (median, p99)) in &table {
+        println!("{what:<16} {median:>12.1?} {p99:>12.1?}");
     }
-    let calm = table[0].1.0;
-    let slow: Vec<&str> = table.iter().filter(|(_, times)| times.0 > 2 * calm).map(|(what, _)| &**what).collect();
+    let baseline = table[0].1.0;
+    let slow: Vec<&str> = table.iter().filter(|(_, times)| times.0 > 2 * baseline).map(|(what, _)| &**what).collect();
     assert!(slow.is_empty(), "acknowledgment latency more than doubled during {slow:?}");
 }

@@ -12,7 +12,7 @@ use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{run, spawn};
 use crate::support::wait_until;
 
-const DOWN: [&str; 3] = ["server1", "server2", "server3"];
+const KILL_ORDER: [&str; 3] = ["server1", "server2", "server3"];
 
 #[test]
 fn status_reports_the_health_in_its_exit_code() {
@@ -30,7 +30,7 @@ fn status_reports_the_health_in_its_exit_code() {
     assert_eq!(simple.stdout, roles);
 
     for (n, code, health) in [(0, 1, "degraded"), (1, 2, "no-quorum"), (2, 3, "unknown")] {
-        cluster.kill(DOWN[n]);
+        cluster.kill(KILL_ORDER[n]);
         wait_until(health, || cluster.status(&["--json"]).status.code() == Some(code));
         let report = cluster.status(&["--json"]).code(code);
         assert_eq!(report.texts("health"), [health]);
@@ -143,41 +143,41 @@ fn a_rejected_line_reports_its_reason_and_does_not_stop_the_rest() {
 fn a_name_in_use_is_denied_to_another_key() {
     let cluster = Cluster::start(Options::default());
     let mut holder = cluster.spawn_syncnet(&["send", "--json", "ops"]);
-    holder.say("mine\n");
+    holder.write_stdin("mine\n");
     wait_until("the name is held", || holder.output().contains("\"seq\":1"));
-    let mut stranger = cluster.command("syncnet", &["send", "ops", "also mine"]);
-    stranger.env("SYNCNET_KEY_FILE", cluster.path("other-key"));
-    run(stranger, "").code(5);
+    let mut other_user = cluster.command("syncnet", &["send", "ops", "also mine"]);
+    other_user.env("SYNCNET_KEY_FILE", cluster.path("other-key"));
+    run(other_user, "").code(5);
     cluster.syncnet(&["send", "ops", "the same key"], "").code(0);
-    holder.end().code(0);
+    holder.wait().code(0);
     // A clean exit releases the name.
-    let mut stranger = cluster.command("syncnet", &["send", "ops", "mine now"]);
-    stranger.env("SYNCNET_KEY_FILE", cluster.path("other-key"));
-    run(stranger, "").code(0);
+    let mut other_user = cluster.command("syncnet", &["send", "ops", "mine now"]);
+    other_user.env("SYNCNET_KEY_FILE", cluster.path("other-key"));
+    run(other_user, "").code(0);
 }
 
 #[test]
 fn send_fails_early_without_waiting_for_input() {
     let cluster = Cluster::start(Options::default());
     // The program must exit while its input is still open.
-    let ends = |mut send: Command, code| {
+    let expect_exit = |mut send: Command, code| {
         let mut child = send.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("a program");
         let _open = child.stdin.take();
-        let said = std::io::read_to_string(child.stderr.take().expect("a pipe")).expect("text");
-        assert_eq!(child.wait().expect("a valid child process").code(), Some(code), "{said}");
-        said
+        let text = std::io::read_to_string(child.stderr.take().expect("a pipe")).expect("text");
+        assert_eq!(child.wait().expect("a valid child process").code(), Some(code), "{text}");
+        text
     };
-    let said = ends(cluster.command("syncnet", &["send", "--no-create", "nowhere"]), 1);
-    assert!(said.contains("nowhere: there is no such room"), "{said}");
-    ends(cluster.command("syncnet", &["nowhere"]), 1);
+    let text = expect_exit(cluster.command("syncnet", &["send", "--no-create", "nowhere"]), 1);
+    assert!(text.contains("nowhere: there is no such room"), "{text}");
+    expect_exit(cluster.command("syncnet", &["nowhere"]), 1);
 
     let mut holder = cluster.spawn_syncnet(&["send", "--json", "ops"]);
-    holder.say("mine\n");
+    holder.write_stdin("mine\n");
     wait_until("the name is held", || holder.output().contains("\"seq\":1"));
-    let mut stranger = cluster.command("syncnet", &["send", "ops"]);
-    stranger.env("SYNCNET_KEY_FILE", cluster.path("other-key"));
-    let said = ends(stranger, 5);
-    assert!(said.contains("-u NAME takes another"), "{said}");
+    let mut other_user = cluster.command("syncnet", &["send", "ops"]);
+    other_user.env("SYNCNET_KEY_FILE", cluster.path("other-key"));
+    let text = expect_exit(other_user, 5);
+    assert!(text.contains("-u NAME takes another"), "{text}");
 }
 
 #[test]
@@ -187,8 +187,8 @@ fn send_strips_colors_and_accepts_a_leading_dash() {
     let piped = "\u{FEFF}disk full\r\n    \n\x1b[31mFAILED \x1b[0mdb1\n\x1b[32mOK\x1b[0m db2\n";
     let sent = cluster.syncnet(&["send", "ops"], piped).code(0);
     assert_eq!(sent.stderr.matches("colours").count(), 1, "{sent:?}");
-    let said = cluster.messages("server1", "ops").texts("text");
-    assert_eq!(said, ["-uplink of site 2 is down", "disk full", "FAILED db1", "OK db2"]);
+    let text = cluster.messages("server1", "ops").texts("text");
+    assert_eq!(text, ["-uplink of site 2 is down", "disk full", "FAILED db1", "OK db2"]);
 }
 
 #[test]
@@ -229,7 +229,7 @@ fn tail_wait_receives_every_message_of_a_new_room() {
     std::thread::sleep(Duration::from_secs(1));
     let lines: Vec<String> = (1..=100).map(|n| n.to_string()).collect();
     cluster.syncnet(&["send", "ops"], &lines.join("\n")).code(0);
-    assert_eq!(waiting.end().code(0).texts("text"), lines);
+    assert_eq!(waiting.wait().code(0).texts("text"), lines);
 }
 
 #[test]
@@ -241,16 +241,16 @@ fn a_slow_output_reader_does_not_cause_a_send_timeout() {
     send.stdin(fs::File::open(cluster.path("lines")).expect("a readable file"));
     let mut send = send.stdout(Stdio::piped()).spawn().expect("a program");
     std::thread::sleep(Duration::from_secs(8));
-    let answers = std::io::read_to_string(send.stdout.take().expect("a pipe")).expect("lines");
-    assert_eq!(answers.lines().count(), 20_000);
+    let responses = std::io::read_to_string(send.stdout.take().expect("a pipe")).expect("lines");
+    assert_eq!(responses.lines().count(), 20_000);
     assert_eq!(send.wait().expect("a valid child process").code(), Some(0));
 }
 
 #[test]
 fn an_unresolvable_host_name_is_a_retryable_startup_error() {
     let cluster = Cluster::configured(Options { secret: true, ..Options::default() });
-    let good = fs::read_to_string(cluster.path("cluster.toml")).expect("a readable file");
-    let named = good.replacen("127.0.0.1", "nowhere.invalid", 1);
+    let valid = fs::read_to_string(cluster.path("cluster.toml")).expect("a readable file");
+    let named = valid.replacen("127.0.0.1", "nowhere.invalid", 1);
     fs::write(cluster.path("cluster.toml"), named).expect("a writable directory");
     let ran = run(cluster.server_command("server1"), "").code(3);
     assert!(ran.stderr.contains("nowhere.invalid"), "{ran:?}");
@@ -301,17 +301,17 @@ fn configuration_errors_name_the_file_and_line() {
     check("cluster.toml", &["--server-id", "server9"]).code(2);
     check("nothing.toml", &[]).code(2);
     check("cluster.toml", &["--loud"]).code(2);
-    let good = fs::read_to_string(cluster.path("cluster.toml")).expect("a readable file");
+    let valid = fs::read_to_string(cluster.path("cluster.toml")).expect("a readable file");
     // The predecessor system used 2 s and 5 s.
     let slow = "[timing]\nheartbeat_interval = \"2s\"\nfailure_timeout = \"5s\"\nelection_timeout = \"6s\"\n[cluster]";
-    fs::write(cluster.path("slow.toml"), good.replace("[cluster]", slow)).expect("a writable directory");
+    fs::write(cluster.path("slow.toml"), valid.replace("[cluster]", slow)).expect("a writable directory");
     let warned = check("slow.toml", &[]).code(0);
     assert!(warned.stdout.contains("warning: failure_timeout"), "{warned:?}");
     for (wrong, named) in [
-        (good.replace("[cluster]", "[cluster]\nelektion = \"lcr\""), "wrong.toml:2"),
-        (good.replace("[cluster]", "[timing]\nfailure_timeout = \"150ms\"\n[cluster]"), "wrong.toml:2"),
-        (good.replace("host = \"127.0.0.1\"", "host = \"10.0.0.1\""), "secret"),
-        (good.replace("ring_position = 2", "ring_position = 1"), "ring_position"),
+        (valid.replace("[cluster]", "[cluster]\nelektion = \"lcr\""), "wrong.toml:2"),
+        (valid.replace("[cluster]", "[timing]\nfailure_timeout = \"150ms\"\n[cluster]"), "wrong.toml:2"),
+        (valid.replace("host = \"127.0.0.1\"", "host = \"10.0.0.1\""), "secret"),
+        (valid.replace("ring_position = 2", "ring_position = 1"), "ring_position"),
     ] {
         fs::write(cluster.path("wrong.toml"), wrong).expect("a writable directory");
         let ran = check("wrong.toml", &[]).code(2);
@@ -325,11 +325,11 @@ fn a_server_that_its_peers_cannot_reach_does_not_start() {
     let secret = Options { secret: true, ..Options::default() };
     let cluster = Cluster::configured(secret);
     let file = cluster.path("cluster.toml");
-    let near = fs::read_to_string(&file).expect("a readable file");
+    let local = fs::read_to_string(&file).expect("a readable file");
     // Debian resolves a machine's own name to 127.0.1.1. The other servers are remote.
-    let far = near.replace("host = \"127.0.0.1\"", "host = \"192.0.2.1\"");
-    let far = far.replacen("host = \"192.0.2.1\"", "host = \"127.0.1.1\"", 1);
-    fs::write(&file, &far).expect("a writable directory");
+    let remote = local.replace("host = \"127.0.0.1\"", "host = \"192.0.2.1\"");
+    let remote = remote.replacen("host = \"192.0.2.1\"", "host = \"127.0.1.1\"", 1);
+    fs::write(&file, &remote).expect("a writable directory");
     let start = |more: &[&str]| {
         let mut command = cluster.server_command("server1");
         command.args(more);
@@ -339,7 +339,7 @@ fn a_server_that_its_peers_cannot_reach_does_not_start() {
         let ran = start(more).code(2);
         assert!(ran.stderr.contains("127.0.1.1"), "{ran:?}");
     }
-    let listens = far.replacen("host = ", "listen = \"0.0.0.0\"\nhost = ", 1);
+    let listens = remote.replacen("host = ", "listen = \"0.0.0.0\"\nhost = ", 1);
     fs::write(&file, listens).expect("a writable directory");
     start(&["--check-config"]).code(0);
 }
@@ -348,14 +348,14 @@ fn a_server_that_its_peers_cannot_reach_does_not_start() {
 fn unwritable_output_is_handled() {
     let syncnetd = || Command::new(env!("CARGO_BIN_EXE_syncnetd"));
     let full = fs::OpenOptions::new().write(true).open("/dev/full").expect("/dev/full");
-    let told = syncnetd().arg("--version").stdout(full).output().expect("syncnetd");
-    let text = String::from_utf8_lossy(&told.stderr);
+    let output = syncnetd().arg("--version").stdout(full).output().expect("syncnetd");
+    let text = String::from_utf8_lossy(&output.stderr);
     assert!(text.contains("standard output can't be written"), "{text}");
-    assert_eq!(told.status.code(), Some(3));
+    assert_eq!(output.status.code(), Some(3));
     let (reader, writer) = std::io::pipe().expect("a pipe");
     drop(reader);
-    let told = syncnetd().arg("--help").stdout(writer).output().expect("syncnetd");
-    assert_eq!((told.status.code(), told.stderr.len()), (Some(0), 0), "a closed pipe is not an error");
+    let output = syncnetd().arg("--help").stdout(writer).output().expect("syncnetd");
+    assert_eq!((output.status.code(), output.stderr.len()), (Some(0), 0), "a closed pipe is not an error");
     for program in [env!("CARGO_BIN_EXE_syncnetd"), env!("CARGO_BIN_EXE_syncnet")] {
         let (reader, writer) = std::io::pipe().expect("a pipe");
         drop(reader);
@@ -366,7 +366,7 @@ fn unwritable_output_is_handled() {
 
 /// Returns a command that runs a script in private namespaces, with `hosts` as `/etc/hosts`. Its child processes die
 /// with it. Returns `None` if namespaces are unavailable.
-fn alone(hosts: &Path, script: &str, program: &str) -> Option<Command> {
+fn in_namespaces(hosts: &Path, script: &str, program: &str) -> Option<Command> {
     let command = |script: &str| {
         let script = format!("ip link set lo up && mount --bind \"$1\" /etc/hosts && {script}");
         let mut command = Command::new("unshare");
@@ -395,7 +395,7 @@ fn a_name_that_also_resolves_to_loopback_binds_the_external_address() {
         .expect("a writable directory");
     let script =
         "ip address add 10.0.0.1 dev lo && exec \"$0\" --config cluster.toml --server-id server1 --data-dir new 2>&1";
-    let Some(mut command) = alone(&hosts, script, env!("CARGO_BIN_EXE_syncnetd")) else { return };
+    let Some(mut command) = in_namespaces(&hosts, script, env!("CARGO_BIN_EXE_syncnetd")) else { return };
     command.current_dir(cluster.path(""));
     let server = spawn(command);
     wait_until("the server listens", || server.output().contains("server1 listens"));
@@ -407,12 +407,14 @@ fn the_demo_runs_a_cluster_until_it_is_stopped() {
     let dir = tempfile::tempdir().expect("a directory");
     // The demo uses fixed ports.
     let script = "{ \"$0\" demo & read -r _; kill $!; wait $!; }";
-    let Some(mut command) = alone(Path::new("/etc/hosts"), script, env!("CARGO_BIN_EXE_syncnetctl")) else { return };
+    let Some(mut command) = in_namespaces(Path::new("/etc/hosts"), script, env!("CARGO_BIN_EXE_syncnetctl")) else {
+        return;
+    };
     // If the environment names other servers, the demo must print how to connect to its own.
     command.env("TMPDIR", dir.path()).env("SYNCNET_SERVERS", "chat.example:8000");
     let demo = spawn(command);
     wait_until("the demo prints how to stop it", || demo.output().contains("Ctrl-C stops the servers"));
-    let ran = demo.end().code(0);
+    let ran = demo.wait().code(0);
     assert!(ran.stdout.contains("HEALTHY") && ran.stdout.contains("syncnet -s 127.0.0.1:8000 lobby"), "{ran:?}");
     assert_eq!(fs::read_dir(&dir).expect("a directory").count(), 0, "temporary files were left behind");
 }

@@ -17,16 +17,16 @@ use data::{ENTRY, SEAL, STATE};
 /// Small segments and frequent checkpoints, so that there are several of each.
 const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 100";
 /// Time limit for a repair.
-const REPAIR: Duration = Duration::from_secs(30);
+const REPAIR_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns numbered messages of about 10 KiB. A hundred of them fill a segment.
-fn lines(from: usize, to: usize) -> Vec<String> {
+fn large_messages(from: usize, to: usize) -> Vec<String> {
     (from..=to)
         .map(|n| format!("message {n} {}", char::from(b'a' + (n % 26) as u8).to_string().repeat(10_000)))
         .collect()
 }
 
-fn small(from: usize, to: usize) -> Vec<String> {
+fn small_messages(from: usize, to: usize) -> Vec<String> {
     (from..=to).map(|n| format!("message {n}")).collect()
 }
 
@@ -46,7 +46,7 @@ enum Quarantine {
 /// Waits until the cluster is healthy and no server is repairing.
 #[track_caller]
 fn await_repaired(cluster: &Cluster) {
-    let deadline = Instant::now() + REPAIR;
+    let deadline = Instant::now() + REPAIR_TIMEOUT;
     loop {
         let status = cluster.status(&["--json", "--timeout", "1"]);
         if status.status.success() {
@@ -62,7 +62,7 @@ fn await_repaired(cluster: &Cluster) {
 
 /// Asserts that all servers return exactly these messages, with identical output.
 #[track_caller]
-fn all_have(cluster: &Cluster, texts: &[String]) {
+fn assert_all_have(cluster: &Cluster, texts: &[String]) {
     let expected = cluster.messages("server2", "ops");
     assert!(expected.texts("text") == texts, "server2 doesn't have the {} messages", texts.len());
     for id in ["server1", "server3"] {
@@ -73,7 +73,7 @@ fn all_have(cluster: &Cluster, texts: &[String]) {
 }
 
 /// Returns three servers with several segments and checkpoints. `server1` is stopped.
-fn filled(texts: &[String]) -> (Cluster, PathBuf) {
+fn populated_cluster(texts: &[String]) -> (Cluster, PathBuf) {
     let mut cluster = Cluster::start(Options { cluster: LOG, ..Options::default() });
     send(&cluster, texts);
     let server1 = cluster.path("server1");
@@ -89,58 +89,58 @@ fn filled(texts: &[String]) -> (Cluster, PathBuf) {
 
 /// Corrupts the stopped `server1`. Checks that the others continue, and that it recovers all acknowledged messages,
 /// stays intact after a restart and counts toward a majority.
-fn repairs_itself(damage: impl FnOnce(&Path), quarantine: Quarantine) {
-    let mut texts = lines(1, 450);
-    let (cluster, server1) = filled(&texts);
-    damage(&server1);
-    comes_back(cluster, &server1, &mut texts, quarantine);
+fn assert_repairs_itself(corrupt: impl FnOnce(&Path), quarantine: Quarantine) {
+    let mut texts = large_messages(1, 450);
+    let (cluster, server1) = populated_cluster(&texts);
+    corrupt(&server1);
+    assert_recovers(cluster, &server1, &mut texts, quarantine);
 }
 
-fn comes_back(mut cluster: Cluster, server1: &Path, texts: &mut Vec<String>, quarantine: Quarantine) -> Cluster {
-    let mut more = |cluster: &Cluster| {
-        let next = small(texts.len() + 1, texts.len() + 5);
+fn assert_recovers(mut cluster: Cluster, server1: &Path, texts: &mut Vec<String>, quarantine: Quarantine) -> Cluster {
+    let mut send_more = |cluster: &Cluster| {
+        let next = small_messages(texts.len() + 1, texts.len() + 5);
         send(cluster, &next);
         texts.extend(next);
         texts.clone()
     };
-    more(&cluster);
+    send_more(&cluster);
     cluster.launch("server1");
-    more(&cluster);
+    send_more(&cluster);
     await_repaired(&cluster);
-    let all = more(&cluster);
-    all_have(&cluster, &all);
+    let all = send_more(&cluster);
+    assert_all_have(&cluster, &all);
     if let Quarantine::Filled = quarantine {
-        let set_aside = fs::read_dir(server1.join("quarantine")).map(Iterator::count).unwrap_or(0);
-        assert!(set_aside > 0, "nothing was quarantined");
+        let quarantined = fs::read_dir(server1.join("quarantine")).map(Iterator::count).unwrap_or(0);
+        assert!(quarantined > 0, "nothing was quarantined");
     }
 
     // The repair must be durable.
     assert_eq!(cluster.stop("server1").0.code(), Some(0));
     cluster.launch("server1");
     await_repaired(&cluster);
-    all_have(&cluster, &all);
+    assert_all_have(&cluster, &all);
 
     // With only two servers left, the majority needs server1's vote and its acknowledgments.
     cluster.kill("server3");
     cluster.await_other_leader("server3");
-    let all = more(&cluster);
+    let all = send_more(&cluster);
     assert!(cluster.messages("server1", "ops").texts("text") == all, "server1 lacks messages");
     cluster
 }
 
 #[test]
 fn a_bit_flipped_in_an_old_message_is_repaired_from_the_others() {
-    repairs_itself(|server1| data::entry_with(server1, "message 7 ").flip_payload(), Quarantine::Any);
+    assert_repairs_itself(|server1| data::entry_with(server1, "message 7 ").flip_payload(), Quarantine::Any);
 }
 
 #[test]
 fn a_bit_flipped_in_an_old_records_header_is_repaired_from_the_others() {
-    repairs_itself(|server1| data::entry_with(server1, "message 7 ").flip_header(), Quarantine::Any);
+    assert_repairs_itself(|server1| data::entry_with(server1, "message 7 ").flip_header(), Quarantine::Any);
 }
 
 #[test]
 fn a_bit_flipped_in_the_last_synced_record_is_not_mistaken_for_a_torn_write() {
-    repairs_itself(
+    assert_repairs_itself(
         |server1| {
             let (entry, seal) = (data::last(server1, ENTRY), data::last(server1, SEAL));
             assert!((&entry.segment, entry.offset) < (&seal.segment, seal.offset), "{entry:?} isn't sealed: {seal:?}");
@@ -152,8 +152,8 @@ fn a_bit_flipped_in_the_last_synced_record_is_not_mistaken_for_a_torn_write() {
 
 #[test]
 fn a_server_with_a_corrupt_vote_rejoins_with_a_new_identity() {
-    let mut texts = lines(1, 450);
-    let (mut cluster, server1) = filled(&texts);
+    let mut texts = large_messages(1, 450);
+    let (mut cluster, server1) = populated_cluster(&texts);
     // Cause a vote in the newest segment, so that no later segment header repeats it.
     cluster.launch("server1");
     cluster.await_leader("server3");
@@ -168,10 +168,10 @@ fn a_server_with_a_corrupt_vote_rejoins_with_a_new_identity() {
     vote.flip_payload();
     // A clean shutdown writes a seal that repeats the vote.
     let seals = data::all(&server1, SEAL);
-    let after = |seal: &&data::Place| (&seal.segment, seal.offset) > (&vote.segment, vote.offset);
-    seals.iter().filter(after).for_each(data::Place::flip_payload);
+    let after = |seal: &&data::RecordLocation| (&seal.segment, seal.offset) > (&vote.segment, vote.offset);
+    seals.iter().filter(after).for_each(data::RecordLocation::flip_payload);
     // Keep the cluster alive, because dropping it removes the directory.
-    let _cluster = comes_back(cluster, &server1, &mut texts, Quarantine::Filled);
+    let _cluster = assert_recovers(cluster, &server1, &mut texts, Quarantine::Filled);
     assert_ne!(fs::read(server1.join("identity")).expect("an identity"), identity);
 }
 
@@ -183,7 +183,7 @@ fn newest_with_records(data: &Path) -> Option<PathBuf> {
 
 #[test]
 fn a_server_recovers_from_a_corrupt_checkpoint() {
-    repairs_itself(
+    assert_repairs_itself(
         |server1| {
             let newest = data::files(&server1.join("checkpoint"), "ckpt").pop().expect("a checkpoint");
             let length = fs::metadata(&newest).expect("a checkpoint").len();
@@ -195,7 +195,7 @@ fn a_server_recovers_from_a_corrupt_checkpoint() {
 
 #[test]
 fn a_server_recovers_when_all_checkpoints_are_corrupt() {
-    repairs_itself(
+    assert_repairs_itself(
         |server1| {
             for checkpoint in data::files(&server1.join("checkpoint"), "ckpt") {
                 let length = fs::metadata(&checkpoint).expect("a checkpoint").len();
@@ -208,7 +208,7 @@ fn a_server_recovers_when_all_checkpoints_are_corrupt() {
 
 #[test]
 fn a_corrupt_index_is_rebuilt() {
-    repairs_itself(
+    assert_repairs_itself(
         |server1| {
             let oldest = data::files(&server1.join("log"), "idx").remove(0);
             let length = fs::metadata(&oldest).expect("an index").len();
@@ -220,27 +220,27 @@ fn a_corrupt_index_is_rebuilt() {
 
 #[test]
 fn a_segment_that_is_missing_in_the_middle_is_repaired_from_the_others() {
-    repairs_itself(|server1| fs::remove_file(&data::segments(server1)[1]).expect("a segment"), Quarantine::Any);
+    assert_repairs_itself(|server1| fs::remove_file(&data::segments(server1)[1]).expect("a segment"), Quarantine::Any);
 }
 
 #[test]
 fn a_torn_write_is_truncated() {
-    repairs_itself(data::tear, Quarantine::Any);
+    assert_repairs_itself(data::tear, Quarantine::Any);
 }
 
 #[test]
 fn a_server_without_its_log_rejoins_as_new() {
-    repairs_itself(|server1| data::empty(&server1.join("log")), Quarantine::Filled);
+    assert_repairs_itself(|server1| data::empty(&server1.join("log")), Quarantine::Filled);
 }
 
 #[test]
 fn a_server_without_its_directory_rejoins_as_new() {
-    repairs_itself(|server1| fs::remove_dir_all(server1).expect("a directory"), Quarantine::Any);
+    assert_repairs_itself(|server1| fs::remove_dir_all(server1).expect("a directory"), Quarantine::Any);
 }
 
 #[test]
 fn a_server_with_a_corrupt_identity_rejoins_as_new() {
-    repairs_itself(
+    assert_repairs_itself(
         |server1| {
             let identity = server1.join("identity");
             let length = fs::metadata(&identity).expect("an identity").len();
@@ -253,8 +253,8 @@ fn a_server_with_a_corrupt_identity_rejoins_as_new() {
 // --- Single server -------------------------------------------------------------------------------
 
 /// Returns a stopped single server with several segments.
-fn alone(log: &'static str, texts: &[String]) -> (Cluster, PathBuf) {
-    let mut cluster = Cluster::start(Options { cluster: log, alone: true, ..Options::default() });
+fn populated_single_server(log: &'static str, texts: &[String]) -> (Cluster, PathBuf) {
+    let mut cluster = Cluster::start(Options { cluster: log, single_server: true, ..Options::default() });
     send(&cluster, texts);
     let server1 = cluster.path("server1");
     if log == LOG {
@@ -269,33 +269,33 @@ fn alone(log: &'static str, texts: &[String]) -> (Cluster, PathBuf) {
 
 /// Checks that a single server exits and reports the location of the corruption, and that it has all messages once the
 /// data is restored.
-fn ends_alone(damage: impl FnOnce(&Path) -> String) {
-    let texts = lines(1, 150);
+fn assert_single_server_exits(corrupt: impl FnOnce(&Path) -> String) {
+    let texts = large_messages(1, 150);
     // Without a checkpoint, the whole log is needed.
-    let (mut cluster, server1) = alone("[log]\nsegment_size = \"1MiB\"", &texts);
-    let kept = cluster.path("kept");
-    copy(&server1, &kept);
-    let place = damage(&server1);
+    let (mut cluster, server1) = populated_single_server("[log]\nsegment_size = \"1MiB\"", &texts);
+    let backup = cluster.path("kept");
+    copy(&server1, &backup);
+    let location = corrupt(&server1);
     for _ in 0..2 {
         let ran = run(cluster.server_command("server1"), "").code(5);
         assert!(ran.stderr.contains("damaged: "), "{ran:?}");
-        assert!(ran.stderr.contains(&place), "no {place}: {ran:?}");
+        assert!(ran.stderr.contains(&location), "no {location}: {ran:?}");
     }
     fs::remove_dir_all(&server1).expect("a directory");
-    copy(&kept, &server1);
+    copy(&backup, &server1);
     cluster.launch("server1");
     cluster.await_leader("server1");
     assert!(cluster.messages("server1", "ops").texts("text") == texts, "messages are lost");
 }
 
 /// Checks that a single server recovers from the corruption without losing messages.
-fn goes_on_alone(damage: impl FnOnce(&Path)) {
-    let mut texts = lines(1, 250);
-    let (mut cluster, server1) = alone(LOG, &texts);
-    damage(&server1);
+fn assert_single_server_recovers(corrupt: impl FnOnce(&Path)) {
+    let mut texts = large_messages(1, 250);
+    let (mut cluster, server1) = populated_single_server(LOG, &texts);
+    corrupt(&server1);
     cluster.launch("server1");
     cluster.await_leader("server1");
-    let next = small(251, 260);
+    let next = small_messages(251, 260);
     send(&cluster, &next);
     texts.extend(next);
     assert!(cluster.messages("server1", "ops").texts("text") == texts, "messages are lost");
@@ -316,7 +316,7 @@ fn copy(from: &Path, to: &Path) {
 
 #[test]
 fn a_single_server_reports_the_offset_of_a_corrupt_message() {
-    ends_alone(|server1| {
+    assert_single_server_exits(|server1| {
         let entry = data::entry_with(server1, "message 7 ");
         entry.flip_payload();
         entry.name()
@@ -325,7 +325,7 @@ fn a_single_server_reports_the_offset_of_a_corrupt_message() {
 
 #[test]
 fn a_single_server_reports_the_offset_of_a_corrupt_header() {
-    ends_alone(|server1| {
+    assert_single_server_exits(|server1| {
         let entry = data::entry_with(server1, "message 7 ");
         entry.flip_header();
         entry.name()
@@ -334,7 +334,7 @@ fn a_single_server_reports_the_offset_of_a_corrupt_header() {
 
 #[test]
 fn a_single_server_reports_the_offset_of_a_corrupt_last_record() {
-    ends_alone(|server1| {
+    assert_single_server_exits(|server1| {
         let entry = data::last(server1, ENTRY);
         entry.flip_payload();
         entry.name()
@@ -343,7 +343,7 @@ fn a_single_server_reports_the_offset_of_a_corrupt_last_record() {
 
 #[test]
 fn a_single_server_reports_the_offset_of_a_corrupt_vote() {
-    ends_alone(|server1| {
+    assert_single_server_exits(|server1| {
         let vote = data::last(server1, STATE);
         vote.flip_payload();
         vote.name()
@@ -352,7 +352,7 @@ fn a_single_server_reports_the_offset_of_a_corrupt_vote() {
 
 #[test]
 fn a_single_server_reports_a_missing_segment() {
-    ends_alone(|server1| {
+    assert_single_server_exits(|server1| {
         let segments = data::segments(server1);
         fs::remove_file(&segments[0]).expect("a segment");
         "at offset ".to_string()
@@ -361,7 +361,7 @@ fn a_single_server_reports_a_missing_segment() {
 
 #[test]
 fn a_single_server_reports_an_emptied_log() {
-    ends_alone(|server1| {
+    assert_single_server_exits(|server1| {
         data::empty(&server1.join("log"));
         "at offset ".to_string()
     });
@@ -369,7 +369,7 @@ fn a_single_server_reports_an_emptied_log() {
 
 #[test]
 fn a_single_server_reports_a_corrupt_identity() {
-    ends_alone(|server1| {
+    assert_single_server_exits(|server1| {
         data::flip(&server1.join("identity"), 20);
         "identity at offset ".to_string()
     });
@@ -377,12 +377,12 @@ fn a_single_server_reports_a_corrupt_identity() {
 
 #[test]
 fn a_single_server_truncates_a_torn_write() {
-    goes_on_alone(data::tear);
+    assert_single_server_recovers(data::tear);
 }
 
 #[test]
 fn a_single_server_rebuilds_a_corrupt_checkpoint_and_index() {
-    goes_on_alone(|server1| {
+    assert_single_server_recovers(|server1| {
         let newest = data::files(&server1.join("checkpoint"), "ckpt").pop().expect("a checkpoint");
         let oldest = data::files(&server1.join("log"), "idx").remove(0);
         for file in [newest, oldest] {

@@ -10,26 +10,26 @@ use crate::support::run::Running;
 use crate::support::wait_until;
 
 /// Size of the data file system in MiB: a few 1 MiB segments, plus the reserve that the server leaves free.
-const SIZE: u64 = 24;
+const SIZE_MIB: u64 = 24;
 
 /// Runs a command with a small private tmpfs mounted on a directory: `sh -c MOUNT DIR COMMAND…`.
 const MOUNT: &str = "mount -t tmpfs -o size=24m tmpfs \"$0\" && exec \"$@\"";
 
 /// Checks whether this process may mount file systems, and prints a skip message if not.
-fn may_mount(test: &str) -> bool {
+fn can_mount(test: &str) -> bool {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let tried = Command::new("unshare").args(["-m", "sh", "-c", MOUNT]).arg(dir.path()).arg("true").output();
-    let may = tried.is_ok_and(|tried| tried.status.success());
-    if !may {
+    let permitted = tried.is_ok_and(|tried| tried.status.success());
+    if !permitted {
         eprintln!("SKIPPED: {test} needs permission to mount a file system");
     }
-    may
+    permitted
 }
 
 /// Starts a single server with its data directory on a small file system.
 fn start() -> Cluster {
     let options =
-        Options { cluster: "[log]\nsegment_size = \"1MiB\"", alone: true, unicast: true, ..Options::default() };
+        Options { cluster: "[log]\nsegment_size = \"1MiB\"", single_server: true, unicast: true, ..Options::default() };
     let mut cluster = Cluster::configured(options);
     fs::create_dir(cluster.path("server1")).expect("a writable directory");
     let dir = cluster.path("server1");
@@ -50,22 +50,22 @@ fn log(cluster: &Cluster) -> String {
 }
 
 /// Fills the file system until `left` MiB are free.
-fn leave(cluster: &Cluster, left: u64) {
+fn leave_free(cluster: &Cluster, left: u64) {
     let free = || {
         let stat = rustix::fs::statvfs(data(cluster)).expect("a file system");
         (stat.f_bavail * stat.f_frsize) >> 20
     };
-    assert!(free() <= SIZE, "not the small test file system");
+    assert!(free() <= SIZE_MIB, "not the small test file system");
     let size = free().saturating_sub(left) << 20;
     fs::write(data(cluster).join("ballast"), vec![1; size as usize]).expect("enough space for the ballast");
 }
 
 /// Sends more than fits, and waits until the server notices. Returns the lines and the sender.
 fn fill(cluster: &Cluster) -> (Vec<String>, Running) {
-    leave(cluster, 3);
+    leave_free(cluster, 3);
     let lines: Vec<String> = (0..600).map(|n| format!("{n} {}", "x".repeat(10_000))).collect();
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "--timeout", "0", "ops"]);
-    sender.say(&lines.join("\n"));
+    sender.write_stdin(&lines.join("\n"));
     wait_until("the server logs that the disk is full", || {
         log(cluster).contains("nothing new is acknowledged here until there is space")
     });
@@ -74,7 +74,7 @@ fn fill(cluster: &Cluster) -> (Vec<String>, Running) {
 
 #[test]
 fn a_server_waits_for_disk_space_and_loses_nothing() {
-    if !may_mount("a_server_waits_for_disk_space_and_loses_nothing") {
+    if !can_mount("a_server_waits_for_disk_space_and_loses_nothing") {
         return;
     }
     let mut cluster = start();
@@ -84,7 +84,7 @@ fn a_server_waits_for_disk_space_and_loses_nothing() {
     let shown = stale.code(0).texts("text").len();
     assert!(shown > 0 && shown < lines.len(), "{shown} of {}", lines.len());
     fs::remove_file(data(&cluster).join("ballast")).expect("an existing file");
-    let sent = sender.end().code(0);
+    let sent = sender.wait().code(0);
     assert_eq!(sent.numbers("line").len(), lines.len());
     assert_eq!(cluster.messages("server1", "ops").texts("text"), lines);
     assert!(log(&cluster).contains("the disk has space again"));
@@ -94,7 +94,7 @@ fn a_server_waits_for_disk_space_and_loses_nothing() {
 
 #[test]
 fn a_server_that_waits_for_space_can_be_stopped() {
-    if !may_mount("a_server_that_waits_for_space_can_be_stopped") {
+    if !can_mount("a_server_that_waits_for_space_can_be_stopped") {
         return;
     }
     let mut cluster = start();

@@ -5,7 +5,7 @@ use std::time::Duration;
 use rustix::process::Signal;
 
 use crate::support::cluster::{Cluster, Options, SECRET};
-use crate::support::run::{Ran, Running, run};
+use crate::support::run::{RunOutput, Running, run};
 use crate::support::wait_until;
 
 /// Returns the lines `line {from}` to `line {to}`.
@@ -15,7 +15,7 @@ fn lines(from: usize, to: usize) -> Vec<String> {
 
 /// Asserts that every server has exactly these messages, in order, with gapless sequence numbers and identical output.
 #[track_caller]
-fn all_have(cluster: &Cluster, room: &str, texts: &[String]) {
+fn assert_all_have(cluster: &Cluster, room: &str, texts: &[String]) {
     let mut first: Option<String> = None;
     for id in ["server1", "server2", "server3"] {
         let messages = cluster.messages(id, room);
@@ -29,16 +29,16 @@ fn all_have(cluster: &Cluster, room: &str, texts: &[String]) {
 
 /// Asserts that `send --json` acknowledged each of `count` lines once, in order.
 #[track_caller]
-fn all_acknowledged(sent: Ran, count: usize) {
+fn assert_all_acknowledged(sent: RunOutput, count: usize) {
     let sent = sent.code(0);
     let numbers: Vec<u64> = (1..=count as u64).collect();
     assert_eq!(sent.numbers("line"), numbers, "{sent:?}");
 }
 
 /// Sends lines at a steady rate, then waits until `acknowledged` lines are acknowledged in total.
-fn say(sender: &mut Running, from: usize, to: usize, acknowledged: usize) {
+fn send_lines(sender: &mut Running, from: usize, to: usize, acknowledged: usize) {
     for chunk in lines(from, to).chunks(20) {
-        sender.say(&(chunk.join("\n") + "\n"));
+        sender.write_stdin(&(chunk.join("\n") + "\n"));
         std::thread::sleep(Duration::from_millis(2));
     }
     wait_until(&format!("{acknowledged} lines are acknowledged"), || sender.output().lines().count() >= acknowledged);
@@ -48,37 +48,37 @@ fn say(sender: &mut Running, from: usize, to: usize, acknowledged: usize) {
 fn three_servers_agree_on_two_thousand_messages() {
     let cluster = Cluster::start(Options::default());
     let texts = lines(1, 2000);
-    all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], &texts.join("\n")), 2000);
-    all_have(&cluster, "ops", &texts);
+    assert_all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], &texts.join("\n")), 2000);
+    assert_all_have(&cluster, "ops", &texts);
 }
 
 #[test]
 fn killing_the_leader_mid_stream_loses_and_duplicates_nothing() {
     let mut cluster = Cluster::start(Options::default());
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
-    say(&mut sender, 1, 1000, 200);
+    send_lines(&mut sender, 1, 1000, 200);
     cluster.kill("server3");
-    say(&mut sender, 1001, 2000, 1500);
+    send_lines(&mut sender, 1001, 2000, 1500);
     cluster.launch("server3");
-    say(&mut sender, 2001, 3000, 3000);
-    all_acknowledged(sender.end(), 3000);
+    send_lines(&mut sender, 2001, 3000, 3000);
+    assert_all_acknowledged(sender.wait(), 3000);
     cluster.await_leader("server3");
-    all_have(&cluster, "ops", &lines(1, 3000));
+    assert_all_have(&cluster, "ops", &lines(1, 3000));
 }
 
 #[test]
 fn a_hung_leader_is_replaced_and_catches_up_after_resuming() {
     let cluster = Cluster::start(Options::default());
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
-    say(&mut sender, 1, 1000, 200);
+    send_lines(&mut sender, 1, 1000, 200);
     cluster.signal("server3", Signal::STOP);
-    say(&mut sender, 1001, 2000, 2000);
+    send_lines(&mut sender, 1001, 2000, 2000);
     cluster.await_other_leader("server3");
     cluster.signal("server3", Signal::CONT);
-    say(&mut sender, 2001, 3000, 3000);
-    all_acknowledged(sender.end(), 3000);
+    send_lines(&mut sender, 2001, 3000, 3000);
+    assert_all_acknowledged(sender.wait(), 3000);
     cluster.await_leader("server3");
-    all_have(&cluster, "ops", &lines(1, 3000));
+    assert_all_have(&cluster, "ops", &lines(1, 3000));
 }
 
 #[test]
@@ -88,45 +88,45 @@ fn a_client_fails_over_when_its_server_dies() {
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "-s", &server, "ops"]);
     let follower =
         cluster.spawn_syncnet(&["tail", "--json", "--wait", "--after", "0", "--count", "2000", "-s", &server, "ops"]);
-    say(&mut sender, 1, 1000, 200);
+    send_lines(&mut sender, 1, 1000, 200);
     cluster.kill("server1");
-    say(&mut sender, 1001, 2000, 2000);
-    all_acknowledged(sender.end(), 2000);
-    assert_eq!(follower.end().code(0).texts("text"), lines(1, 2000));
+    send_lines(&mut sender, 1001, 2000, 2000);
+    assert_all_acknowledged(sender.wait(), 2000);
+    assert_eq!(follower.wait().code(0).texts("text"), lines(1, 2000));
     cluster.launch("server1");
     cluster.await_leader("server3");
-    all_have(&cluster, "ops", &lines(1, 2000));
+    assert_all_have(&cluster, "ops", &lines(1, 2000));
 }
 
 #[test]
 fn acknowledged_messages_survive_killing_all_servers() {
     let mut cluster = Cluster::start(Options::default());
-    all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], &lines(1, 500).join("\n")), 500);
+    assert_all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], &lines(1, 500).join("\n")), 500);
     for id in ["server1", "server2", "server3"] {
         cluster.kill(id);
     }
     cluster.launch_all();
     cluster.await_leader("server3");
-    all_have(&cluster, "ops", &lines(1, 500));
-    all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], &lines(501, 600).join("\n")), 100);
-    all_have(&cluster, "ops", &lines(1, 600));
+    assert_all_have(&cluster, "ops", &lines(1, 500));
+    assert_all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], &lines(501, 600).join("\n")), 100);
+    assert_all_have(&cluster, "ops", &lines(1, 600));
 }
 
 #[test]
 fn a_rolling_restart_is_not_noticed_by_a_sender() {
     let mut cluster = Cluster::start(Options::default());
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
-    say(&mut sender, 1, 200, 200);
+    send_lines(&mut sender, 1, 200, 200);
     for (n, id) in ["server1", "server2", "server3"].into_iter().enumerate() {
         let (status, _) = cluster.stop(id);
         assert_eq!(status.code(), Some(0), "{id}");
-        let said = 200 + n * 200;
-        say(&mut sender, said + 1, said + 200, said + 200);
+        let sent = 200 + n * 200;
+        send_lines(&mut sender, sent + 1, sent + 200, sent + 200);
         cluster.launch(id);
         cluster.await_leader("server3");
     }
-    all_acknowledged(sender.end(), 800);
-    all_have(&cluster, "ops", &lines(1, 800));
+    assert_all_acknowledged(sender.wait(), 800);
+    assert_all_have(&cluster, "ops", &lines(1, 800));
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn the_secret_can_be_rotated_by_rolling_restart_under_load() {
     let mut cluster = Cluster::start(Options { secret: true, ..Options::default() });
     let next = "next".bytes().map(|byte| format!("{byte:02x}")).collect::<String>().repeat(8);
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
-    let mut said = 0;
+    let mut sent = 0;
     for file in [format!("{SECRET}\nnext:\n{next}\n"), next] {
         std::fs::write(cluster.path("cluster.secret"), file).expect("a writable directory");
         for id in ["server1", "server2", "server3"] {
@@ -142,12 +142,12 @@ fn the_secret_can_be_rotated_by_rolling_restart_under_load() {
             cluster.launch(id);
             // A healthy cluster implies that it has connected to all peers.
             cluster.await_leader("server3");
-            say(&mut sender, said + 1, said + 100, said + 100);
-            said += 100;
+            send_lines(&mut sender, sent + 1, sent + 100, sent + 100);
+            sent += 100;
         }
     }
-    all_acknowledged(sender.end(), said);
-    all_have(&cluster, "ops", &lines(1, said));
+    assert_all_acknowledged(sender.wait(), sent);
+    assert_all_have(&cluster, "ops", &lines(1, sent));
     for id in ["server1", "server2", "server3"] {
         assert!(!cluster.log(id).contains("refused"), "{}", cluster.log(id));
     }
@@ -157,54 +157,54 @@ fn the_secret_can_be_rotated_by_rolling_restart_under_load() {
 fn a_stopping_leader_transfers_leadership_and_exits_in_time() {
     let mut cluster = Cluster::start(Options::default());
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
-    say(&mut sender, 1, 100, 100);
+    send_lines(&mut sender, 1, 100, 100);
     let (status, took) = cluster.stop("server3");
     assert_eq!(status.code(), Some(0));
     assert!(took < Duration::from_secs(5), "{took:?}");
     cluster.await_other_leader("server3");
-    say(&mut sender, 101, 200, 200);
-    all_acknowledged(sender.end(), 200);
+    send_lines(&mut sender, 101, 200, 200);
+    assert_all_acknowledged(sender.wait(), 200);
 }
 
 /// Checks that a cluster with this configuration forms, survives the loss of its leader under load, and takes it back.
-fn works(options: Options) {
+fn assert_survives_failover(options: Options) {
     let mut cluster = Cluster::start(options);
     let server = cluster.address("server1");
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "-s", &server, "ops"]);
-    say(&mut sender, 1, 300, 100);
+    send_lines(&mut sender, 1, 300, 100);
     cluster.kill("server3");
-    say(&mut sender, 301, 600, 600);
+    send_lines(&mut sender, 301, 600, 600);
     cluster.await_other_leader("server3");
     cluster.launch("server3");
     cluster.await_leader("server3");
-    say(&mut sender, 601, 900, 900);
-    all_acknowledged(sender.end(), 900);
-    all_have(&cluster, "ops", &lines(1, 900));
+    send_lines(&mut sender, 601, 900, 900);
+    assert_all_acknowledged(sender.wait(), 900);
+    assert_all_have(&cluster, "ops", &lines(1, 900));
 }
 
 #[test]
 fn failover_works_with_ring_election() {
-    works(Options { cluster: "election = \"lcr\"", ..Options::default() });
+    assert_survives_failover(Options { cluster: "election = \"lcr\"", ..Options::default() });
 }
 
 #[test]
 fn clients_that_are_redirected_to_the_leader_lose_nothing() {
-    works(Options { cluster: "routing = \"redirect\"", ..Options::default() });
+    assert_survives_failover(Options { cluster: "routing = \"redirect\"", ..Options::default() });
 }
 
 #[test]
 fn failover_works_with_unicast_heartbeats() {
-    works(Options { unicast: true, ..Options::default() });
+    assert_survives_failover(Options { unicast: true, ..Options::default() });
 }
 
 #[test]
 fn failover_works_with_a_cluster_secret() {
-    works(Options { secret: true, ..Options::default() });
+    assert_survives_failover(Options { secret: true, ..Options::default() });
 }
 
 #[test]
 fn failover_works_with_slow_timing() {
-    works(Options {
+    assert_survives_failover(Options {
         cluster: "[timing]\nheartbeat_interval = \"2s\"\nfailure_timeout = \"10s\"\nelection_timeout = \"6s\"\nconnect_timeout = \"3s\"",
         ..Options::default()
     });
@@ -217,7 +217,7 @@ fn a_sticky_leader_keeps_its_leadership() {
     cluster.await_other_leader("server3");
     cluster.launch("server3");
     cluster.await_leader("server2");
-    all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], "hello\n"), 1);
+    assert_all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], "hello\n"), 1);
     // Long enough for the preferred server to take over, if it were going to.
     std::thread::sleep(Duration::from_secs(3));
     cluster.await_leader("server2");
@@ -245,29 +245,29 @@ fn lamport_time_follows_causality_across_rooms_and_servers() {
 
 #[test]
 fn a_send_with_a_full_outbox_still_times_out() {
-    let mut cluster = Cluster::start(Options { alone: true, ..Options::default() });
+    let mut cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "--timeout", "2", "ops"]);
-    say(&mut sender, 1, 1, 1);
+    send_lines(&mut sender, 1, 1, 1);
     cluster.kill("server1");
     // More than the outbox and the buffers in front of it can hold.
     let line = "x".repeat(60_000) + "\n";
-    (0..215).for_each(|_| sender.say(&line));
-    let gone = sender.end();
-    assert!(matches!(gone.status.code(), Some(3 | 6)), "{gone:?}");
+    (0..215).for_each(|_| sender.write_stdin(&line));
+    let output = sender.wait();
+    assert!(matches!(output.status.code(), Some(3 | 6)), "{output:?}");
 }
 
 #[test]
 fn a_manual_leadership_transfer_loses_nothing() {
     let cluster = Cluster::start(Options::default());
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
-    say(&mut sender, 1, 100, 100);
+    send_lines(&mut sender, 1, 100, 100);
     let lead = |server: &str| run(cluster.command("syncnetctl", &["lead", server]), "");
     // A transfer is rejected while the leader is new.
     wait_until("the leadership transfer is accepted", || lead("server1").status.success());
-    say(&mut sender, 101, 200, 200);
-    all_acknowledged(sender.end(), 200);
+    send_lines(&mut sender, 101, 200, 200);
+    assert_all_acknowledged(sender.wait(), 200);
     cluster.await_leader("server1");
-    all_have(&cluster, "ops", &lines(1, 200));
+    assert_all_have(&cluster, "ops", &lines(1, 200));
     let too_soon = lead("server2").code(1);
     assert!(too_soon.stderr.contains("try again in 5 seconds"), "{too_soon:?}");
 }

@@ -10,31 +10,33 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use rustix::process::{Resource, Rlimit, prlimit};
-use syncnet::doors::native::{Decoded, decode_answer, encode_ask};
+use syncnet::doors::native::{ResponseFrame, decode_response, encode_request};
 use syncnet::limits;
-use syncnet::talk::{Act, Answer, Ask, Begin, Head, Name, Numbered, Outcome, Until};
+use syncnet::talk::{
+    Name, Operation, OperationHeader, Outcome, Request, Response, SequencedOperation, StartAt, StopAt,
+};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 use syncnet::wire::frame::{Split, split};
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::{PATIENCE, wait_until};
+use crate::support::{TIMEOUT, wait_until};
 
 /// Maximum growth of a server's resident memory during an attack, in bytes.
-const MEMORY_MORE_MAX: u64 = 256 * 1024 * 1024;
+const MEMORY_GROWTH_MAX: u64 = 256 * 1024 * 1024;
 
 /// The normal client resends a command after this long without a response.
-const SILENCE: Duration = Duration::from_secs(3);
+const RESEND_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Encodes a request as a frame.
-pub fn frame_of(request: &Ask) -> Vec<u8> {
+pub fn frame_of(request: &Request) -> Vec<u8> {
     let mut bytes = Vec::new();
-    encode_ask(request, &mut bytes);
+    encode_request(request, &mut bytes);
     bytes
 }
 
 /// Returns a client's first frame.
 pub fn hello() -> Vec<u8> {
-    frame_of(&Ask::Hello { agent: "test".to_owned() })
+    frame_of(&Request::Hello { agent: "test".to_owned() })
 }
 
 /// Returns the request that opens a session, with a key and secret derived from the name.
@@ -43,11 +45,11 @@ fn open(name: &str) -> Vec<u8> {
     key[..name.len()].copy_from_slice(name.as_bytes());
     let mut secret = [0; 16];
     secret.copy_from_slice(&key[..16]);
-    frame_of(&Ask::Open { name: name.to_owned(), key, secret, lamport: Lamport(0), is_guess: false })
+    frame_of(&Request::Open { name: name.to_owned(), key, secret, lamport: Lamport(0), is_guess: false })
 }
 
 /// A well-behaved client that never reconnects.
-pub struct Normal {
+pub struct NormalClient {
     stream: TcpStream,
     input: Vec<u8>,
     session: SessionId,
@@ -55,38 +57,40 @@ pub struct Normal {
     seq: u64,
 }
 
-impl Normal {
+impl NormalClient {
     /// Connects, opens a session and creates a room.
-    pub fn connect(port: u16, name: &str) -> Normal {
+    pub fn connect(port: u16, name: &str) -> NormalClient {
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connect to the server");
-        stream.set_read_timeout(Some(SILENCE)).expect("a socket option");
+        stream.set_read_timeout(Some(RESEND_TIMEOUT)).expect("a socket option");
         stream.set_nodelay(true).expect("a socket option");
         stream.write_all(&[hello(), open(name)].concat()).expect("write to the server");
-        let mut normal = Normal { stream, input: Vec::new(), session: SessionId(0), room: RoomId(0), seq: 0 };
+        let mut normal = NormalClient { stream, input: Vec::new(), session: SessionId(0), room: RoomId(0), seq: 0 };
         while normal.session.0 == 0 {
-            if let Some(Answer::Opened { session, .. }) = normal.read() {
+            if let Some(Response::Opened { session, .. }) = normal.read() {
                 normal.session = session;
             }
         }
         let (user, room) = (name.to_owned(), Name::new(name, name));
-        let outcome = normal.act(&user, Act::Create { room: room.clone(), or_find: true });
+        let outcome = normal.perform(&user, Operation::Create { room: room.clone(), or_find: true });
         let Outcome::Room { room: id, .. } = outcome else {
             panic!("cannot create the room: {outcome:?}");
         };
         normal.room = id;
-        normal.act(&user, Act::Join { room });
+        normal.perform(&user, Operation::Join { room });
         normal
     }
 
-    /// Returns the next response, or `None` after `SILENCE`.
+    /// Returns the next response, or `None` after `RESEND_TIMEOUT`.
     #[track_caller]
-    fn read(&mut self) -> Option<Answer> {
+    fn read(&mut self) -> Option<Response> {
         loop {
             if let Split::Complete { body, consumed } = split(&self.input, limits::CLIENT_FRAME_BYTES_MAX) {
-                let response =
-                    decode_answer(2, body).ok().and_then(Decoded::answer).expect("a valid frame from the server");
+                let response = decode_response(2, body)
+                    .ok()
+                    .and_then(ResponseFrame::into_response)
+                    .expect("a valid frame from the server");
                 self.input.drain(..consumed);
-                assert!(!matches!(response, Answer::Fatal { .. }), "disconnected: {response:?}");
+                assert!(!matches!(response, Response::Fatal { .. }), "disconnected: {response:?}");
                 return Some(response);
             }
             let mut bytes = [0; 4096];
@@ -100,23 +104,23 @@ impl Normal {
     }
 
     #[track_caller]
-    fn act(&mut self, user: &str, act: Act<'static>) -> Outcome {
+    fn perform(&mut self, user: &str, operation: Operation<'static>) -> Outcome {
         self.seq += 1;
         let (session, seq) = (self.session, ClientSeq(self.seq));
-        let head = Head { session, seq, unacknowledged: seq, lamport: Lamport(0) };
-        let frame = frame_of(&Ask::Act(Numbered { head, user: user.to_owned().into(), act }));
-        let deadline = Instant::now() + PATIENCE;
+        let head = OperationHeader { session, seq, unacknowledged: seq, lamport: Lamport(0) };
+        let frame = frame_of(&Request::Act(SequencedOperation { head, user: user.to_owned().into(), act: operation }));
+        let deadline = Instant::now() + TIMEOUT;
         self.stream.write_all(&frame).expect("write to the server");
         loop {
             assert!(Instant::now() < deadline, "command {} is not acknowledged", self.seq);
             match self.read() {
-                Some(Answer::Acks(acks)) => {
+                Some(Response::Acks(acks)) => {
                     if let Some(ack) = acks.into_iter().find(|ack| ack.seq.0 == self.seq) {
                         return ack.outcome;
                     }
                 }
                 // Resending is safe, because the server detects duplicates.
-                Some(Answer::Resend { .. }) | None => self.stream.write_all(&frame).expect("write to the server"),
+                Some(Response::Resend { .. }) | None => self.stream.write_all(&frame).expect("write to the server"),
                 Some(_) => {}
             }
         }
@@ -124,11 +128,11 @@ impl Normal {
 
     /// Posts a message and returns the time until its acknowledgment.
     #[track_caller]
-    pub fn say(&mut self, name: &str) -> Duration {
-        let (room, began) = (self.room, Instant::now());
-        let outcome = self.act(name, Act::Post { room, text: "hello".into(), dedup: None });
+    pub fn post(&mut self, name: &str) -> Duration {
+        let (room, start) = (self.room, Instant::now());
+        let outcome = self.perform(name, Operation::Post { room, text: "hello".into(), dedup: None });
         assert!(matches!(outcome, Outcome::Posted { .. }), "{outcome:?}");
-        began.elapsed()
+        start.elapsed()
     }
 }
 
@@ -140,34 +144,34 @@ pub enum Attack {
     /// Sends a hello one byte at a time.
     SlowHellos,
     /// Announces a 4 GiB frame and starts sending it.
-    Giant,
+    OversizedFrame,
     /// Sends incomplete frames of the maximum length, before and after the hello.
     HalfFrames,
     /// Thousands of connections that stay idle after the hello.
-    Crowd,
+    IdleConnections,
     /// Floods the server with queries and never reads the responses.
     NeverReads,
     /// Floods the server with queries and reads all responses.
-    Questions,
+    QueryFlood,
     /// Sends correctly framed garbage, reconnecting each time.
     Garbage,
     /// Connects and disconnects immediately.
-    Knocks,
+    ConnectOnly,
     /// Opens a session and disconnects without closing it.
-    Sessions,
+    AbandonedSessions,
 }
 
 pub const ATTACKS: [Attack; 10] = [
     Attack::HalfHellos,
     Attack::SlowHellos,
-    Attack::Giant,
+    Attack::OversizedFrame,
     Attack::HalfFrames,
-    Attack::Crowd,
+    Attack::IdleConnections,
     Attack::NeverReads,
-    Attack::Questions,
+    Attack::QueryFlood,
     Attack::Garbage,
-    Attack::Knocks,
-    Attack::Sessions,
+    Attack::ConnectOnly,
+    Attack::AbandonedSessions,
 ];
 
 /// An attack that runs until dropped.
@@ -182,11 +186,11 @@ impl Attacker {
         let stopped = Arc::clone(&stop);
         let thread = std::thread::spawn(move || {
             let mut held = Vec::new();
-            let mut turn = 0u64;
+            let mut iteration = 0u64;
             while !stopped.load(Ordering::Relaxed) {
-                turn += 1;
+                iteration += 1;
                 // Ignore errors and keep going.
-                let _ = attack.go_on(port, turn, &mut held);
+                let _ = attack.step(port, iteration, &mut held);
                 std::thread::sleep(Duration::from_millis(1));
             }
         });
@@ -224,75 +228,75 @@ fn is_closed(stream: &mut TcpStream) -> bool {
 
 impl Attack {
     /// Returns the number of connections to hold open.
-    fn crowd(self) -> usize {
+    fn connection_count(self) -> usize {
         match self {
-            Attack::Crowd => 2000,
+            Attack::IdleConnections => 2000,
             Attack::HalfHellos | Attack::SlowHellos | Attack::HalfFrames => 300,
-            Attack::NeverReads | Attack::Giant => 100,
-            Attack::Questions => 4,
-            Attack::Garbage | Attack::Knocks | Attack::Sessions => 0,
+            Attack::NeverReads | Attack::OversizedFrame => 100,
+            Attack::QueryFlood => 4,
+            Attack::Garbage | Attack::ConnectOnly | Attack::AbandonedSessions => 0,
         }
     }
 
-    fn first_words(self, turn: u64) -> Vec<u8> {
+    fn initial_bytes(self, iteration: u64) -> Vec<u8> {
         match self {
-            Attack::HalfHellos => hello()[..(turn % 12) as usize].to_vec(),
-            Attack::SlowHellos | Attack::Knocks => Vec::new(),
-            Attack::Giant => [&u32::MAX.to_le_bytes()[..], &[7; 10_000]].concat(),
+            Attack::HalfHellos => hello()[..(iteration % 12) as usize].to_vec(),
+            Attack::SlowHellos | Attack::ConnectOnly => Vec::new(),
+            Attack::OversizedFrame => [&u32::MAX.to_le_bytes()[..], &[7; 10_000]].concat(),
             Attack::HalfFrames => {
                 let length = (limits::CLIENT_FRAME_BYTES_MAX as u32).to_le_bytes();
                 let frame = [&length[..], &vec![3; limits::CLIENT_FRAME_BYTES_MAX / 2]].concat();
-                if turn.is_multiple_of(2) { [hello(), frame].concat() } else { frame }
+                if iteration.is_multiple_of(2) { [hello(), frame].concat() } else { frame }
             }
-            Attack::Crowd | Attack::Questions => hello(),
+            Attack::IdleConnections | Attack::QueryFlood => hello(),
             Attack::NeverReads => {
-                let subscribe = Ask::Subscribe {
+                let subscribe = Request::Subscribe {
                     id: 1,
                     room: RoomId::LOBBY,
-                    from: Begin::Position(syncnet::types::Position(1)),
-                    until: Until::Forever,
+                    from: StartAt::Position(syncnet::types::Position(1)),
+                    until: StopAt::Forever,
                 };
                 [hello(), frame_of(&subscribe)].concat()
             }
-            Attack::Garbage => [hello(), 100u32.to_le_bytes().to_vec(), vec![turn as u8; 100]].concat(),
-            Attack::Sessions => [hello(), open(&format!("mallory{turn}"))].concat(),
+            Attack::Garbage => [hello(), 100u32.to_le_bytes().to_vec(), vec![iteration as u8; 100]].concat(),
+            Attack::AbandonedSessions => [hello(), open(&format!("mallory{iteration}"))].concat(),
         }
     }
 
-    fn go_on(self, port: u16, turn: u64, held: &mut Vec<TcpStream>) -> std::io::Result<()> {
-        if held.len() < self.crowd() || self.crowd() == 0 {
+    fn step(self, port: u16, iteration: u64, held: &mut Vec<TcpStream>) -> std::io::Result<()> {
+        if held.len() < self.connection_count() || self.connection_count() == 0 {
             let mut stream = connect(port)?;
-            stream.write_all(&self.first_words(turn))?;
+            stream.write_all(&self.initial_bytes(iteration))?;
             match self {
                 Attack::Garbage => {
                     stream.set_nonblocking(false)?;
                     stream.set_read_timeout(Some(Duration::from_millis(200)))?;
                     let _ = stream.read_to_end(&mut Vec::new());
                 }
-                Attack::Sessions => {
+                Attack::AbandonedSessions => {
                     stream.set_nonblocking(false)?;
                     stream.set_read_timeout(Some(Duration::from_millis(200)))?;
                     // Wait until the session is opened or rejected.
                     let _ = stream.read(&mut [0; 4096]).and_then(|_| stream.read(&mut [0; 4096]));
                 }
-                Attack::Knocks => {}
+                Attack::ConnectOnly => {}
                 _ => held.push(stream),
             }
         }
-        let flood: Vec<u8> = (0..100).flat_map(|id| frame_of(&Ask::Status { id })).collect();
-        let ping: Vec<u8> = (0..100).flat_map(|id| frame_of(&Ask::Ping { id })).collect();
+        let flood: Vec<u8> = (0..100).flat_map(|id| frame_of(&Request::Status { id })).collect();
+        let ping: Vec<u8> = (0..100).flat_map(|id| frame_of(&Request::Ping { id })).collect();
         match self {
             Attack::NeverReads => held.iter_mut().for_each(|stream| drop(stream.write(&flood))),
-            Attack::Questions => held.iter_mut().for_each(|stream| {
-                let _ = stream.write(if turn.is_multiple_of(2) { &flood } else { &ping });
+            Attack::QueryFlood => held.iter_mut().for_each(|stream| {
+                let _ = stream.write(if iteration.is_multiple_of(2) { &flood } else { &ping });
             }),
-            Attack::SlowHellos if turn.is_multiple_of(100) => {
-                let byte = hello()[(turn / 100 % 10) as usize];
+            Attack::SlowHellos if iteration.is_multiple_of(100) => {
+                let byte = hello()[(iteration / 100 % 10) as usize];
                 held.iter_mut().for_each(|stream| drop(stream.write(&[byte])));
             }
             _ => {}
         }
-        if !matches!(self, Attack::NeverReads) && turn.is_multiple_of(50) {
+        if !matches!(self, Attack::NeverReads) && iteration.is_multiple_of(50) {
             held.retain_mut(|stream| !is_closed(stream));
         }
         Ok(())
@@ -301,7 +305,7 @@ impl Attack {
 
 /// Returns the term and leader, on which all servers must agree.
 #[track_caller]
-pub fn reign(cluster: &Cluster) -> (u64, String) {
+pub fn term_and_leader(cluster: &Cluster) -> (u64, String) {
     let report = cluster.status(&["--json"]).code(0).json().remove(0);
     let rows = report["servers"].as_array().expect("rows");
     let of = |row: &serde_json::Value| {
@@ -313,56 +317,64 @@ pub fn reign(cluster: &Cluster) -> (u64, String) {
 }
 
 /// Opens `count` connections. Returns the accepted ones, and the number rejected because the server is full.
-fn crowd(port: u16, count: usize) -> (Vec<TcpStream>, usize) {
-    let (mut welcome, mut refused) = (Vec::new(), 0);
+fn connect_many(port: u16, count: usize) -> (Vec<TcpStream>, usize) {
+    let (mut accepted, mut rejected) = (Vec::new(), 0);
     for _ in 0..count {
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connect to the server");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
+        stream.set_read_timeout(Some(TIMEOUT)).expect("a socket option");
         // A rejected connection may already be closed.
         let _ = stream.write_all(&hello());
         let mut bytes = [0; 4096];
         let n = stream.read(&mut bytes).unwrap_or(0);
         match split(&bytes[..n], limits::CLIENT_FRAME_BYTES_MAX) {
             Split::Complete { body, .. } => {
-                match decode_answer(2, body).ok().and_then(Decoded::answer).expect("a valid frame from the server") {
-                    Answer::Welcome { .. } => welcome.push(stream),
-                    Answer::Fatal { text } => {
+                match decode_response(2, body)
+                    .ok()
+                    .and_then(ResponseFrame::into_response)
+                    .expect("a valid frame from the server")
+                {
+                    Response::Welcome { .. } => accepted.push(stream),
+                    Response::Fatal { text } => {
                         assert!(text.contains("full"), "{text}");
-                        refused += 1;
+                        rejected += 1;
                     }
                     other => panic!("{other:?}"),
                 }
             }
-            _ => refused += 1,
+            _ => rejected += 1,
         }
     }
-    (welcome, refused)
+    (accepted, rejected)
 }
 
 /// A file descriptor limit that allows a few dozen clients.
-const FEW: u32 = limits::DESCRIPTORS_RESERVED as u32 + 72;
+const DESCRIPTOR_LIMIT: u32 = limits::DESCRIPTORS_RESERVED as u32 + 72;
 
 #[test]
 fn a_server_out_of_descriptors_keeps_serving_clients_and_peers_and_recovers() {
-    let mut cluster =
-        Cluster::start(Options { secret: true, calm: true, descriptors: Some(FEW), ..Options::default() });
+    let mut cluster = Cluster::start(Options {
+        secret: true,
+        slow_timing: true,
+        descriptor_limit: Some(DESCRIPTOR_LIMIT),
+        ..Options::default()
+    });
     let port = cluster.servers[0].client_port;
-    let mut normal = Normal::connect(port, "normal");
-    let (welcome, refused) = crowd(port, 200);
-    assert!(welcome.len() > 20 && refused > 100, "{} and {refused}", welcome.len());
-    normal.say("normal");
+    let mut normal = NormalClient::connect(port, "normal");
+    let (accepted, rejected) = connect_many(port, 200);
+    assert!(accepted.len() > 20 && rejected > 100, "{} and {rejected}", accepted.len());
+    normal.post("normal");
     // A server at its client limit must still accept a restarted peer.
     cluster.kill("server2");
-    normal.say("normal");
+    normal.post("normal");
     cluster.launch("server2");
     wait_until("server2 has reconnected", || cluster.log("server1").matches("link to server2 at").count() >= 2);
-    normal.say("normal");
-    drop(welcome);
-    wait_until("new clients are accepted again", || crowd(port, 1).0.len() == 1);
+    normal.post("normal");
+    drop(accepted);
+    wait_until("new clients are accepted again", || connect_many(port, 1).0.len() == 1);
 
     // Leave no descriptors at all, as if the system-wide limit were reached.
     let limit = |soft: u64| {
-        let limit = Rlimit { current: Some(soft), maximum: Some(u64::from(FEW)) };
+        let limit = Rlimit { current: Some(soft), maximum: Some(u64::from(DESCRIPTOR_LIMIT)) };
         prlimit(Some(cluster.process("server1")), Resource::Nofile, limit).expect("a valid child process");
     };
     limit(3);
@@ -375,17 +387,17 @@ fn a_server_out_of_descriptors_keeps_serving_clients_and_peers_and_recovers() {
         })
         .collect();
     for _ in 0..20 {
-        normal.say("normal");
+        normal.post("normal");
         std::thread::sleep(Duration::from_millis(50));
     }
-    let complaints = cluster.log("server1").matches("no connection can be accepted").count();
-    assert_eq!(complaints, 1, "the warning must be logged only once");
-    limit(u64::from(FEW));
+    let warnings = cluster.log("server1").matches("no connection can be accepted").count();
+    assert_eq!(warnings, 1, "the warning must be logged only once");
+    limit(u64::from(DESCRIPTOR_LIMIT));
     for mut stream in waiting {
-        stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
+        stream.set_read_timeout(Some(TIMEOUT)).expect("a socket option");
         assert!(stream.read(&mut [0; 4096]).is_ok_and(|n| n > 0), "waiting clients must be served after recovery");
     }
-    normal.say("normal");
+    normal.post("normal");
 }
 
 #[test]
@@ -393,16 +405,16 @@ fn acknowledgements_that_cannot_be_written_are_an_error() {
     let cluster = Cluster::start(Options::default());
     let full = || std::fs::OpenOptions::new().write(true).open("/dev/full").expect("a full device");
     let mut command = cluster.command("syncnet", &["send", "--json", "ops", "hello"]);
-    let ended = command.stdin(std::process::Stdio::null()).stdout(full()).output().expect("a runnable program");
-    let told = String::from_utf8_lossy(&ended.stderr);
-    assert_eq!(ended.status.code(), Some(1), "{told}");
-    assert!(told.contains("standard output can't be written"), "{told}");
+    let output = command.stdin(std::process::Stdio::null()).stdout(full()).output().expect("a runnable program");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{stderr}");
+    assert!(stderr.contains("standard output can't be written"), "{stderr}");
     // The message is posted anyway.
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["hello"]);
 }
 
 /// Returns the median and the 99th percentile.
-pub fn middle_and_worst(mut times: Vec<Duration>) -> (Duration, Duration) {
+pub fn median_and_p99(mut times: Vec<Duration>) -> (Duration, Duration) {
     times.sort();
     (times[times.len() / 2], times[times.len() * 99 / 100])
 }
@@ -414,62 +426,63 @@ pub fn middle_and_worst(mut times: Vec<Duration>) -> (Duration, Duration) {
 fn hostile_for_long() {
     let minutes = std::env::var("SYNCNET_HOSTILE_MINUTES").map_or(5.0, |text| text.parse::<f64>().expect("a number"));
     let each = Duration::from_secs_f64(minutes * 60.0 / (ATTACKS.len() as f64 + 1.0));
-    let cluster = Cluster::start(Options { secret: true, calm: true, ..Options::default() });
+    let cluster = Cluster::start(Options { secret: true, slow_timing: true, ..Options::default() });
     let port = cluster.servers[0].client_port;
-    let mut normal = Normal::connect(port, "normal");
+    let mut normal = NormalClient::connect(port, "normal");
     let mut measure = |span: Duration| {
-        let (began, mut times) = (Instant::now(), Vec::new());
-        while began.elapsed() < span {
-            times.push(normal.say("normal"));
+        let (start, mut times) = (Instant::now(), Vec::new());
+        while start.elapsed() < span {
+            times.push(normal.post("normal"));
             std::thread::sleep(Duration::from_millis(5));
         }
-        middle_and_worst(times)
+        median_and_p99(times)
     };
-    let calm = measure(each);
-    let (before, memory) = (reign(&cluster), cluster.memory("server1"));
+    let baseline = measure(each);
+    let (before, memory) = (term_and_leader(&cluster), cluster.memory("server1"));
     println!("{:<12} {:>12} {:>12} {:>10} {:>12}", "attack", "median", "p99", "memory", "descriptors");
-    let row = |name: &str, (middle, worst): (Duration, Duration)| {
+    let row = |name: &str, (median, p99): (Duration, Duration)| {
         let (memory, open) = (cluster.memory("server1") / 1024 / 1024, cluster.descriptors("server1"));
-        println!("{name:<12} {middle:>12.1?} {worst:>12.1?} {memory:>6} MiB {open:>12}");
+        println!("{name:<12} {median:>12.1?} {p99:>12.1?} {memory:>6} MiB {open:>12}");
     };
-    row("none", calm);
+    row("none", baseline);
     let mut slow = Vec::new();
     for attack in ATTACKS {
         let attacker = Attacker::start(attack, port);
         let times = measure(each);
         row(&format!("{attack:?}"), times);
-        assert!(cluster.memory("server1") < memory + MEMORY_MORE_MAX, "{attack:?}");
-        if times.0 > 2 * calm.0 {
+        assert!(cluster.memory("server1") < memory + MEMORY_GROWTH_MAX, "{attack:?}");
+        if times.0 > 2 * baseline.0 {
             slow.push(attack);
         }
         drop(attacker);
     }
-    assert_eq!(reign(&cluster), before, "unexpected election");
+    assert_eq!(term_and_leader(&cluster), before, "unexpected election");
     assert!(slow.is_empty(), "acknowledgment latency more than doubled during {slow:?}");
 }
 
 #[test]
 fn hostile_clients_do_not_affect_a_normal_one() {
-    let cluster = Cluster::start(Options { secret: true, calm: true, ..Options::default() });
-    let before = reign(&cluster);
-    let mut normals: Vec<Normal> =
-        (0..3).map(|n| Normal::connect(cluster.servers[n].client_port, &format!("normal{}", "x".repeat(n)))).collect();
+    let cluster = Cluster::start(Options { secret: true, slow_timing: true, ..Options::default() });
+    let before = term_and_leader(&cluster);
+    let mut normals: Vec<NormalClient> = (0..3)
+        .map(|n| NormalClient::connect(cluster.servers[n].client_port, &format!("normal{}", "x".repeat(n))))
+        .collect();
     let name = |n: usize| format!("normal{}", "x".repeat(n));
     let (memory, descriptors) = (cluster.memory("server1"), cluster.descriptors("server1"));
     for attack in ATTACKS {
         let attackers = [0, 2].map(|n: usize| Attacker::start(attack, cluster.servers[n].client_port));
         for _ in 0..20 {
             for (n, normal) in normals.iter_mut().enumerate() {
-                normal.say(&name(n));
+                normal.post(&name(n));
             }
             std::thread::sleep(Duration::from_millis(5));
         }
         let (now, open) = (cluster.memory("server1"), cluster.descriptors("server1"));
-        assert!(now < memory + MEMORY_MORE_MAX, "{attack:?}: {now} bytes, {memory} before");
+        assert!(now < memory + MEMORY_GROWTH_MAX, "{attack:?}: {now} bytes, {memory} before");
         assert!(open < limits::CONNECTIONS_MAX, "{attack:?}: {open} descriptors");
         drop(attackers);
     }
-    assert_eq!(reign(&cluster), before, "unexpected election");
+    assert_eq!(term_and_leader(&cluster), before, "unexpected election");
     // Connections without a hello time out, which frees their resources.
     wait_until("the attackers' descriptors are released", || cluster.descriptors("server1") <= descriptors + 10);
 }

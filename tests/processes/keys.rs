@@ -2,10 +2,10 @@
 
 use crate::accounts::operator;
 use crate::support::cluster::{Cluster, Options};
-use crate::support::run::{Ran, run};
+use crate::support::run::{RunOutput, run};
 
 /// Runs a program with the key file of a user.
-fn user(cluster: &Cluster, name: &str, line: &str) -> Ran {
+fn user(cluster: &Cluster, name: &str, line: &str) -> RunOutput {
     let words: Vec<&str> = line.split(' ').collect();
     let mut command = cluster.command(words[0], &words[1..]);
     command.env("SYNCNET_KEY_FILE", cluster.path(name)).env("SYNCNET_USER", name);
@@ -15,7 +15,7 @@ fn user(cluster: &Cluster, name: &str, line: &str) -> Ran {
 
 /// Starts a server where ann and bob each have a login and a token.
 fn cluster() -> Cluster {
-    let cluster = Cluster::start(Options { alone: true, secret: true, ..Options::default() });
+    let cluster = Cluster::start(Options { single_server: true, secret: true, ..Options::default() });
     std::fs::write(cluster.path("password"), "another password").expect("a writable directory");
     for name in ["bob", "ann"] {
         user(&cluster, name, "syncnet login --new --label laptop").code(0);
@@ -24,7 +24,7 @@ fn cluster() -> Cluster {
     cluster
 }
 
-fn all_keys(cluster: &Cluster) -> Ran {
+fn all_keys(cluster: &Cluster) -> RunOutput {
     operator(cluster, &["token", "list", "--all", "--json"]).code(0)
 }
 
@@ -78,7 +78,7 @@ fn a_copy_of_a_revoked_key_does_not_regain_access_when_its_owner_logs_in_again()
         user(&cluster, "copy", "syncnet logout").code(0);
         operator(&cluster, &["user", "password", "ann", "--password-file", "password", "--revoke-keys"])
     };
-    let endings: [(&dyn Fn() -> Ran, &str); 4] = [
+    let endings: [(&dyn Fn() -> RunOutput, &str); 4] = [
         (&|| operator(&cluster, &["token", "revoke", "ann", "laptop"]), "syncnet login --label laptop"),
         (&|| user(&cluster, "copy", "syncnet token revoke laptop"), "syncnet login"),
         (&|| operator(&cluster, &["user", "delete", "ann"]), "syncnet login --new"),

@@ -3,24 +3,24 @@
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream, UdpSocket};
 
-use syncnet::doors::native::{Decoded, decode_answer, encode_ask};
+use syncnet::doors::native::{ResponseFrame, decode_response, encode_request};
 use syncnet::limits;
-use syncnet::talk::{Answer, Ask};
+use syncnet::talk::{Request, Response};
 use syncnet::wire::frame::{self, Split};
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::{PATIENCE, wait_until};
+use crate::support::{TIMEOUT, wait_until};
 
 /// Connects to a local port, with a read timeout.
 fn connect(port: u16) -> TcpStream {
     let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).expect("connect to the server");
-    stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
+    stream.set_read_timeout(Some(TIMEOUT)).expect("a socket option");
     stream
 }
 
 /// Reads until the server closes the connection.
 #[track_caller]
-fn until_closed(mut stream: TcpStream) -> Vec<u8> {
+fn read_until_closed(mut stream: TcpStream) -> Vec<u8> {
     let mut bytes = Vec::new();
     match stream.read_to_end(&mut bytes) {
         Ok(_) => {}
@@ -33,10 +33,15 @@ fn until_closed(mut stream: TcpStream) -> Vec<u8> {
 
 /// Decodes a stream of response frames.
 #[track_caller]
-fn answers(mut bytes: &[u8]) -> Vec<Answer> {
+fn decode_responses(mut bytes: &[u8]) -> Vec<Response> {
     let mut found = Vec::new();
     while let Split::Complete { body, consumed } = frame::split(bytes, limits::CLIENT_FRAME_BYTES_MAX) {
-        found.push(decode_answer(2, body).ok().and_then(Decoded::answer).expect("a valid frame from the server"));
+        found.push(
+            decode_response(2, body)
+                .ok()
+                .and_then(ResponseFrame::into_response)
+                .expect("a valid frame from the server"),
+        );
         bytes = &bytes[consumed..];
     }
     assert!(bytes.is_empty(), "incomplete trailing frame");
@@ -45,8 +50,8 @@ fn answers(mut bytes: &[u8]) -> Vec<Answer> {
 
 fn hello() -> Vec<u8> {
     let mut bytes = Vec::new();
-    let hello = Ask::Hello { agent: "test".to_string() };
-    encode_ask(&hello, &mut bytes);
+    let hello = Request::Hello { agent: "test".to_string() };
+    encode_request(&hello, &mut bytes);
     bytes
 }
 
@@ -56,20 +61,20 @@ fn framed(body: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Runs `bad`, and checks that a reader, a writer and all servers are unaffected.
-fn others_go_on(bad: impl FnOnce(&Cluster)) {
+/// Runs `misbehave`, and checks that a reader, a writer and all servers are unaffected.
+fn assert_others_unaffected(misbehave: impl FnOnce(&Cluster)) {
     let cluster = Cluster::start(Options::default());
     let server = cluster.address("server1");
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "--only", "-s", &server, "ops"]);
-    sender.say("before\n");
+    sender.write_stdin("before\n");
     wait_until("the first message is acknowledged", || sender.output().contains("\"seq\":1"));
     let reader =
         cluster.spawn_syncnet(&["tail", "--only", "-s", &server, "--after", "0", "--count", "2", "--json", "ops"]);
     wait_until("the reader receives the first message", || reader.output().contains("before"));
-    bad(&cluster);
-    sender.say("after\n");
-    assert_eq!(sender.end().code(0).numbers("seq"), [1, 2]);
-    assert_eq!(reader.end().code(0).texts("text"), ["before", "after"]);
+    misbehave(&cluster);
+    sender.write_stdin("after\n");
+    assert_eq!(sender.wait().code(0).numbers("seq"), [1, 2]);
+    assert_eq!(reader.wait().code(0).texts("text"), ["before", "after"]);
     let report = cluster.status(&["--json"]).code(0).json().remove(0);
     for row in report["servers"].as_array().expect("rows") {
         assert_eq!(row["term"], 2, "unexpected election: {row}");
@@ -78,12 +83,12 @@ fn others_go_on(bad: impl FnOnce(&Cluster)) {
 
 #[test]
 fn garbage_on_the_client_port_gets_an_error_and_a_disconnect() {
-    others_go_on(|cluster| {
+    assert_others_unaffected(|cluster| {
         let port = cluster.servers[0].client_port;
         let oversized = (limits::CLIENT_FRAME_BYTES_MAX as u32 + 1).to_le_bytes();
         let hello_with = |versions: [u8; 2]| {
             let mut bytes = Vec::new();
-            encode_ask(&Ask::Hello { agent: String::new() }, &mut bytes);
+            encode_request(&Request::Hello { agent: String::new() }, &mut bytes);
             // The versions follow the magic number.
             bytes.splice(10..12, versions);
             bytes
@@ -100,28 +105,28 @@ fn garbage_on_the_client_port_gets_an_error_and_a_disconnect() {
         ] {
             let mut stream = connect(port);
             stream.write_all(&bytes).expect("write to the server");
-            let answers = answers(&until_closed(stream));
-            let fatal = |answer: &Answer| matches!(answer, Answer::Fatal { text } if !text.is_empty());
-            assert!(answers.iter().any(fatal), "{what}: {answers:?}");
+            let responses = decode_responses(&read_until_closed(stream));
+            let fatal = |response: &Response| matches!(response, Response::Fatal { text } if !text.is_empty());
+            assert!(responses.iter().any(fatal), "{what}: {responses:?}");
         }
     });
 }
 
 #[test]
 fn the_first_frame_is_limited_to_the_size_of_a_hello() {
-    others_go_on(|cluster| {
+    assert_others_unaffected(|cluster| {
         let mut stream = connect(cluster.servers[0].client_port);
         let announced = (limits::HELLO_BYTES_MAX as u32 + 1).to_le_bytes();
         stream.write_all(&announced).expect("write to the server");
         let limit = format!("the limit is {}", limits::HELLO_BYTES_MAX);
-        let told = answers(&until_closed(stream));
-        assert!(matches!(&told[..], [Answer::Fatal { text }] if text.contains(&limit)), "{told:?}");
+        let received = decode_responses(&read_until_closed(stream));
+        assert!(matches!(&received[..], [Response::Fatal { text }] if text.contains(&limit)), "{received:?}");
     });
 }
 
 #[test]
 fn truncated_and_stalled_connections_do_no_harm() {
-    others_go_on(|cluster| {
+    assert_others_unaffected(|cluster| {
         let port = cluster.servers[0].client_port;
         let hello = hello();
         for end in 0..hello.len() {
@@ -135,19 +140,19 @@ fn truncated_and_stalled_connections_do_no_harm() {
         let mut half = connect(port);
         half.write_all(&hello[..5]).expect("write to the server");
         let silent = connect(port);
-        until_closed(half);
-        until_closed(silent);
+        read_until_closed(half);
+        read_until_closed(silent);
     });
 }
 
 #[test]
 fn garbage_on_the_peer_ports_is_dropped() {
-    others_go_on(|cluster| {
+    assert_others_unaffected(|cluster| {
         for server in &cluster.servers {
             for bytes in [&b"GET / HTTP/1.1\r\n\r\n"[..], &u32::MAX.to_le_bytes(), &framed(&[0xFF; 64])] {
                 let mut stream = connect(server.peer_port);
                 stream.write_all(bytes).expect("write to the server");
-                until_closed(stream);
+                read_until_closed(stream);
             }
         }
         let socket = UdpSocket::bind("127.0.0.1:0").expect("a socket");

@@ -5,21 +5,21 @@ use std::fs;
 use rustix::process::Signal;
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::run::{Ran, run};
+use crate::support::run::{RunOutput, run};
 use crate::support::wait_until;
 
 const TLS: &str = "[tls]\ncertificate_file = \"tls/server.crt\"\nkey_file = \"tls/server.key\"";
 
 /// Starts a cluster with a certificate from `syncnetctl cert`.
-fn cluster(alone: bool) -> Cluster {
-    let mut cluster = Cluster::configured(Options { cluster: TLS, alone, ..Options::default() });
-    certify(&cluster).code(0);
+fn cluster(single_server: bool) -> Cluster {
+    let mut cluster = Cluster::configured(Options { cluster: TLS, single_server, ..Options::default() });
+    generate_certificate(&cluster).code(0);
     cluster.launch_all();
-    cluster.await_leader(if alone { "server1" } else { "server3" });
+    cluster.await_leader(if single_server { "server1" } else { "server3" });
     cluster
 }
 
-fn certify(cluster: &Cluster) -> Ran {
+fn generate_certificate(cluster: &Cluster) -> RunOutput {
     run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml", "--json"]), "")
 }
 
@@ -29,12 +29,12 @@ fn tls_clients_survive_a_failover() {
     let mut writer = cluster.spawn_syncnet(&["send", "--tls", "tls/ca.crt", "--json", "ops"]);
     let mut reader = cluster.spawn_syncnet(&["tail", "--tls", "tls/ca.crt", "--wait", "--count", "40", "ops"]);
     for n in 0..20 {
-        writer.say(&format!("{n}\n"));
+        writer.write_stdin(&format!("{n}\n"));
     }
     wait_until("half of the lines are acknowledged", || writer.output().lines().count() == 20);
     cluster.kill("server3");
     for n in 20..40 {
-        writer.say(&format!("{n}\n"));
+        writer.write_stdin(&format!("{n}\n"));
     }
     writer.finish().code(0);
     assert_eq!(reader.finish().code(0).lines().len(), 40);
@@ -51,10 +51,10 @@ fn clients_send_nothing_to_an_untrusted_server() {
     let send = |tls: &str, text: &str| cluster.syncnet(&["send", "--tls", tls, "--timeout", "3600", "ops", text], "");
     let other = run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml", "--out", "other"]), "");
     other.code(0);
-    let refused = send("other/ca.crt", "by another authority").code(3);
-    assert!(refused.stderr.contains("no authority that is trusted here"), "{refused:?}");
+    let rejected = send("other/ca.crt", "by another authority").code(3);
+    assert!(rejected.stderr.contains("no authority that is trusted here"), "{rejected:?}");
     // The pin that the error suggests must work.
-    let pin = refused
+    let pin = rejected
         .stderr
         .split_whitespace()
         .find(|word| word.starts_with("sha256:"))
@@ -74,7 +74,7 @@ fn clients_send_nothing_to_an_untrusted_server() {
     let bench = ["bench", "publish", "--tls", pin, "--count", "100", "--json"];
     run(cluster.command("syncnetctl", &bench), "").code(0);
 
-    let plain = Cluster::start(Options { alone: true, ..Options::default() });
+    let plain = Cluster::start(Options { single_server: true, ..Options::default() });
     let ran = plain.syncnet(&["send", "--tls", pin, "--timeout", "1", "ops", "never in plain"], "").code(3);
     assert!(ran.stderr.contains("the answer is no TLS"), "{ran:?}");
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["by its key", "by the system"]);
@@ -88,7 +88,7 @@ fn a_renewed_certificate_is_reloaded_and_a_broken_one_is_rejected() {
     let send = || cluster.syncnet(&["send", "--tls", "tls/ca.crt", "ops", "hello"], "").code(0);
     let mut reader = cluster.spawn_syncnet(&["tail", "--tls", "tls/ca.crt", "--wait", "--count", "2", "ops"]);
     send();
-    let renewed = certify(&cluster).code(0).json();
+    let renewed = generate_certificate(&cluster).code(0).json();
     assert_eq!(renewed[0]["new"], serde_json::json!(["server.crt"]));
     logged("was read again");
     let good = fs::read(&server).unwrap();

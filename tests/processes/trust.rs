@@ -14,7 +14,7 @@ use syncnet::wire::auth::operator_key;
 use super::accounts::operator;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
-use crate::support::{PATIENCE, wait_until};
+use crate::support::{TIMEOUT, wait_until};
 
 const TOKENS: [&str; 2] = ["0123456789abcdef", "fedcba9876543210"];
 const TOKEN_FILE: &str = "[http]\ntoken_file = \"http.tokens\"\nremote_page = true";
@@ -28,7 +28,7 @@ struct Http(TcpStream);
 impl Http {
     fn new(cluster: &Cluster) -> Http {
         let stream = TcpStream::connect(cluster.http("server1")).unwrap();
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
         Http(stream)
     }
 
@@ -92,7 +92,7 @@ fn bearer(token: &str) -> String {
 }
 
 fn single_server(settings: &'static str) -> Cluster {
-    let mut cluster = Cluster::configured(Options { cluster: settings, alone: true, ..Options::default() });
+    let mut cluster = Cluster::configured(Options { cluster: settings, single_server: true, ..Options::default() });
     fs::write(cluster.path("http.tokens"), TOKENS.join("\n")).unwrap();
     fs::set_permissions(cluster.path("http.tokens"), fs::Permissions::from_mode(0o600)).unwrap();
     cluster.launch_all();
@@ -203,7 +203,7 @@ fn bans_apply_to_the_forwarded_address_of_each_request() {
     for (headers, status) in [(PROXIED, 403), ("X-Forwarded-For: 198.51.100.1\r\n", 200), (conflicting, 403)] {
         assert_eq!(reused.get("/ops/publish?message=x", &(bearer(TOKENS[0]) + headers)), status, "{headers}");
     }
-    let old = cluster.ask("server1", "GET /ops/json HTTP/1.0\r\n");
+    let old = cluster.http_request("server1", "GET /ops/json HTTP/1.0\r\n");
     assert!(old.starts_with("HTTP/1.1 505 ") && old.contains("X-Forwarded-For"), "{old}");
 }
 
@@ -273,7 +273,7 @@ fn a_cut_off_server_serves_history_only_within_the_limit() {
     cluster.history("server1", "ops");
     cluster.kill("server2");
     cluster.kill("server3");
-    let read = |cluster: &Cluster| cluster.ask("server1", "GET /ops/raw?poll=1 HTTP/1.1\r\nHost: x\r\n");
+    let read = |cluster: &Cluster| cluster.http_request("server1", "GET /ops/raw?poll=1 HTTP/1.1\r\nHost: x\r\n");
     assert!(read(&cluster).contains("runbook"));
     assert_eq!(Http::new(&cluster).get("/ops/json", ""), 200);
     let file = cluster.path("cluster.toml");

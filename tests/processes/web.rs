@@ -5,23 +5,23 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::package;
+use crate::support::package_dir;
 
 #[test]
 fn alerts_and_dashboard_use_only_existing_metrics() {
     let cluster = Cluster::start(Options::default());
     let page = cluster.get("server3", "/metrics");
-    let told: BTreeSet<&str> =
+    let exported: BTreeSet<&str> =
         page.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split(' ').next()).collect();
-    assert!(told.len() > 20, "{page}");
+    assert!(exported.len() > 20, "{page}");
     for file in ["conf/alerts.yml", "conf/dashboard.json"] {
-        let text = fs::read_to_string(package().join(file)).unwrap();
+        let text = fs::read_to_string(package_dir().join(file)).unwrap();
         let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
         let names: Vec<&str> =
             words.filter(|word| word.starts_with("syncnet_") || word.starts_with("process_")).collect();
         assert!(names.len() > 8, "{file}: {names:?}");
         for name in names {
-            assert!(told.contains(name.trim_end_matches("_bucket")), "{file}: unknown metric {name}");
+            assert!(exported.contains(name.trim_end_matches("_bucket")), "{file}: unknown metric {name}");
         }
     }
 }
@@ -30,14 +30,16 @@ fn alerts_and_dashboard_use_only_existing_metrics() {
 fn proxied_requests_need_a_token() {
     let mut cluster = Cluster::configured(Options {
         cluster: "[http]\ntoken_file = \"http.tokens\"",
-        alone: true,
+        single_server: true,
         ..Options::default()
     });
     fs::write(cluster.path("http.tokens"), "\u{FEFF}0123456789abcdef\r\n").unwrap();
     fs::set_permissions(cluster.path("http.tokens"), fs::Permissions::from_mode(0o600)).unwrap();
     cluster.launch_all();
     cluster.await_leader("server1");
-    let read = |headers: &str| cluster.ask("server1", &format!("GET /ops/raw?poll=1 HTTP/1.1\r\nHost: x\r\n{headers}"));
+    let read = |headers: &str| {
+        cluster.http_request("server1", &format!("GET /ops/raw?poll=1 HTTP/1.1\r\nHost: x\r\n{headers}"))
+    };
     assert!(read("").starts_with("HTTP/1.1 200 "));
     let forwarded = "X-Forwarded-For: 10.0.0.7\r\n";
     assert!(read(forwarded).starts_with("HTTP/1.1 401 "), "{}", read(forwarded));
@@ -47,19 +49,19 @@ fn proxied_requests_need_a_token() {
 /// Quitting leaves several rooms at once, which gives the events the same timestamp.
 #[test]
 fn a_multi_room_read_handles_simultaneous_leave_events() {
-    let cluster = Cluster::start(Options { alone: true, ..Options::default() });
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     for room in ["a", "b"] {
         cluster.syncnet(&["send", room, "before"], "").code(0);
     }
     cluster.syncnet(&["a"], "/join b\n/quit\n").code(0);
     cluster.syncnet(&["send", "b", "after"], "").code(0);
-    let texts = cluster.ask("server1", "GET /a,b/raw?poll=1 HTTP/1.1\r\nHost: x\r\n");
+    let texts = cluster.http_request("server1", "GET /a,b/raw?poll=1 HTTP/1.1\r\nHost: x\r\n");
     assert!(texts.contains("after"), "{texts}");
 }
 
 #[test]
 fn http_is_disabled_without_an_http_port() {
-    let mut cluster = Cluster::configured(Options { alone: true, ..Options::default() });
+    let mut cluster = Cluster::configured(Options { single_server: true, ..Options::default() });
     let file = cluster.path("cluster.toml");
     let text = fs::read_to_string(&file).unwrap();
     let kept: Vec<&str> = text.lines().filter(|line| !line.starts_with("http_port")).collect();

@@ -1,12 +1,12 @@
 //! Accounts, a private room and a room-bound token during a rolling upgrade from feature level 5.
 
-use syncnet::talk::{AccountAsk, Act, Answer, Ask, Code, RoomChange};
+use syncnet::talk::{AccountRequest, ErrorCode, Operation, Request, Response, RoomChange};
 use syncnet::types::{FeatureLevel, RoomId};
 
 use crate::client::{Client, key, offer, password, registration, room_token};
 use crate::support::cluster::Cluster;
 use crate::support::wait_until;
-use crate::web::{Response, http};
+use crate::web::{HttpResponse, http};
 
 const OWNER: u8 = 0xA1;
 const MEMBER: u8 = 0xB1;
@@ -21,7 +21,7 @@ pub struct Team {
     messages: Vec<String>,
 }
 
-fn request(cluster: &Cluster, server: &str, token: u8, line: &str, body: &str) -> Response {
+fn request(cluster: &Cluster, server: &str, token: u8, line: &str, body: &str) -> HttpResponse {
     let authorization = format!("Authorization: Bearer {}", key(token).token());
     let send = || http(&cluster.http(server), line, &[&authorization, "Idempotency-Key: upgrade"], body);
     let mut response = None;
@@ -56,22 +56,22 @@ impl Team {
     pub fn check_token_is_pinned(&mut self, cluster: &Cluster) {
         let address = cluster.address("server3");
         let mut owner = Client::open(&address, "owner", OWNER);
-        owner.perform(Act::Change { room: self.room, change: RoomChange::Name("salaries".into()) });
+        owner.perform(Operation::Change { room: self.room, change: RoomChange::Name("salaries".into()) });
         let assert_rejected = || {
             let response = request(cluster, "server3", TOKEN, "POST /pay", "confidential");
             assert!((400..500).contains(&response.status), "{} {}", response.status, response.body);
         };
         assert_rejected();
         assert_no_public_room(&address, "pay");
-        owner.perform(Act::Create { room: "pay".into(), or_find: false });
+        owner.perform(Operation::Create { room: "pay".into(), or_find: false });
         assert_rejected();
         self.check_access(cluster, "salaries");
     }
 }
 
 fn assert_no_public_room(address: &str, name: &str) {
-    let found = Client::connect(address).request(Ask::Lookup { id: 1, name: name.into(), fresh: true });
-    assert!(matches!(found, Answer::Room { room: None, .. }), "{found:?}");
+    let found = Client::connect(address).request(Request::Lookup { id: 1, name: name.into(), fresh: true });
+    assert!(matches!(found, Response::Room { room: None, .. }), "{found:?}");
 }
 
 /// Checks that an upgraded server verifies the password of a login that shares its retry key with a registration,
@@ -79,28 +79,28 @@ fn assert_no_public_room(address: &str, name: &str) {
 pub fn check_login(cluster: &Cluster, server: &str) {
     assert_eq!(crate::levels(cluster, server).0, FeatureLevel(5));
     let address = cluster.address(server);
-    let login = |password, key| AccountAsk::Login { name: "owner".into(), password, key: offer(key) };
+    let login = |password, key| AccountRequest::Login { name: "owner".into(), password, key: offer(key) };
     let mut client = Client::connect(&address);
     let mut code = None;
     wait_until("the server decides on the login", || {
         client.send(&[
-            Ask::Account { id: 1, once: 7, ask: registration("outsider", OUTSIDER).into() },
-            Ask::Account { id: 2, once: 7, ask: login(password("nobody"), FORGED).into() },
+            Request::Account { id: 1, once: 7, ask: registration("outsider", OUTSIDER).into() },
+            Request::Account { id: 2, once: 7, ask: login(password("nobody"), FORGED).into() },
         ]);
         for _ in 0..2 {
             match client.receive() {
-                Answer::Account { id: 2, .. } => panic!("a wrong password was accepted"),
-                Answer::Refused { id: 2, code: refusal, .. } => code = Some(refusal),
+                Response::Account { id: 2, .. } => panic!("a wrong password was accepted"),
+                Response::Refused { id: 2, code: rejection, .. } => code = Some(rejection),
                 _ => {}
             }
         }
-        code != Some(Code::Busy)
+        code != Some(ErrorCode::Busy)
     });
-    assert_eq!(code, Some(Code::WrongPassword));
+    assert_eq!(code, Some(ErrorCode::WrongPassword));
     assert_eq!(Client::connect(&address).account(login(password("owner"), LOGIN)), Ok(()));
     for server in &cluster.servers {
-        let whoami = |byte| Client::identified(&cluster.address(&server.id), key(byte)).account(AccountAsk::Whoami);
+        let whoami = |byte| Client::identified(&cluster.address(&server.id), key(byte)).account(AccountRequest::Whoami);
         wait_until("the new key is known", || whoami(LOGIN).is_ok());
-        assert_eq!(whoami(FORGED), Err(Code::LoginNeeded), "at {}", server.id);
+        assert_eq!(whoami(FORGED), Err(ErrorCode::LoginNeeded), "at {}", server.id);
     }
 }

@@ -1,8 +1,9 @@
 //! A blocking native client that sets up accounts and rooms on servers of any version.
 
-use syncnet::doors::native::{decode_answer, encode_ask};
+use syncnet::doors::native::{decode_response, encode_request};
 use syncnet::talk::{
-    AccountAsk, Act, Answer, Ask, Code, Head, Hidden, KeyOffer, KeySecret, Numbered, Outcome, Reach, Scope,
+    AccountRequest, ErrorCode, KeySecret, KeySpec, Operation, OperationHeader, Outcome, Request, Response, Scope,
+    SecretString, SequencedOperation, TokenScope,
 };
 use syncnet::types::{ClientSeq, Lamport, RoomId, Seq};
 
@@ -12,7 +13,7 @@ use crate::support::wait_until;
 pub struct Client {
     connection: Connection,
     name: String,
-    head: Head,
+    head: OperationHeader,
 }
 
 /// Returns the test key that consists of this byte.
@@ -20,20 +21,28 @@ pub fn key(byte: u8) -> KeySecret {
     KeySecret([byte; 32])
 }
 
-pub fn offer(byte: u8) -> KeyOffer {
-    KeyOffer { secret: key(byte), label: format!("key-{byte:02x}"), ..KeyOffer::default() }
+pub fn offer(byte: u8) -> KeySpec {
+    KeySpec { secret: key(byte), label: format!("key-{byte:02x}"), ..KeySpec::default() }
 }
 
-pub fn room_token(byte: u8, room: &str) -> AccountAsk {
-    AccountAsk::AddKey(KeyOffer { reach: Reach { scope: Scope::Write, rooms: vec![room.into()] }, ..offer(byte) })
+pub fn room_token(byte: u8, room: &str) -> AccountRequest {
+    AccountRequest::AddKey(KeySpec {
+        reach: TokenScope { scope: Scope::Write, rooms: vec![room.into()] },
+        ..offer(byte)
+    })
 }
 
-pub fn password(name: &str) -> Hidden {
-    Hidden(format!("password of {name}"))
+pub fn password(name: &str) -> SecretString {
+    SecretString(format!("password of {name}"))
 }
 
-pub fn registration(name: &str, key: u8) -> AccountAsk {
-    AccountAsk::Register { name: name.into(), password: password(name), key: offer(key), invitation: Hidden::default() }
+pub fn registration(name: &str, key: u8) -> AccountRequest {
+    AccountRequest::Register {
+        name: name.into(),
+        password: password(name),
+        key: offer(key),
+        invitation: SecretString::default(),
+    }
 }
 
 fn random<const N: usize>() -> [u8; N] {
@@ -43,15 +52,16 @@ fn random<const N: usize>() -> [u8; N] {
 
 impl Client {
     pub fn connect(address: &str) -> Client {
-        let mut client = Client { connection: Connection::open(address), name: String::new(), head: Head::default() };
-        client.request(Ask::Hello { agent: "test".into() });
+        let mut client =
+            Client { connection: Connection::open(address), name: String::new(), head: OperationHeader::default() };
+        client.request(Request::Hello { agent: "test".into() });
         client
     }
 
     /// Connects and authenticates, without a session.
     pub fn identified(address: &str, key: KeySecret) -> Client {
         let mut client = Client::connect(address);
-        client.request(Ask::Identify { key });
+        client.request(Request::Identify { key });
         client
     }
 
@@ -59,9 +69,9 @@ impl Client {
     pub fn open(address: &str, name: &str, key: u8) -> Client {
         let mut client = Client::connect(address);
         let open =
-            Ask::Open { name: name.into(), key: [key; 32], secret: random(), lamport: Lamport(0), is_guess: false };
+            Request::Open { name: name.into(), key: [key; 32], secret: random(), lamport: Lamport(0), is_guess: false };
         match client.request(open) {
-            Answer::Opened { session, name, .. } => (client.head.session, client.name) = (session, name),
+            Response::Opened { session, name, .. } => (client.head.session, client.name) = (session, name),
             other => panic!("{name}: {other:?}"),
         }
         client
@@ -74,58 +84,59 @@ impl Client {
     }
 
     /// Sends requests in one write.
-    pub fn send(&mut self, requests: &[Ask]) {
+    pub fn send(&mut self, requests: &[Request]) {
         let mut frames = Vec::new();
-        requests.iter().for_each(|request| encode_ask(request, &mut frames));
+        requests.iter().for_each(|request| encode_request(request, &mut frames));
         self.connection.send_frames(&frames);
     }
 
     /// Returns the next response, skipping notifications.
-    pub fn receive(&mut self) -> Answer {
+    pub fn receive(&mut self) -> Response {
         loop {
             let body = self.connection.receive();
             assert!(!body.is_empty(), "the server did not respond");
-            match decode_answer(2, &body).expect("a valid response").answer() {
-                None | Some(Answer::Quorum { .. } | Answer::Room { id: 0, .. }) => {}
+            match decode_response(2, &body).expect("a valid response").into_response() {
+                None | Some(Response::Quorum { .. } | Response::Room { id: 0, .. }) => {}
                 Some(response) => return response,
             }
         }
     }
 
-    pub fn request(&mut self, request: Ask) -> Answer {
+    pub fn request(&mut self, request: Request) -> Response {
         self.send(&[request]);
         self.receive()
     }
 
     /// Sends an account request, again while the cluster is not ready.
-    pub fn account(&mut self, request: AccountAsk) -> Result<(), Code> {
+    pub fn account(&mut self, request: AccountRequest) -> Result<(), ErrorCode> {
         let once = u64::from_le_bytes(random());
         let mut result = Ok(());
         wait_until("the cluster serves account requests", || {
-            result = match self.request(Ask::Account { id: 1, once, ask: request.clone().into() }) {
-                Answer::Account { .. } => Ok(()),
-                Answer::Refused { code, .. } => Err(code),
+            result = match self.request(Request::Account { id: 1, once, ask: request.clone().into() }) {
+                Response::Account { .. } => Ok(()),
+                Response::Refused { code, .. } => Err(code),
                 other => panic!("{request:?}: {other:?}"),
             };
-            !matches!(result, Err(Code::Busy | Code::NotYet))
+            !matches!(result, Err(ErrorCode::Busy | ErrorCode::NotYet))
         });
         result
     }
 
-    pub fn attempt(&mut self, act: Act<'static>) -> Outcome {
+    pub fn attempt(&mut self, operation: Operation<'static>) -> Outcome {
         self.head.seq = ClientSeq(self.head.seq.0 + 1);
         self.head.unacknowledged = self.head.seq;
-        let request = Ask::Act(Numbered { head: self.head, user: self.name.clone().into(), act });
+        let request =
+            Request::Act(SequencedOperation { head: self.head, user: self.name.clone().into(), act: operation });
         loop {
             self.send(std::slice::from_ref(&request));
             loop {
                 match self.receive() {
-                    Answer::Acks(acks) => {
+                    Response::Acks(acks) => {
                         if let Some(ack) = acks.into_iter().find(|ack| ack.seq == self.head.seq) {
                             return ack.outcome;
                         }
                     }
-                    Answer::Resend { .. } => break,
+                    Response::Resend { .. } => break,
                     other => panic!("{request:?}: {other:?}"),
                 }
             }
@@ -134,8 +145,8 @@ impl Client {
 
     /// Performs an operation that must succeed.
     #[track_caller]
-    pub fn perform(&mut self, act: Act<'static>) -> Outcome {
-        let outcome = self.attempt(act);
+    pub fn perform(&mut self, operation: Operation<'static>) -> Outcome {
+        let outcome = self.attempt(operation);
         assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
         outcome
     }
@@ -143,18 +154,21 @@ impl Client {
     /// Creates a private room, or a direct message if there is no name.
     #[track_caller]
     pub fn gather(&mut self, name: Option<&str>, people: &[&str]) -> RoomId {
-        self.room(Act::Gather { name: name.map(Into::into), people: people.iter().map(|&name| name.into()).collect() })
+        self.room(Operation::Gather {
+            name: name.map(Into::into),
+            people: people.iter().map(|&name| name.into()).collect(),
+        })
     }
 
     /// Finds a room by name or creates it, as `syncnet send` does.
     #[track_caller]
     pub fn find_or_create(&mut self, name: &str) -> RoomId {
-        self.room(Act::Create { room: name.into(), or_find: true })
+        self.room(Operation::Create { room: name.into(), or_find: true })
     }
 
     #[track_caller]
-    fn room(&mut self, act: Act<'static>) -> RoomId {
-        match self.perform(act) {
+    fn room(&mut self, operation: Operation<'static>) -> RoomId {
+        match self.perform(operation) {
             Outcome::Room { room, .. } => room,
             other => panic!("{other:?}"),
         }
@@ -162,7 +176,7 @@ impl Client {
 
     #[track_caller]
     pub fn post(&mut self, room: RoomId, text: &'static str) -> Seq {
-        match self.perform(Act::Post { room, text: text.into(), dedup: None }) {
+        match self.perform(Operation::Post { room, text: text.into(), dedup: None }) {
             Outcome::Posted { seq, .. } => seq,
             other => panic!("{other:?}"),
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use crate::support::PATIENCE;
+use crate::support::TIMEOUT;
 
 /// The body of a hello: kind 0, the magic `SYNC` as a varint, versions 1 to 1, and user agent `test`.
 const HELLO: &[u8] = b"\x00\xfcSYNC\x01\x01\x04test";
@@ -16,7 +16,7 @@ pub struct Connection(TcpStream);
 impl Connection {
     pub fn open(address: &str) -> Connection {
         let stream = TcpStream::connect(address).expect("connect to the server");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
+        stream.set_read_timeout(Some(TIMEOUT)).expect("a socket option");
         Connection(stream)
     }
 
@@ -41,11 +41,11 @@ impl Connection {
     }
 
     /// Sends a query and returns the response without its kind and request id, which must be 1.
-    fn ask(&mut self, question: &[u8], kind: u8) -> Vec<u8> {
-        self.send(question);
-        let mut answer = self.receive();
-        assert!(answer.starts_with(&[kind, 1]), "unexpected response to {question:?}: {answer:?}");
-        answer.split_off(2)
+    fn query(&mut self, body: &[u8], kind: u8) -> Vec<u8> {
+        self.send(body);
+        let mut response = self.receive();
+        assert!(response.starts_with(&[kind, 1]), "unexpected response to {body:?}: {response:?}");
+        response.split_off(2)
     }
 }
 
@@ -79,7 +79,7 @@ fn text<'b>(bytes: &mut &'b [u8]) -> Option<&'b str> {
 pub struct Room {
     pub name: String,
     pub topic: String,
-    pub people: Vec<String>,
+    pub member_names: Vec<String>,
     pub position: u64,
     pub messages: u64,
 }
@@ -89,21 +89,22 @@ pub fn rooms(address: &str) -> Vec<Room> {
     let mut connection = Connection::open(address);
     connection.send(HELLO);
     assert_eq!(connection.receive().first(), Some(&0), "expected a welcome");
-    let answer = connection.ask(&[5, 1, 0], 8);
-    read_rooms(&mut &answer[..], &mut connection).expect("a list of rooms")
+    let response = connection.query(&[5, 1, 0], 8);
+    read_rooms(&mut &response[..], &mut connection).expect("a list of rooms")
 }
 
-fn read_rooms(answer: &mut &[u8], connection: &mut Connection) -> Option<Vec<Room>> {
+fn read_rooms(response: &mut &[u8], connection: &mut Connection) -> Option<Vec<Room>> {
     let mut rooms = Vec::new();
-    for _ in 0..number(answer)? {
-        let id = u8::try_from(number(answer)?).expect("a room id that fits in one byte");
-        let (name, topic) = (text(answer)?.to_string(), text(answer)?.to_string());
-        let (members, position, messages) = (number(answer)?, number(answer)?, number(answer)?);
-        let who = connection.ask(&[6, 1, id], 9);
+    for _ in 0..number(response)? {
+        let id = u8::try_from(number(response)?).expect("a room id that fits in one byte");
+        let (name, topic) = (text(response)?.to_string(), text(response)?.to_string());
+        let (members, position, messages) = (number(response)?, number(response)?, number(response)?);
+        let who = connection.query(&[6, 1, id], 9);
         let mut who = &who[..];
-        let people: Vec<String> = (0..number(&mut who)?).filter_map(|_| Some(text(&mut who)?.to_string())).collect();
-        assert_eq!(people.len() as u64, members, "{name}");
-        rooms.push(Room { name, topic, people, position, messages });
+        let member_names: Vec<String> =
+            (0..number(&mut who)?).filter_map(|_| Some(text(&mut who)?.to_string())).collect();
+        assert_eq!(member_names.len() as u64, members, "{name}");
+        rooms.push(Room { name, topic, member_names, position, messages });
     }
     Some(rooms)
 }
@@ -111,7 +112,7 @@ fn read_rooms(answer: &mut &[u8], connection: &mut Connection) -> Option<Vec<Roo
 /// A frame of a recorded conversation. Each word is either hex or a placeholder for a value that varies between runs.
 struct Frame<'t> {
     line: usize,
-    who: &'t str,
+    client: &'t str,
     is_request: bool,
     words: Vec<&'t str>,
 }
@@ -122,7 +123,7 @@ fn frames(script: &str) -> Vec<Frame<'_>> {
         let mut words = text.split('#').next().unwrap_or_default().split_whitespace();
         let Some(first) = words.next() else { continue };
         let who = first.trim_end_matches(['>', '<']);
-        frames.push(Frame { line, who, is_request: first.ends_with('>'), words: words.collect() });
+        frames.push(Frame { line, client: who, is_request: first.ends_with('>'), words: words.collect() });
     }
     frames
 }
@@ -132,12 +133,12 @@ fn hex(word: &str) -> Vec<u8> {
     (0..word.len()).step_by(2).map(|at| digits(at).unwrap_or_else(|| panic!("{word} is no hex"))).collect()
 }
 
-fn is_name(word: &str) -> bool {
+fn is_placeholder(word: &str) -> bool {
     word.starts_with(|c: char| c.is_ascii_uppercase())
 }
 
 /// Matches a response against its recording, and binds named placeholders. Returns `None` on a mismatch.
-fn agrees<'t>(words: &[&'t str], mut found: &[u8], known: &mut BTreeMap<&'t str, u64>) -> Option<()> {
+fn matches_recording<'t>(words: &[&'t str], mut found: &[u8], known: &mut BTreeMap<&'t str, u64>) -> Option<()> {
     let mut after_records = Vec::new();
     for word in words {
         match *word {
@@ -152,7 +153,7 @@ fn agrees<'t>(words: &[&'t str], mut found: &[u8], known: &mut BTreeMap<&'t str,
             "NUMBER" => drop(number(&mut found)?),
             "NUMBERS" => (0..number(&mut found)?).try_for_each(|_| number(&mut found).map(drop))?,
             "TEXT" => drop(text(&mut found)?),
-            name if is_name(name) => {
+            name if is_placeholder(name) => {
                 let number = number(&mut found)?;
                 (*known.entry(name).or_insert(number) == number).then_some(())?;
             }
@@ -169,7 +170,7 @@ fn agrees<'t>(words: &[&'t str], mut found: &[u8], known: &mut BTreeMap<&'t str,
 pub fn play(script: &str, address: &str) {
     let mut connections: BTreeMap<&str, Connection> = BTreeMap::new();
     let mut known = BTreeMap::new();
-    for Frame { line, who, is_request, words } in frames(script) {
+    for Frame { line, client: who, is_request, words } in frames(script) {
         let connection = connections.entry(who).or_insert_with(|| Connection::open(address));
         if is_request {
             let bytes = |word: &&str| match known.get(word) {
@@ -179,10 +180,10 @@ pub fn play(script: &str, address: &str) {
             };
             connection.send(&words.iter().flat_map(bytes).collect::<Vec<u8>>());
         } else {
-            let answer = connection.receive();
-            let shown: String = answer.iter().map(|byte| format!("{byte:02x}")).collect();
+            let response = connection.receive();
+            let shown: String = response.iter().map(|byte| format!("{byte:02x}")).collect();
             assert!(
-                agrees(&words, &answer, &mut known).is_some(),
+                matches_recording(&words, &response, &mut known).is_some(),
                 "line {line} of the conversation: expected\n{}\nbut received\n{shown}\nwith {known:?}",
                 words.join(" ")
             );
@@ -193,21 +194,22 @@ pub fn play(script: &str, address: &str) {
 #[test]
 fn a_mismatched_response_is_detected() {
     let words = ["03", "ANN", "fd", "TEXT", "NUMBER", "NUMBERS", "ANN", "00"];
-    let agrees = |answer: &[u8]| agrees(&words, answer, &mut BTreeMap::new()).is_some();
-    let answer = [3, 7, 0xFD, 2, b'h', b'i', 251, 0, 1, 2, 8, 9, 7, 0];
-    assert!(agrees(&answer));
-    assert!(!agrees(&answer[..13]), "too short");
-    assert!(!agrees(&[&answer[..], &[0]].concat()), "too long");
+    let matches_recording = |response: &[u8]| matches_recording(&words, response, &mut BTreeMap::new()).is_some();
+    let response = [3, 7, 0xFD, 2, b'h', b'i', 251, 0, 1, 2, 8, 9, 7, 0];
+    assert!(matches_recording(&response));
+    assert!(!matches_recording(&response[..13]), "too short");
+    assert!(!matches_recording(&[&response[..], &[0]].concat()), "too long");
     for at in [0, 2, 3, 9, 12, 13] {
-        let mut other = answer;
+        let mut other = response;
         other[at] += 1;
-        assert!(!agrees(&other), "byte {at}");
+        assert!(!matches_recording(&other), "byte {at}");
     }
 }
 
 #[test]
 fn records_and_frames_may_grow_but_not_shrink() {
-    let agrees = |answer: &[u8]| agrees(&["{", "0708", "}", "09", "..."], answer, &mut BTreeMap::new()).is_some();
-    assert!(agrees(&[2, 7, 8, 9]) && agrees(&[3, 7, 8, 0, 9, 0]));
-    assert!(!agrees(&[1, 7, 8, 9]) && !agrees(&[3, 7, 8, 9]));
+    let matches_recording =
+        |response: &[u8]| matches_recording(&["{", "0708", "}", "09", "..."], response, &mut BTreeMap::new()).is_some();
+    assert!(matches_recording(&[2, 7, 8, 9]) && matches_recording(&[3, 7, 8, 0, 9, 0]));
+    assert!(!matches_recording(&[1, 7, 8, 9]) && !matches_recording(&[3, 7, 8, 9]));
 }

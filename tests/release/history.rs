@@ -2,8 +2,8 @@
 //! runs against that release.
 
 use syncnet::talk::{
-    AccountAsk, AccountChange, Act, AdminAsk, Amendment, Answer, Ask, Code, DedupKey, Hidden, KeyOffer, KeySecret,
-    Notice, Outcome, Rank, Reach, RoomChange, Scope, Standing,
+    AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, ErrorCode, IdempotencyKey, KeySecret, KeySpec,
+    Notice, Operation, Outcome, Request, Response, RoomChange, RoomRole, Scope, SecretString, TokenScope,
 };
 use syncnet::types::{RoomId, Seq};
 use syncnet::wire::auth::operator_key;
@@ -35,12 +35,16 @@ pub fn write(address: &str, number: u8) {
     round.reminders();
 }
 
-fn amend(room: RoomId, seq: Seq, amendment: Amendment<'static>) -> Act<'static> {
-    Act::Amend { room, seq, amendment }
+fn amend(room: RoomId, seq: Seq, amendment: Amendment<'static>) -> Operation<'static> {
+    Operation::Amend { room, seq, amendment }
 }
 
-fn version(room: RoomId, key: &'static str, text: &'static str) -> Act<'static> {
-    Act::Notify { room, notice: Notice { text: text.into(), key: key.into(), ..Notice::default() }.into(), dedup: None }
+fn version(room: RoomId, key: &'static str, text: &'static str) -> Operation<'static> {
+    Operation::Notify {
+        room,
+        notice: Notice { text: text.into(), key: key.into(), ..Notice::default() }.into(),
+        dedup: None,
+    }
 }
 
 impl Round<'_> {
@@ -53,58 +57,70 @@ impl Round<'_> {
     }
 
     #[track_caller]
-    fn administer(&mut self, request: AdminAsk) {
-        assert_eq!(self.operator.account(AccountAsk::Administer(request)), Ok(()));
+    fn administer(&mut self, request: AdminRequest) {
+        assert_eq!(self.operator.account(AccountRequest::Administer(request)), Ok(()));
     }
 
     fn accounts(&mut self) {
         // Adding an existing account promotes it and ignores the password.
-        self.administer(AdminAsk::Add { name: self.name("ann"), password: password("x"), rank: Rank::Administrator });
+        self.administer(AdminRequest::Add {
+            name: self.name("ann"),
+            password: password("x"),
+            rank: AccountRole::Administrator,
+        });
         // Confusable names, with Cyrillic letters, and the name of a webhook.
         Client::register(self.address, &self.name("\u{430}nn"), self.key(0xC));
         Client::open(self.address, &self.name("b\u{43E}b"), self.key(0xF));
         let hook = if self.number == 1 { "grafana" } else { "gitlab" };
-        self.administer(AdminAsk::Add { name: hook.into(), password: Hidden::default(), rank: Rank::Member });
-        self.administer(AdminAsk::Change { name: hook.into(), change: AccountChange::Suspended(true) });
-        self.administer(AdminAsk::Invite { code: Hidden(self.name("CODE")), uses: 3, expires_ms: YEAR_2100_MS });
+        self.administer(AdminRequest::Add {
+            name: hook.into(),
+            password: SecretString::default(),
+            rank: AccountRole::Member,
+        });
+        self.administer(AdminRequest::Change { name: hook.into(), change: AccountChange::Suspended(true) });
+        self.administer(AdminRequest::Invite {
+            code: SecretString(self.name("CODE")),
+            uses: 3,
+            expires_ms: YEAR_2100_MS,
+        });
         let network = self.name("192.0.2.").parse().expect("an address");
-        self.administer(AdminAsk::Ban { network, expires_ms: 0 });
+        self.administer(AdminRequest::Ban { network, expires_ms: 0 });
         // A login leaves no audit entry.
         let name = self.name("bob");
-        let login = AccountAsk::Login { password: password(&name), name, key: offer(self.key(0)) };
+        let login = AccountRequest::Login { password: password(&name), name, key: offer(self.key(0)) };
         assert_eq!(Client::connect(self.address).account(login), Ok(()));
     }
 
     fn tokens(&mut self) {
-        let read = Reach { scope: Scope::Read, rooms: Vec::new() };
-        let issuer = KeyOffer { expires_ms: YEAR_2100_MS, ..offer(self.key(3)) };
+        let read = TokenScope { scope: Scope::Read, rooms: Vec::new() };
+        let issuer = KeySpec { expires_ms: YEAR_2100_MS, ..offer(self.key(3)) };
         let which = issuer.label.clone();
         for request in [
             room_token(self.key(1), &self.name("team")),
-            AccountAsk::AddKey(KeyOffer { reach: read, ..offer(self.key(2)) }),
-            AccountAsk::AddKey(issuer),
+            AccountRequest::AddKey(KeySpec { reach: read, ..offer(self.key(2)) }),
+            AccountRequest::AddKey(issuer),
             // Adding an existing key again.
-            AccountAsk::AddKey(KeyOffer { label: "again".into(), ..offer(self.key(0xA)) }),
+            AccountRequest::AddKey(KeySpec { label: "again".into(), ..offer(self.key(0xA)) }),
         ] {
             assert_eq!(self.ann.account(request), Ok(()));
         }
         // A token outlives the token that issued it.
-        let derived = AccountAsk::AddKey(offer(self.key(4)));
+        let derived = AccountRequest::AddKey(offer(self.key(4)));
         assert_eq!(Client::identified(self.address, key(self.key(3))).account(derived), Ok(()));
-        assert_eq!(self.ann.account(AccountAsk::RemoveKey { name: String::new(), which }), Ok(()));
+        assert_eq!(self.ann.account(AccountRequest::RemoveKey { name: String::new(), which }), Ok(()));
         Client::open(self.address, &self.name("ann"), self.key(4)).post(RoomId::LOBBY, "with a derived token");
     }
 
     fn messages(&mut self) {
         let room = self.ann.gather(Some(&self.name("team")), &[&self.name("bob")]);
-        self.ann.perform(Act::Join { room: self.name("team").as_str().into() });
+        self.ann.perform(Operation::Join { room: self.name("team").as_str().into() });
         let Round { ann, bob, .. } = self;
-        ann.perform(Act::Topic { room, text: "Störungen ⚠".into() });
+        ann.perform(Operation::Topic { room, text: "Störungen ⚠".into() });
         let seq = bob.post(room, "db1 is ful");
         bob.perform(amend(room, seq, Amendment::Text("db1 is full".into())));
         ann.perform(amend(room, seq, Amendment::Reaction("👍".into(), true)));
         ann.perform(amend(room, seq, Amendment::Text("db2 is full".into())));
-        bob.send(&[Ask::Seen { room, seq }]);
+        bob.send(&[Request::Seen { room, seq }]);
         let seq = bob.post(room, "wrong room");
         bob.perform(amend(room, seq, Amendment::Deleted));
         // Deleting the last version leaves the first, which can still be amended.
@@ -113,7 +129,11 @@ impl Round<'_> {
         bob.perform(amend(room, Seq(4), Amendment::Deleted));
         ann.perform(amend(room, Seq(3), Amendment::Taken));
         for _ in 0..2 {
-            ann.perform(Act::Post { room, text: "only once".into(), dedup: Some(DedupKey([self.number; 16])) });
+            ann.perform(Operation::Post {
+                room,
+                text: "only once".into(),
+                dedup: Some(IdempotencyKey([self.number; 16])),
+            });
         }
     }
 
@@ -122,12 +142,12 @@ impl Round<'_> {
         // After a rename, the old name and a token for it lead to a new public room.
         let room = self.ann.gather(Some(&pay), &[]);
         assert_eq!(self.ann.account(room_token(self.key(5), &pay)), Ok(()));
-        self.ann.perform(Act::Change { room, change: RoomChange::Name(self.name("salaries").as_str().into()) });
+        self.ann.perform(Operation::Change { room, change: RoomChange::Name(self.name("salaries").as_str().into()) });
         let mut token = Client::open(self.address, &self.name("ann"), self.key(5));
         let public = token.find_or_create(&pay);
         assert_ne!(public, room);
         token.post(public, "became public");
-        self.ann.perform(Act::Change { room, change: RoomChange::Archived(true) });
+        self.ann.perform(Operation::Change { room, change: RoomChange::Archived(true) });
         // The first of two invitations takes the name.
         let first = self.bob.gather(Some(&incident), &[&self.name("ann")]);
         let mut other = Client::open(self.address, &self.name("\u{430}nn"), self.key(0xC));
@@ -136,20 +156,20 @@ impl Round<'_> {
         self.ann.post(first, "by name");
         // The name of a deleted private room is free for a public one.
         let room = self.bob.gather(Some(&self.name("gone")), &[]);
-        self.bob.perform(Act::Change { room, change: RoomChange::Deleted });
+        self.bob.perform(Operation::Change { room, change: RoomChange::Deleted });
         self.bob.find_or_create(&self.name("gone"));
     }
 
     fn direct_messages(&mut self) {
         let room = self.ann.gather(None, &[&self.name("bob")]);
         self.ann.post(room, "lunch?");
-        let leave = Act::Place { room, person: self.name("bob").as_str().into(), standing: None };
-        assert_eq!(self.bob.attempt(leave), Outcome::Refused(Code::NotPermitted));
+        let leave = Operation::Place { room, person: self.name("bob").as_str().into(), standing: None };
+        assert_eq!(self.bob.attempt(leave), Outcome::Refused(ErrorCode::NotPermitted));
         // When an account is deleted, the other member becomes owner, and a guest of that name replaces its message.
         let mut old = Client::register(self.address, &self.name("old"), self.key(0xD));
         old.gather(None, &[&self.name("bob")]);
         old.perform(version(RoomId::LOBBY, "vote", "no"));
-        self.administer(AdminAsk::Change { name: self.name("old"), change: AccountChange::Deleted });
+        self.administer(AdminRequest::Change { name: self.name("old"), change: AccountChange::Deleted });
         Client::open(self.address, &self.name("old"), self.key(0xE)).perform(version(RoomId::LOBBY, "vote", "yes"));
     }
 
@@ -164,12 +184,12 @@ impl Round<'_> {
         let seq = bob.post(room, "first text");
         bob.perform(amend(room, seq, Amendment::Reminder { text: "first text".into(), every_ms: 60_000 }));
         bob.perform(amend(room, seq, Amendment::Text("second text".into())));
-        for standing in [Some(Standing::Muted), None] {
-            ann.perform(Act::Place { room, person: member.as_str().into(), standing });
+        for standing in [Some(RoomRole::Muted), None] {
+            ann.perform(Operation::Place { room, person: member.as_str().into(), standing });
         }
         wait_until("the reminder fires", || {
-            let found = ann.request(Ask::Lookup { id: 1, name: name.clone(), fresh: false });
-            matches!(found, Answer::Room { room: Some(info), .. } if info.seq > seq)
+            let found = ann.request(Request::Lookup { id: 1, name: name.clone(), fresh: false });
+            matches!(found, Response::Room { room: Some(info), .. } if info.seq > seq)
         });
         ann.perform(amend(room, seq, Amendment::Settled));
     }

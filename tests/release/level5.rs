@@ -12,11 +12,11 @@ use syncnet::log::recovery::dry_run::segments;
 use syncnet::log::segment::record::RecordKind;
 use syncnet::log::segment::visit::{Visited, visit_records};
 use syncnet::types::LogIndex;
-use syncnet::wire::checkpoint::Assembly;
+use syncnet::wire::checkpoint::CheckpointAssembler;
 use syncnet::wire::entry;
 
 use crate::client::Client;
-use crate::support::cluster::{Cluster, Options, today};
+use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::run::run;
 use crate::{conversation, history, recorded, transcript};
 
@@ -28,7 +28,7 @@ fn fixture(name: &str) -> PathBuf {
 }
 
 fn configured() -> Cluster {
-    Cluster::configured(Options { cluster: LOG, alone: true, calm: true, ..Options::default() })
+    Cluster::configured(Options { cluster: LOG, single_server: true, slow_timing: true, ..Options::default() })
 }
 
 fn start(mut cluster: Cluster, programs: &Path) -> Cluster {
@@ -58,11 +58,12 @@ fn unpacked_with_tail() -> Cluster {
 /// Loads all checkpoints, oldest first.
 fn checkpoints(cluster: &Cluster) -> Vec<State> {
     let (directory, _) = offline::open(&cluster.path("server1")).expect("a data directory");
-    let checkpoints = Checkpoints::look(directory.disk, directory.identity.directory).expect("a readable directory");
+    let checkpoints =
+        Checkpoints::open_read_only(directory.disk, directory.identity.directory).expect("a readable directory");
     let mut states = Vec::new();
     for info in checkpoints.list() {
         let blocks = checkpoints.open_stream(&info.id).expect("a readable file");
-        let mut assembly = Assembly::new();
+        let mut assembly = CheckpointAssembler::new();
         assembly
             .take(&blocks.flat_map(|block| block.expect("a valid block")).collect::<Vec<u8>>())
             .expect("valid rows");
@@ -81,7 +82,7 @@ fn replay(cluster: &Cluster, mut state: State, end: LogIndex) -> State {
             _ if header.index != state.applied().next() || header.index > end => {}
             RecordKind::Entry if header.entry_kind == EntryKind::Command => {
                 state.begin(header.index);
-                for command in entry::open(payload).expect("a valid entry") {
+                for command in entry::parse_commands(payload).expect("a valid entry") {
                     let (stamp, command) = command.expect("a valid command");
                     state.command(&stamp, &command);
                 }
@@ -112,7 +113,7 @@ fn the_log_replays_to_the_checkpoints_of_the_release() {
 
 #[test]
 fn a_data_directory_keeps_accounts_tokens_and_private_rooms() {
-    let mut cluster = start(unpacked_with_tail(), &today());
+    let mut cluster = start(unpacked_with_tail(), &current_build());
     transcript::play(&fixture("data.txt"), &cluster);
     assert_eq!(cluster.stop("server1").0.code(), Some(0));
     run(cluster.command("syncnetctl", &["log", "verify", "server1"]), "").code(0);
@@ -125,17 +126,17 @@ fn play_native(programs: &Path) {
 
 #[test]
 fn native_clients_get_the_recorded_responses() {
-    play_native(&today());
+    play_native(&current_build());
 }
 
 #[test]
 fn http_clients_get_the_recorded_responses() {
-    transcript::play(&fixture("http.txt"), &start(configured(), &today()));
+    transcript::play(&fixture("http.txt"), &start(configured(), &current_build()));
 }
 
 #[test]
 fn websocket_clients_get_the_recorded_responses() {
-    transcript::play(&fixture("websocket.txt"), &start(configured(), &today()));
+    transcript::play(&fixture("websocket.txt"), &start(configured(), &current_build()));
 }
 
 /// Plays the recordings to the release itself, which fails if one was edited to suit a later build.

@@ -21,7 +21,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::client::key;
-use crate::support::PATIENCE;
+use crate::support::TIMEOUT;
 use crate::support::cluster::Cluster;
 use crate::support::run::run;
 use crate::web::{WebSocket, http};
@@ -152,7 +152,7 @@ pub fn play(file: &Path, cluster: &Cluster) {
             result = player.perform(line);
             continue;
         };
-        let found = player.sockets.get_mut(name).map_or_else(|| result.take(), |socket| socket.receive(PATIENCE));
+        let found = player.sockets.get_mut(name).map_or_else(|| result.take(), |socket| socket.receive(TIMEOUT));
         let mut found = found.unwrap_or_default();
         player.mask(&mut found);
         let recorded = serde_json::from_str(recorded).expect("JSON");

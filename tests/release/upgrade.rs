@@ -7,15 +7,15 @@ use std::time::{Duration, Instant};
 use crate::accounts::{Team, check_login};
 use crate::checker::check;
 use crate::load::{Load, ROOM};
-use crate::support::cluster::{Cluster, Options, today};
-use crate::watch::Watch;
+use crate::support::cluster::{Cluster, Options, current_build};
+use crate::watch::StatusMonitor;
 
 /// A server restart delays a writer by up to 1.5 s, the time its client needs to detect a silent server. The rest is a
 /// margin for busy machines.
 const GAP_MAX: Duration = Duration::from_secs(10);
 
 /// Rounds of progress that the mixed-version cluster must make after the first server is upgraded.
-const ROUNDS_HALF_WAY: usize = 40;
+const MIXED_VERSION_ROUNDS: usize = 40;
 
 fn has_level_5() -> bool {
     std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("30973f4"))
@@ -30,17 +30,17 @@ fn upgrade(release: &Path, order: [&str; 3]) {
     cluster.await_leader("server3");
     let mut team = has_level_5().then(|| Team::create(&cluster));
     let mut load = Load::start(&cluster, 2, 2);
-    let watch = Watch::start(&cluster);
+    let watch = StatusMonitor::start(&cluster);
     load.await_progress(&load.mark(), "before the upgrade");
-    cluster.programs = today();
+    cluster.programs = current_build();
     for (at, id) in order.into_iter().enumerate() {
-        let began = Instant::now();
+        let start = Instant::now();
         assert_eq!(cluster.stop(id).0.code(), Some(0), "{id}");
         cluster.launch(id);
         cluster.await_leader("server3");
-        let rounds = if at == 0 { ROUNDS_HALF_WAY } else { 1 };
+        let rounds = if at == 0 { MIXED_VERSION_ROUNDS } else { 1 };
         (0..rounds).for_each(|_| load.await_progress(&load.mark(), &format!("{id} is upgraded")));
-        let gap = load.longest_gap(began);
+        let gap = load.longest_gap(start);
         println!("{id} upgraded, {} of 3: healthy, longest gap {} ms", at + 1, gap.as_millis());
         assert!(gap < GAP_MAX, "a writer waited for {gap:?} while {id} was upgraded");
         if let Some(team) = &mut team {
@@ -58,10 +58,10 @@ fn upgrade(release: &Path, order: [&str; 3]) {
         team.check_token_is_pinned(&cluster);
     }
     let history = |id: &str| (id.to_string(), cluster.history(id, ROOM));
-    let complaints = check(&mut load, || order.map(history).into());
-    assert!(complaints.is_empty(), "{complaints:#?}");
-    let (complaints, _) = watch.judge();
-    assert!(complaints.is_empty(), "{complaints:#?}");
+    let violations = check(&mut load, || order.map(history).into());
+    assert!(violations.is_empty(), "{violations:#?}");
+    let (violations, _) = watch.results();
+    assert!(violations.is_empty(), "{violations:#?}");
 }
 
 /// The upgraded server follows a released leader in the first run, and leads released followers in the second.

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::support::PATIENCE;
+use crate::support::TIMEOUT;
 
-pub struct Response {
+pub struct HttpResponse {
     pub status: u16,
     pub content_type: String,
     pub body: String,
@@ -17,7 +17,7 @@ pub struct Response {
 /// Sends a request and reads the head of its response.
 fn exchange(address: &str, line: &str, headers: &[&str], body: &str) -> (String, BufReader<TcpStream>) {
     let mut stream = TcpStream::connect(address).expect("connect to the server");
-    stream.set_read_timeout(Some(PATIENCE)).expect("a socket option");
+    stream.set_read_timeout(Some(TIMEOUT)).expect("a socket option");
     let headers: String = headers.iter().flat_map(|header| [header, "\r\n"]).collect();
     let request =
         format!("{line} HTTP/1.1\r\nHost: {address}\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len());
@@ -30,7 +30,7 @@ fn exchange(address: &str, line: &str, headers: &[&str], body: &str) -> (String,
 }
 
 /// Sends one request; `line` is its method and target.
-pub fn http(address: &str, line: &str, headers: &[&str], body: &str) -> Response {
+pub fn http(address: &str, line: &str, headers: &[&str], body: &str) -> HttpResponse {
     let (head, mut reader) = exchange(address, line, &[headers, &["Connection: close"]].concat(), body);
     let header = |name: &str| head.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default();
     let mut body = String::new();
@@ -39,7 +39,7 @@ pub fn http(address: &str, line: &str, headers: &[&str], body: &str) -> Response
         body = join_chunks(&body).unwrap_or_else(|| panic!("{line}: truncated body {body:?}"));
     }
     let status = header("HTTP/1.1 ")[..3].parse().expect("a status");
-    Response { status, content_type: header("Content-Type: ").to_string(), body }
+    HttpResponse { status, content_type: header("Content-Type: ").to_string(), body }
 }
 
 fn join_chunks(mut chunks: &str) -> Option<String> {

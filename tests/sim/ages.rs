@@ -5,126 +5,126 @@ use std::collections::BTreeMap;
 
 use syncnet::chat::State;
 use syncnet::chat::command::{Command, KeyId, LeaderCommand, ServerCommand, Stamp};
-use syncnet::talk::{Act, DedupKey, Numbered, Outcome};
+use syncnet::talk::{IdempotencyKey, Operation, Outcome, SequencedOperation};
 use syncnet::types::SessionId;
 
-use super::counts::Counts;
+use super::counts::Coverage;
 
 #[derive(Clone, Debug, Default)]
-pub struct Ages {
+pub struct ExpiryChecker {
     /// The log age at which each session was last active.
-    heard: BTreeMap<SessionId, u64>,
-    keys: BTreeMap<(KeyId, DedupKey), (u64, Outcome)>,
+    last_active: BTreeMap<SessionId, u64>,
+    keys: BTreeMap<(KeyId, IdempotencyKey), (u64, Outcome)>,
 }
 
 /// The relevant state before a command is applied.
-pub struct Before {
+pub struct PriorState {
     named: bool,
-    there: bool,
+    exists: bool,
     /// The idempotency key, if the command has one and is next in its session's sequence.
-    key: Option<(KeyId, DedupKey)>,
+    key: Option<(KeyId, IdempotencyKey)>,
     expiry_ms: u64,
     release_ms: u64,
 }
 
-impl Ages {
+impl ExpiryChecker {
     /// Captures the state before a command is applied.
-    pub fn before(&self, command: &Command, model: &State) -> Before {
-        let session = about(command).and_then(|id| model.session(id));
+    pub fn before(&self, command: &Command, model: &State) -> PriorState {
+        let session = session_of(command).and_then(|id| model.session(id));
         let key = match command {
-            Command::Act(Numbered { head, act, .. }) => {
+            Command::Act(SequencedOperation { head, act: operation, .. }) => {
                 let session = session.filter(|session| session.last.next() == head.seq);
-                session.and_then(|session| Some((session.key, key_of(act)?)))
+                session.and_then(|session| Some((session.key, key_of(operation)?)))
             }
             _ => None,
         };
-        Before {
+        PriorState {
             named: session.is_some_and(|session| session.named),
-            there: session.is_some(),
+            exists: session.is_some(),
             key,
             expiry_ms: model.settings().session_expiry_ms,
             release_ms: model.settings().name_release_ms,
         }
     }
 
-    /// Checks the state after a command. `made` is true if the command produced a room event.
+    /// Checks the state after a command. `produced_event` is true if the command produced a room event.
     pub fn after(
         &mut self,
-        before: &Before,
+        before: &PriorState,
         (stamp, command): (&Stamp, &Command),
         model: &State,
-        made: bool,
-        counts: &mut Counts,
+        produced_event: bool,
+        counts: &mut Coverage,
     ) -> Result<(), String> {
         let age = stamp.age_ms;
         match command {
             Command::Leader(LeaderCommand::Release { session, .. }) => {
                 let named = model.session(*session).is_some_and(|session| session.named);
                 if before.named && !named {
-                    counts.one("names released");
-                    self.silent_for(*session, age, before.release_ms, "lost its name")?;
+                    counts.increment("names released");
+                    self.check_idle_time(*session, age, before.release_ms, "lost its name")?;
                 }
             }
             Command::Leader(LeaderCommand::Expire { session }) => {
-                if before.there && model.session(*session).is_none() {
-                    counts.one("sessions expired");
-                    self.silent_for(*session, age, before.expiry_ms, "expired")?;
+                if before.exists && model.session(*session).is_none() {
+                    counts.increment("sessions expired");
+                    self.check_idle_time(*session, age, before.expiry_ms, "expired")?;
                 }
             }
             Command::Server(ServerCommand::Touch { sessions, .. }) => {
-                counts.one("reports of live sessions");
-                self.heard.extend(sessions.iter().map(|&session| (session, age)));
+                counts.increment("reports of live sessions");
+                self.last_active.extend(sessions.iter().map(|&session| (session, age)));
             }
-            Command::Leader(LeaderCommand::ForgetKeys) => counts.one("times that keys were forgotten"),
-            Command::Leader(LeaderCommand::Settings(_)) => counts.one("changes of the settings"),
+            Command::Leader(LeaderCommand::ForgetKeys) => counts.increment("times that keys were forgotten"),
+            Command::Leader(LeaderCommand::Settings(_)) => counts.increment("changes of the settings"),
             _ => {
                 if let Some(head) = command.head() {
-                    self.heard.insert(head.session, age);
+                    self.last_active.insert(head.session, age);
                 }
             }
         }
         match (before.key, command) {
-            (Some(key), Command::Act(Numbered { head, .. })) => {
+            (Some(key), Command::Act(SequencedOperation { head, .. })) => {
                 let outcome = model.outcome(head.session, head.seq);
-                self.posted(key, age, before.expiry_ms, made, outcome, counts)
+                self.check_keyed_post(key, age, before.expiry_ms, produced_event, outcome, counts)
             }
             _ => Ok(()),
         }
     }
 
-    fn silent_for(&self, session: SessionId, age: u64, least: u64, what: &str) -> Result<(), String> {
-        let heard = self.heard.get(&session).copied().unwrap_or(0);
-        if heard + least > age {
+    fn check_idle_time(&self, session: SessionId, age: u64, timeout_ms: u64, what: &str) -> Result<(), String> {
+        let last_active = self.last_active.get(&session).copied().unwrap_or(0);
+        if last_active + timeout_ms > age {
             return Err(format!(
-                "session {session} {what} at log age {age} ms, but was active at {heard} ms and the timeout \
-                     is {least} ms"
+                "session {session} {what} at log age {age} ms, but was active at {last_active} ms and the timeout \
+                     is {timeout_ms} ms"
             ));
         }
         Ok(())
     }
 
-    fn posted(
+    fn check_keyed_post(
         &mut self,
-        key: (KeyId, DedupKey),
+        key: (KeyId, IdempotencyKey),
         age: u64,
         expiry_ms: u64,
-        made: bool,
+        produced_event: bool,
         outcome: Option<&Outcome>,
-        counts: &mut Counts,
+        counts: &mut Coverage,
     ) -> Result<(), String> {
         let known = self.keys.get(&key).filter(|(at, _)| at + expiry_ms > age);
         match (known, outcome) {
-            (Some(_), Some(Outcome::Posted { .. })) if made => Err(format!("{key:?} posted twice")),
+            (Some(_), Some(Outcome::Posted { .. })) if produced_event => Err(format!("{key:?} posted twice")),
             (Some((_, first)), Some(now @ Outcome::Posted { .. })) if now != first => {
                 Err(format!("{key:?} first returned {first:?}, but now returns {now:?}"))
             }
             (Some(_), Some(Outcome::Posted { .. })) => {
-                counts.one("keys recognised");
+                counts.increment("keys recognised");
                 Ok(())
             }
-            (_, Some(posted @ Outcome::Posted { .. })) if made => {
+            (_, Some(posted @ Outcome::Posted { .. })) if produced_event => {
                 self.keys.insert(key, (age, posted.clone()));
-                counts.one("messages with keys");
+                counts.increment("messages with keys");
                 Ok(())
             }
             _ => Ok(()),
@@ -133,15 +133,15 @@ impl Ages {
 }
 
 /// Returns an operation's idempotency key.
-pub fn key_of(act: &Act<'_>) -> Option<DedupKey> {
-    match act {
-        Act::Post { dedup, .. } | Act::Notify { dedup, .. } => *dedup,
+pub fn key_of(operation: &Operation<'_>) -> Option<IdempotencyKey> {
+    match operation {
+        Operation::Post { dedup, .. } | Operation::Notify { dedup, .. } => *dedup,
         _ => None,
     }
 }
 
 /// Returns the session that a command refers to.
-fn about(command: &Command) -> Option<SessionId> {
+fn session_of(command: &Command) -> Option<SessionId> {
     match command {
         Command::Leader(LeaderCommand::Release { session, .. })
         | Command::Leader(LeaderCommand::Expire { session }) => Some(*session),

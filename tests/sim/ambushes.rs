@@ -7,183 +7,190 @@ use syncnet::log::Append;
 use syncnet::rng::{Rng, mix};
 use syncnet::types::Span;
 
-use super::faults::{FAULT_DRAWS, Healing};
+use super::faults::{FAULT_SALT, Healing};
 use super::plan::{Fault, server_id};
 use super::threads::DiskStep;
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 
 /// The first number for triggered faults. The offset keeps the numbers of the plan's faults stable.
-pub const AMBUSHES_FROM: usize = 2_000;
+pub const FIRST_TRIGGER_NUMBER: usize = 2_000;
 
 /// The triggered faults. No plan contains them.
-const AMBUSHES: [Fault; 5] =
-    [Fault::Overruled, Fault::Upstart, Fault::TornBatch, Fault::PowerAfterRestart, Fault::SyncFailsTwice];
+const TRIGGERED_FAULTS: [Fault; 5] = [
+    Fault::KillAfterOverwrite,
+    Fault::IsolateNewLeader,
+    Fault::TornBatch,
+    Fault::PowerAfterRestart,
+    Fault::SyncFailsTwice,
+];
 
 /// A trigger armed on a server's log writer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ambush {
+pub enum Trigger {
     /// Kill the server once it has overwritten entries (and synced them, if `synced` is set).
-    WhenOverruled { synced: bool },
+    KillAfterOverwrite { synced: bool },
     /// Isolate the server for this long as soon as it becomes leader, so that its first entry is not replicated.
-    Upstart(Span),
+    IsolateNewLeader(Span),
     /// Cut the power between a write and its sync, and lose the first page of that write.
-    Torn,
+    TearWrite,
     /// Kill the server between a write and its sync, restart it, then cut the power.
-    Killed,
+    KillBeforeSync,
     /// Fail the next sync, restart the server, then cut the power.
     SyncFails,
 }
 
 impl World {
     /// Schedules this seed's triggered faults, if any.
-    pub fn plan_ambushes(&mut self) {
-        if !self.plan.faults_apart || self.sabotage.is_some() {
+    pub fn schedule_triggers(&mut self) {
+        if !self.plan.independent_faults || self.sabotage.is_some() {
             return;
         }
         let mut rng = Rng::new(mix(self.plan.seed ^ 0x4EC1_9E55));
         for number in 0..rng.below(3) {
-            let after = rng.between(2_000_000, self.plan.storm.0.max(3_000_000));
-            let number = AMBUSHES_FROM + number as usize;
-            self.later(Span(after), Happening::Ambush(number));
+            let after = rng.between(2_000_000, self.plan.fault_period.0.max(3_000_000));
+            let number = FIRST_TRIGGER_NUMBER + number as usize;
+            self.schedule_after(Span(after), SimEvent::Trigger(number));
         }
     }
 
     /// Picks a triggered fault and arms it.
-    pub fn next_ambush(&mut self, number: usize) {
-        if !self.storm || self.only.as_ref().is_some_and(|only| !only.contains(&number)) {
+    pub fn next_trigger(&mut self, number: usize) {
+        if !self.faults_active || self.only.as_ref().is_some_and(|only| !only.contains(&number)) {
             return;
         }
-        let mut rng = Rng::new(mix(self.plan.seed ^ FAULT_DRAWS).wrapping_add(number as u64)).child();
-        let fault = *rng.pick(&AMBUSHES).expect("the list is not empty");
+        let mut rng = Rng::new(mix(self.plan.seed ^ FAULT_SALT).wrapping_add(number as u64)).child();
+        let fault = *rng.pick(&TRIGGERED_FAULTS).expect("the list is not empty");
         let span = Span(rng.between(1_000_000, 3_000_000));
         let leader = self.leaders().last().copied();
         let at = match (fault, leader) {
-            (Fault::Overruled | Fault::Upstart, Some(leader)) => leader,
+            (Fault::KillAfterOverwrite | Fault::IsolateNewLeader, Some(leader)) => leader,
             _ => rng.below(self.servers.len() as u64) as usize,
         };
-        self.note_struck(number, fault, at, span);
-        self.say(|| format!("triggered fault {number}: {fault:?} on {} for {} ms", server_id(at), span.as_ms()));
+        self.record_fault(number, fault, at, span);
+        self.log_trace(|| format!("triggered fault {number}: {fault:?} on {} for {} ms", server_id(at), span.as_ms()));
         self.fault_rng = rng;
-        self.strike_ambush(fault, at, span);
+        self.inject_triggered_fault(fault, at, span);
     }
 
-    pub(super) fn strike_ambush(&mut self, fault: Fault, at: usize, span: Span) {
+    pub(super) fn inject_triggered_fault(&mut self, fault: Fault, at: usize, span: Span) {
         let synced = self.fault_rng.chance(50);
-        let ambush = match fault {
-            Fault::Overruled => {
+        let trigger = match fault {
+            Fault::KillAfterOverwrite => {
                 // Entries that it appends while isolated are not replicated, and the others continue without it.
-                self.cut_off(at, span);
-                Ambush::WhenOverruled { synced }
+                self.isolate(at, span);
+                Trigger::KillAfterOverwrite { synced }
             }
-            Fault::Upstart => {
+            Fault::IsolateNewLeader => {
                 // Another server becomes leader, and its successor overwrites all entries of that term.
                 self.kill(at);
-                self.later(Span(span.0 / 2), Happening::Heal(Healing::Start(at)));
+                self.schedule_after(Span(span.0 / 2), SimEvent::Heal(Healing::Start(at)));
                 for other in (0..self.servers.len()).filter(|&other| other != at) {
-                    self.servers[other].ambush = Some(Ambush::Upstart(span));
+                    self.servers[other].trigger = Some(Trigger::IsolateNewLeader(span));
                 }
                 return;
             }
             Fault::TornBatch => {
                 // Stall the disk so that the next batch spans several pages.
                 self.servers[at].disk_hangs_until = self.now.after(span);
-                Ambush::Torn
+                Trigger::TearWrite
             }
-            Fault::PowerAfterRestart => Ambush::Killed,
+            Fault::PowerAfterRestart => Trigger::KillBeforeSync,
             Fault::SyncFailsTwice => {
                 self.servers[at].disk_hangs_until = self.now.after(span);
-                Ambush::SyncFails
+                Trigger::SyncFails
             }
             _ => return,
         };
-        self.lie_in_wait(at, ambush);
+        self.arm_trigger(at, trigger);
     }
 
-    fn lie_in_wait(&mut self, at: usize, ambush: Ambush) {
-        self.servers[at].held.not_overruled();
-        self.servers[at].ambush = Some(ambush);
+    fn arm_trigger(&mut self, at: usize, trigger: Trigger) {
+        self.servers[at].durability.reset_overwrite();
+        self.servers[at].trigger = Some(trigger);
     }
 
-    fn cut_off(&mut self, at: usize, span: Span) {
+    fn isolate(&mut self, at: usize, span: Span) {
         let others = (0..self.servers.len()).filter(|&other| other != at);
         let cuts: Vec<_> = others.flat_map(|other| [(at, other), (other, at)]).collect();
         cuts.iter().for_each(|&(from, to)| self.cut(from, to, true, true));
-        self.later(span, Happening::Heal(Healing::Uncut(cuts)));
+        self.schedule_after(span, SimEvent::Heal(Healing::Uncut(cuts)));
     }
 
     /// Fires the new-leader trigger if this append holds a leader's first entry.
-    pub fn takes_office(&mut self, at: usize, append: &Append) {
-        let Some(Ambush::Upstart(span)) = self.servers[at].ambush else {
+    pub fn check_new_leader_trigger(&mut self, at: usize, append: &Append) {
+        let Some(Trigger::IsolateNewLeader(span)) = self.servers[at].trigger else {
             return;
         };
         let first = |record: &Record| matches!(record, Record::Entry { entry, .. } if entry.kind == EntryKind::Noop);
-        if self.storm && self.leaders().contains(&at) && append.records.iter().any(first) {
+        if self.faults_active && self.leaders().contains(&at) && append.records.iter().any(first) {
             for server in &mut self.servers {
-                server.ambush.take_if(|ambush| matches!(ambush, Ambush::Upstart(_)));
+                server.trigger.take_if(|trigger| matches!(trigger, Trigger::IsolateNewLeader(_)));
             }
-            self.counts.one("leaders cut off as they took office");
+            self.coverage.increment("leaders cut off as they took office");
             // Long enough for the others to elect a new leader.
-            self.cut_off(at, Span(span.0 + 2_500_000));
-            self.lie_in_wait(at, Ambush::WhenOverruled { synced: true });
+            self.isolate(at, Span(span.0 + 2_500_000));
+            self.arm_trigger(at, Trigger::KillAfterOverwrite { synced: true });
         }
     }
 
     /// After a failed sync, the kernel may or may not drop the dirty pages.
-    pub fn forget_unwritten(&mut self, at: usize) {
+    pub fn maybe_drop_dirty_pages(&mut self, at: usize) {
         let mut rng = Rng::new(mix(self.plan.seed ^ self.now.0 ^ 0xF0E6));
-        if self.plan.faults_apart && rng.chance(50) {
+        if self.plan.independent_faults && rng.chance(50) {
             self.servers[at].disk.disk.forget_unwritten(&mut rng);
-            self.servers[at].held.lossy = true;
+            self.servers[at].durability.lossy = true;
         }
     }
 
     /// Fires the armed trigger if this log writer step matches it. Returns true if the process ended.
-    pub fn springs(&mut self, at: usize, step: DiskStep) -> bool {
+    pub fn fire_trigger(&mut self, at: usize, step: DiskStep) -> bool {
         let server = &mut self.servers[at];
-        let Some(ambush) = server.ambush else {
+        let Some(trigger) = server.trigger else {
             return false;
         };
-        let due = match ambush {
-            Ambush::Upstart(_) => false,
-            Ambush::WhenOverruled { synced } => server.held.is_overruled(synced),
-            Ambush::Torn => step == DiskStep::Write && server.held.pages_unsynced() > 1,
-            Ambush::Killed | Ambush::SyncFails => step == DiskStep::Write && server.held.pages_unsynced() > 0,
+        let due = match trigger {
+            Trigger::IsolateNewLeader(_) => false,
+            Trigger::KillAfterOverwrite { synced } => server.durability.has_overwritten(synced),
+            Trigger::TearWrite => step == DiskStep::Write && server.durability.pages_unsynced() > 1,
+            Trigger::KillBeforeSync | Trigger::SyncFails => {
+                step == DiskStep::Write && server.durability.pages_unsynced() > 0
+            }
         };
-        if !due || !self.storm {
+        if !due || !self.faults_active {
             return false;
         }
-        server.ambush = None;
+        server.trigger = None;
         let mut rng = Rng::new(mix(self.plan.seed ^ self.now.0));
         let soon = Span(rng.between(1_000, 20_000));
         let later = Span(soon.0 + rng.between(1_000, 50_000));
-        let well = Span(later.0 + rng.between(10_000, 500_000));
-        match ambush {
-            Ambush::Upstart(_) => {}
-            Ambush::WhenOverruled { .. } => {
-                self.counts.one("leaders killed when they were overruled");
+        let recovery = Span(later.0 + rng.between(10_000, 500_000));
+        match trigger {
+            Trigger::IsolateNewLeader(_) => {}
+            Trigger::KillAfterOverwrite { .. } => {
+                self.coverage.increment("leaders killed when they were overruled");
                 self.kill(at);
-                self.later(soon, Happening::Heal(Healing::Start(at)));
+                self.schedule_after(soon, SimEvent::Heal(Healing::Start(at)));
             }
-            Ambush::Torn => {
-                self.counts.one("batches torn at their first page");
+            Trigger::TearWrite => {
+                self.coverage.increment("batches torn at their first page");
                 self.servers[at].disk.disk.lose_first_pages();
                 self.power_cut(at);
-                self.later(soon, Happening::Heal(Healing::Start(at)));
+                self.schedule_after(soon, SimEvent::Heal(Healing::Start(at)));
                 // Its next write overwrites the truncated tail.
-                self.servers[at].ambush = Some(Ambush::Killed);
+                self.servers[at].trigger = Some(Trigger::KillBeforeSync);
             }
-            Ambush::Killed => {
-                self.counts.one("power cuts behind a restart");
+            Trigger::KillBeforeSync => {
+                self.coverage.increment("power cuts behind a restart");
                 self.kill(at);
-                self.later(soon, Happening::Heal(Healing::Start(at)));
-                self.later(later, Happening::PowerCut { server: at });
-                self.later(well, Happening::Heal(Healing::Start(at)));
+                self.schedule_after(soon, SimEvent::Heal(Healing::Start(at)));
+                self.schedule_after(later, SimEvent::PowerCut { server: at });
+                self.schedule_after(recovery, SimEvent::Heal(Healing::Start(at)));
             }
-            Ambush::SyncFails => {
-                self.counts.one("power cuts behind a failed sync");
+            Trigger::SyncFails => {
+                self.coverage.increment("power cuts behind a failed sync");
                 self.servers[at].disk.disk.fail_syncs(1);
-                self.later(Span(2_000_000), Happening::PowerCut { server: at });
-                self.later(Span(2_000_000 + well.0), Happening::Heal(Healing::Start(at)));
+                self.schedule_after(Span(2_000_000), SimEvent::PowerCut { server: at });
+                self.schedule_after(Span(2_000_000 + recovery.0), SimEvent::Heal(Healing::Start(at)));
                 return false;
             }
         }

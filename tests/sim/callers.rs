@@ -2,88 +2,90 @@
 //! post is acknowledged, they retry it on a random server with the same idempotency key. Each message must be stored
 //! exactly once and in order.
 
-use syncnet::agent::resident::{AgentWish, Posting};
+use syncnet::agent::resident::{ProxyAction, ProxyMessage};
 use syncnet::node::Input;
 use syncnet::rng::Rng;
-use syncnet::talk::{Answer, DedupKey, KeySecret, Notice, Outcome};
+use syncnet::talk::{IdempotencyKey, KeySecret, Notice, Outcome, Response};
 use syncnet::types::{ConnId, Origin, Position, RoomId, Span};
 
 use super::plan::{Delay, server_id};
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 
 /// The client's response timeout. May be longer or shorter than that of the proxy session.
-const PATIENCE: Delay = Delay::new(500_000, 9_000_000);
+const RESPONSE_TIMEOUT: Delay = Delay::new(500_000, 9_000_000);
 /// The pause after a response.
-const REST: Delay = Delay::new(10_000, 1_500_000);
+const PAUSE: Delay = Delay::new(10_000, 1_500_000);
 
 /// A client without an outbox.
-pub struct Caller {
+pub struct HttpClient {
     rng: Rng,
     /// The number of the current message.
     number: u64,
     /// The connection on which a response is expected. Responses on other connections are stale.
-    asked: Option<ConnId>,
+    pending: Option<ConnId>,
     /// Incremented on every request and response, to invalidate timers scheduled earlier.
-    turn: u64,
+    generation: u64,
     /// The position of the last acknowledged message.
     last: Option<(RoomId, Position)>,
 }
 
 impl World {
     /// Starts `count` clients, each with its own RNG.
-    pub fn callers_arrive(&mut self, count: usize) {
+    pub fn start_http_clients(&mut self, count: usize) {
         for at in 0..count {
             let rng = Rng::new(self.plan.seed ^ 0xCA11 ^ (at as u64) << 32);
-            self.callers.push(Caller { rng, number: 1, asked: None, turn: 0, last: None });
-            self.later(Span::from_ms(500), Happening::Call { caller: at, turn: 0 });
+            self.http_clients.push(HttpClient { rng, number: 1, pending: None, generation: 0, last: None });
+            self.schedule_after(Span::from_ms(500), SimEvent::HttpRequest { client: at, generation: 0 });
         }
     }
 
     /// Sends the current message to a random server, for the first time or as a retry.
-    pub fn call(&mut self, at: usize, turn: u64) {
-        let caller = &mut self.callers[at];
+    pub fn send_http_request(&mut self, at: usize, generation: u64) {
+        let client = &mut self.http_clients[at];
         // After fault injection ends, only finish the message in progress.
-        if caller.turn != turn || (!self.storm && caller.asked.is_none()) {
+        if client.generation != generation || (!self.faults_active && client.pending.is_none()) {
             return;
         }
-        caller.turn += 1;
-        self.conns_made += 1;
-        let conn = ConnId(self.conns_made);
-        caller.asked = Some(conn);
-        let server = caller.rng.below(self.servers.len() as u64) as usize;
+        client.generation += 1;
+        self.conn_count += 1;
+        let conn = ConnId(self.conn_count);
+        client.pending = Some(conn);
+        let server = client.rng.below(self.servers.len() as u64) as usize;
         let running = self.servers[server].process.is_some();
-        let wait = if running { PATIENCE } else { REST }.draw(&mut caller.rng);
-        let (next, posting) = (Happening::Call { caller: at, turn: caller.turn }, caller.posting(at));
-        self.later(wait, next);
-        self.counts.one("messages of callers");
-        self.say(|| format!("HTTP client {at} sends to {}: {}", server_id(server), posting.notice.text));
+        let wait = if running { RESPONSE_TIMEOUT } else { PAUSE }.draw(&mut client.rng);
+        let (next, posting) = (SimEvent::HttpRequest { client: at, generation: client.generation }, client.posting(at));
+        self.schedule_after(wait, next);
+        self.coverage.increment("messages of callers");
+        self.log_trace(|| format!("HTTP client {at} sends to {}: {}", server_id(server), posting.notice.text));
         let now = self.servers[server].clock.now(self.now).tick;
         if let Some(process) = &mut self.servers[server].process {
-            process.agents.post(now, conn, posting);
+            process.proxy_sessions.post(now, conn, posting);
             self.wake_server(server);
         }
     }
 
     /// Drives a server's proxy sessions.
-    pub fn serve_agents(&mut self, at: usize) {
+    pub fn drive_proxy_sessions(&mut self, at: usize) {
         loop {
             let now = self.servers[at].clock.now(self.now).tick;
             let Some(process) = &mut self.servers[at].process else { return };
-            process.agents.timer(now);
-            let Some((which, wish)) = process.agents.poll() else { return };
-            match wish {
-                AgentWish::Connect(origin) => {
-                    self.conns_made += 1;
-                    let conn = ConnId(self.conns_made);
-                    process.agents.connected(now, which, conn);
+            process.proxy_sessions.timer(now);
+            let Some((which, output)) = process.proxy_sessions.poll() else { return };
+            match output {
+                ProxyAction::Connect(origin) => {
+                    self.conn_count += 1;
+                    let conn = ConnId(self.conn_count);
+                    process.proxy_sessions.connected(now, which, conn);
                     self.step(at, Input::AgentCame(conn, origin));
                 }
-                AgentWish::Ask(conn, ask) => self.step(at, Input::Client(conn, ask)),
-                AgentWish::Disconnect(conn) => self.step(at, Input::ClientGone(conn)),
-                AgentWish::Tell(asker, answer) if self.authorization.is_some() => self.answer_workload(asker, &answer),
-                AgentWish::Tell(asker, answer) => {
-                    let way = self.plan.client.draw(&mut Rng::new(asker.0));
-                    self.later(way, Happening::Told { asker, answer });
+                ProxyAction::Ask(conn, request) => self.step(at, Input::Client(conn, request)),
+                ProxyAction::Disconnect(conn) => self.step(at, Input::ClientGone(conn)),
+                ProxyAction::Tell(requester, response) if self.authorization.is_some() => {
+                    self.answer_workload(requester, &response)
+                }
+                ProxyAction::Tell(requester, response) => {
+                    let delay = self.plan.client.draw(&mut Rng::new(requester.0));
+                    self.schedule_after(delay, SimEvent::HttpResponse { requester, answer: response });
                 }
             }
             self.drain(at);
@@ -91,23 +93,23 @@ impl World {
     }
 
     /// Handles a response to an HTTP client.
-    pub fn caller_hears(&mut self, asker: ConnId, answer: &Answer) {
-        let Some(at) = self.callers.iter().position(|caller| caller.asked == Some(asker)) else {
-            return self.counts.one("answers that came too late for callers");
+    pub fn on_http_response(&mut self, requester: ConnId, response: &Response) {
+        let Some(at) = self.http_clients.iter().position(|client| client.pending == Some(requester)) else {
+            return self.coverage.increment("answers that came too late for callers");
         };
-        self.say(|| format!("HTTP client {at} receives {answer:?}"));
-        let outcome = match answer {
-            Answer::Acks(acks) => acks.first().map(|ack| ack.outcome.clone()),
+        self.log_trace(|| format!("HTTP client {at} receives {response:?}"));
+        let outcome = match response {
+            Response::Acks(acks) => acks.first().map(|ack| ack.outcome.clone()),
             _ => None,
         };
-        let caller = &mut self.callers[at];
+        let client = &mut self.http_clients[at];
         match outcome {
             Some(outcome @ Outcome::Posted { room, position, .. }) => {
-                let text = caller.posting(at).notice.plain();
-                let is_next = caller.last.is_none_or(|last| last.0 == room && last.1 < position);
-                (caller.asked, caller.last) = (None, Some((room, position)));
-                caller.number += 1;
-                self.counts.one("messages of callers acknowledged");
+                let text = client.posting(at).notice.plain();
+                let is_next = client.last.is_none_or(|last| last.0 == room && last.1 < position);
+                (client.pending, client.last) = (None, Some((room, position)));
+                client.number += 1;
+                self.coverage.increment("messages of callers acknowledged");
                 let result = self.oracle.acknowledged_by_key(&text, &outcome);
                 self.check(result);
                 if !is_next {
@@ -115,22 +117,23 @@ impl World {
                 }
             }
             Some(other) => self.fail(format!("HTTP client {at} received unexpected outcome {other:?}")),
-            None => self.counts.one("callers that were put off"),
+            None => self.coverage.increment("callers that were put off"),
         }
-        let caller = &mut self.callers[at];
-        caller.turn += 1;
-        let (rest, next) = (REST.draw(&mut caller.rng), Happening::Call { caller: at, turn: caller.turn });
-        self.later(rest, next);
+        let client = &mut self.http_clients[at];
+        client.generation += 1;
+        let (pause, next) =
+            (PAUSE.draw(&mut client.rng), SimEvent::HttpRequest { client: at, generation: client.generation });
+        self.schedule_after(pause, next);
     }
 
     /// Returns true if no HTTP client is waiting for a response.
-    pub fn callers_are_served(&self) -> bool {
-        self.callers.iter().all(|caller| caller.asked.is_none())
+    pub fn http_clients_are_idle(&self) -> bool {
+        self.http_clients.iter().all(|client| client.pending.is_none())
     }
 }
 
-impl Caller {
-    fn posting(&self, at: usize) -> Posting {
+impl HttpClient {
+    fn posting(&self, at: usize) -> ProxyMessage {
         let mut key = [0xCA; 16];
         key[..8].copy_from_slice(&self.number.to_le_bytes());
         key[8] = at as u8;
@@ -139,11 +142,11 @@ impl Caller {
         let title = if self.number.is_multiple_of(2) { "news" } else { "" }.into();
         let notice = Notice { title, text, ..Notice::default() };
         // All HTTP clients share one proxy session.
-        Posting {
+        ProxyMessage {
             author: "web",
             room: "calls".to_string(),
             notice,
-            dedup: Some(DedupKey(key)),
+            dedup: Some(IdempotencyKey(key)),
             key: KeySecret::default(),
             origin: Origin(0),
         }

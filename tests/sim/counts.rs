@@ -5,45 +5,45 @@ use std::collections::BTreeMap;
 
 /// Coverage counters by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Counts(BTreeMap<&'static str, u64>);
+pub struct Coverage(BTreeMap<&'static str, u64>);
 
-impl Counts {
-    pub fn add(&mut self, what: &'static str, times: u64) {
-        *self.0.entry(what).or_default() += times;
+impl Coverage {
+    pub fn add(&mut self, name: &'static str, count: u64) {
+        *self.0.entry(name).or_default() += count;
     }
 
-    pub fn one(&mut self, what: &'static str) {
-        self.add(what, 1);
+    pub fn increment(&mut self, name: &'static str) {
+        self.add(name, 1);
     }
 
-    pub fn get(&self, what: &str) -> u64 {
-        self.0.get(what).copied().unwrap_or(0)
+    pub fn get(&self, name: &str) -> u64 {
+        self.0.get(name).copied().unwrap_or(0)
     }
 
     /// Records a maximum.
-    pub fn highest(&mut self, what: &'static str, value: u64) {
-        let entry = self.0.entry(what).or_default();
+    pub fn record_max(&mut self, name: &'static str, value: u64) {
+        let entry = self.0.entry(name).or_default();
         *entry = value.max(*entry);
     }
 
     /// Merges another run's counters. Those named "longest..." or "most..." are maxima; the others are summed.
-    pub fn merge(&mut self, other: &Counts) {
-        for (&what, &times) in &other.0 {
-            if what.starts_with("longest") || what.starts_with("most") {
-                self.highest(what, times);
+    pub fn merge(&mut self, other: &Coverage) {
+        for (&name, &count) in &other.0 {
+            if name.starts_with("longest") || name.starts_with("most") {
+                self.record_max(name, count);
             } else {
-                self.add(what, times);
+                self.add(name, count);
             }
         }
     }
 
     /// Describes the counters that are below their minimum.
     pub fn missing(&self, minimums: &[(&'static str, u64)]) -> Vec<String> {
-        let short = minimums.iter().filter(|&&(what, least)| self.get(what) < least);
-        short.map(|&(what, least)| format!("{what}: {}, expected at least {least}", self.get(what))).collect()
+        let short = minimums.iter().filter(|&&(name, minimum)| self.get(name) < minimum);
+        short.map(|&(name, minimum)| format!("{name}: {}, expected at least {minimum}", self.get(name))).collect()
     }
 
     pub fn lines(&self) -> String {
-        self.0.iter().map(|(what, times)| format!("  {times:>9}  {what}\n")).collect()
+        self.0.iter().map(|(name, count)| format!("  {count:>9}  {name}\n")).collect()
     }
 }

@@ -11,7 +11,7 @@ use syncnet::log::disk::{Disk, DiskFile, Space};
 #[derive(Clone, Debug, Default)]
 pub struct ServerDisk {
     pub disk: SimDisk,
-    pub lies: Arc<AtomicBool>,
+    pub skips_syncs: Arc<AtomicBool>,
     /// The number of failed file and directory syncs.
     pub failed: Arc<AtomicU64>,
 }
@@ -19,12 +19,12 @@ pub struct ServerDisk {
 #[derive(Debug)]
 pub struct ServerFile {
     file: SimFile,
-    pub lies: Arc<AtomicBool>,
+    pub skips_syncs: Arc<AtomicBool>,
     failed: Arc<AtomicU64>,
 }
 
 /// Counts `outcome` if it is a failure.
-fn counted(failed: &AtomicU64, outcome: io::Result<()>) -> io::Result<()> {
+fn count_failure(failed: &AtomicU64, outcome: io::Result<()>) -> io::Result<()> {
     if outcome.is_err() {
         failed.fetch_add(1, Ordering::Relaxed);
     }
@@ -33,13 +33,13 @@ fn counted(failed: &AtomicU64, outcome: io::Result<()>) -> io::Result<()> {
 
 impl ServerDisk {
     /// Replaces the disk with an empty one.
-    pub fn renew(&mut self) {
+    pub fn replace_with_empty(&mut self) {
         self.disk = SimDisk::new();
     }
 
     /// Makes all later file syncs succeed without doing anything.
-    pub fn lie(&self) {
-        self.lies.store(true, Ordering::Relaxed);
+    pub fn skip_syncs(&self) {
+        self.skips_syncs.store(true, Ordering::Relaxed);
     }
 
     pub fn failed_syncs(&self) -> u64 {
@@ -47,8 +47,8 @@ impl ServerDisk {
     }
 
     fn file(&self, file: SimFile) -> ServerFile {
-        let (lies, failed) = (Arc::clone(&self.lies), Arc::clone(&self.failed));
-        ServerFile { file, lies, failed }
+        let (skips_syncs, failed) = (Arc::clone(&self.skips_syncs), Arc::clone(&self.failed));
+        ServerFile { file, skips_syncs, failed }
     }
 }
 
@@ -84,7 +84,7 @@ impl Disk for ServerDisk {
     }
 
     fn sync_dir(&self, folder: &str) -> io::Result<()> {
-        counted(&self.failed, self.disk.sync_dir(folder))
+        count_failure(&self.failed, self.disk.sync_dir(folder))
     }
 
     fn space(&self) -> io::Result<Space> {
@@ -102,10 +102,10 @@ impl DiskFile for ServerFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        if self.lies.load(Ordering::Relaxed) {
+        if self.skips_syncs.load(Ordering::Relaxed) {
             return Ok(());
         }
-        counted(&self.failed, self.file.sync_data())
+        count_failure(&self.failed, self.file.sync_data())
     }
 
     fn size(&self) -> io::Result<u64> {

@@ -11,9 +11,9 @@ use std::collections::VecDeque;
 use syncnet::cluster::message::{CheckpointId, Datagram, Entry, EntryKind, LogPosition, Record, Recovered};
 use syncnet::keep::open::OpenedData;
 use syncnet::log::disk::Disk;
-use syncnet::log::segment::{FOLDER, Segment, base_of, file_name};
+use syncnet::log::segment::{DIR_NAME, Segment, base_of, file_name};
 use syncnet::log::writer::Log;
-use syncnet::log::{Append, ReadAnswer, ReadFrom, ReadRequest};
+use syncnet::log::{Append, ReadFrom, ReadRequest, ReadResponse};
 use syncnet::types::{AppendId, DirectoryId, LogIndex, Lsn, Position, ServerId, Term};
 
 use super::disk::ServerDisk;
@@ -23,7 +23,7 @@ use super::world::World;
 
 /// A group's log after some prefix of the records. Holds only terms and chain checksums, which cover the payloads.
 #[derive(Clone, Debug, Default)]
-struct Told {
+struct ExpectedLog {
     term: Term,
     vote: Option<(ServerId, DirectoryId)>,
     base: LogPosition,
@@ -34,7 +34,7 @@ struct Told {
     members: Vec<Entry>,
 }
 
-impl Told {
+impl ExpectedLog {
     fn last(&self) -> LogIndex {
         LogIndex(self.base.index.0 + self.entries.len() as u64)
     }
@@ -47,7 +47,7 @@ impl Told {
         }
     }
 
-    fn take(&mut self, record: &Record) {
+    fn apply(&mut self, record: &Record) {
         match record {
             Record::State { state, .. } => (self.term, self.vote) = (state.term, state.vote),
             Record::Entry { entry, chain, .. } => {
@@ -112,9 +112,9 @@ impl Told {
 
 /// Tracks what one server was asked to write.
 #[derive(Clone, Debug, Default)]
-pub struct Held {
+pub struct DurabilityModel {
     /// The log as of the last append reported durable.
-    durable: Told,
+    durable: ExpectedLog,
     /// Later records, in order.
     waiting: VecDeque<(AppendId, Record)>,
     /// The last entry, including those that are not durable yet.
@@ -124,7 +124,7 @@ pub struct Held {
     /// The end of the log after the last write that needs a sync.
     end: Lsn,
     /// The first append since the last start that overwrites existing entries.
-    overruled: Option<AppendId>,
+    first_overwrite: Option<AppendId>,
     /// The last durable append.
     persisted: AppendId,
     /// The end of the log at the last sync.
@@ -138,17 +138,17 @@ pub struct Held {
     /// Whether unsynced writes may have been lost, through a power cut or a failed sync.
     pub lossy: bool,
     /// Whether the disk was corrupted since the last start. If so, whatever recovery finds is accepted.
-    pub unsure: bool,
+    pub corrupted: bool,
 }
 
-impl Held {
+impl DurabilityModel {
     /// Records an append that the node requested.
-    pub fn wants(&mut self, append: &Append) {
+    pub fn on_append(&mut self, append: &Append) {
         for record in &append.records {
             match record {
                 Record::Entry { entry, .. } => {
                     if entry.index <= self.last {
-                        self.overruled.get_or_insert(append.id);
+                        self.first_overwrite.get_or_insert(append.id);
                     }
                     self.last = entry.index;
                 }
@@ -163,19 +163,19 @@ impl Held {
     fn persist(&mut self, id: AppendId) {
         (self.persisted, self.synced) = (id, self.end);
         while let Some((_, record)) = self.waiting.pop_front_if(|(of, _)| *of <= id) {
-            self.durable.take(&record);
+            self.durable.apply(&record);
         }
     }
 
     /// Returns true if entries were overwritten and, if `synced` is set, the overwrite is durable.
-    pub fn is_overruled(&self, synced: bool) -> bool {
+    pub fn has_overwritten(&self, synced: bool) -> bool {
         let done = if synced { self.persisted } else { self.written };
-        self.overruled.is_some_and(|by| by <= done)
+        self.first_overwrite.is_some_and(|by| by <= done)
     }
 
     /// Forgets earlier overwrites.
-    pub fn not_overruled(&mut self) {
-        self.overruled = None;
+    pub fn reset_overwrite(&mut self) {
+        self.first_overwrite = None;
     }
 
     /// Returns the number of pages written but not synced.
@@ -186,7 +186,7 @@ impl Held {
     }
 
     /// Records the digest index that the server announces in a heartbeat.
-    pub fn says(&mut self, datagram: &Datagram) {
+    pub fn on_datagram(&mut self, datagram: &Datagram) {
         if let Datagram::Heartbeat(heartbeat) = datagram {
             for group in &heartbeat.groups {
                 self.agreed = self.agreed.max(group.digest.0);
@@ -195,13 +195,13 @@ impl Held {
     }
 
     /// Records that the log reader was told to trim up to `index`.
-    pub fn trimmed(&mut self, index: LogIndex) {
+    pub fn on_trim(&mut self, index: LogIndex) {
         self.trimmed = self.trimmed.max(index);
     }
 
     /// Checks that a read response contains no trimmed event.
-    pub fn shows(&self, answer: &ReadAnswer) -> Result<(), String> {
-        let ReadAnswer::Items { room, items, .. } = answer else {
+    pub fn check_read(&self, response: &ReadResponse) -> Result<(), String> {
+        let ReadResponse::Items { room, items, .. } = response else {
             return Ok(());
         };
         match items.iter().find(|item| item.entry.index <= self.trimmed) {
@@ -215,43 +215,43 @@ impl Held {
 
     /// Checks that the recovered log matches the state after some record. It must include all durable appends and,
     /// after a kill, all written ones.
-    fn found(&mut self, found: &Recovered, least: AppendId) -> Result<(), String> {
-        let mut told = self.durable.clone();
+    fn check_recovered(&mut self, found: &Recovered, least: AppendId) -> Result<(), String> {
+        let mut expected = self.durable.clone();
         let mut waiting = self.waiting.iter().peekable();
         while let Some((_, record)) = waiting.next_if(|(id, _)| *id <= least) {
-            told.take(record);
+            expected.apply(record);
         }
-        let mut why = Vec::new();
+        let mut reasons = Vec::new();
         loop {
-            let Some(differs) = told.differs(found) else {
-                self.begin(found, &told);
+            let Some(differs) = expected.differs(found) else {
+                self.reset_to(found, &expected);
                 return Ok(());
             };
-            why.push(differs);
+            reasons.push(differs);
             let Some((_, record)) = waiting.next() else {
                 break;
             };
-            told.take(record);
+            expected.apply(record);
         }
-        why.dedup();
+        reasons.dedup();
         Err(format!(
             "recovered log {found:?} matches no prefix of the written records, which had {}",
-            why.join("; then ")
+            reasons.join("; then ")
         ))
     }
 
     /// Makes the recovered log the new durable baseline.
-    fn begin(&mut self, found: &Recovered, told: &Told) {
+    fn reset_to(&mut self, found: &Recovered, expected: &ExpectedLog) {
         let term_of = |index: LogIndex| {
             let after = found.terms.partition_point(|&(first, _)| first <= index);
             after.checked_sub(1).map_or(Term(0), |run| found.terms[run].1)
         };
         let entry = |index: u64| {
             let index = LogIndex(index);
-            let check = told.at(index).map_or(0, |(_, check)| check);
+            let check = expected.at(index).map_or(0, |(_, check)| check);
             (term_of(index), if index == found.last.index { found.last_chain } else { check })
         };
-        self.durable = Told {
+        self.durable = ExpectedLog {
             term: found.state.term,
             vote: found.state.vote,
             base: found.base,
@@ -260,13 +260,13 @@ impl Held {
             members: found.members.clone(),
         };
         self.waiting.clear();
-        (self.last, self.overruled) = (found.last.index, None);
+        (self.last, self.first_overwrite) = (found.last.index, None);
         (self.written, self.persisted) = (AppendId(0), AppendId(0));
     }
 }
 
 /// Checks the internal consistency of a recovered log.
-fn sound(found: &Recovered) -> Result<(), String> {
+fn check_consistency(found: &Recovered) -> Result<(), String> {
     let rising = found.terms.windows(2).all(|two| two[0].0 < two[1].0 && two[0].1 < two[1].1);
     let within = |index: LogIndex| index <= found.last.index;
     let members = found.members.windows(2).all(|two| two[0].index < two[1].index);
@@ -279,7 +279,7 @@ fn sound(found: &Recovered) -> Result<(), String> {
 
 /// Returns a disk's segments in ascending order.
 fn segments(disk: &ServerDisk) -> Vec<Segment> {
-    let names = disk.list(FOLDER).unwrap_or_default();
+    let names = disk.list(DIR_NAME).unwrap_or_default();
     let segment = |base: Lsn| {
         let size = disk.disk.size_of(&file_name(base)).unwrap_or(0);
         Segment { base, size }
@@ -289,70 +289,74 @@ fn segments(disk: &ServerDisk) -> Vec<Segment> {
 
 impl World {
     /// Resets the expected log after a server has lost or replaced its log.
-    pub fn holds_nothing(&mut self, at: usize) {
+    pub fn reset_durability_model(&mut self, at: usize) {
         let server = &mut self.servers[at];
-        server.held = Held { agreed: server.held.agreed, failed_syncs: server.disk.failed_syncs(), ..Held::default() };
+        server.durability = DurabilityModel {
+            agreed: server.durability.agreed,
+            failed_syncs: server.disk.failed_syncs(),
+            ..DurabilityModel::default()
+        };
     }
 
     /// Sets the expected log after a server has switched to another of its disks.
-    pub fn holds(&mut self, at: usize, held: Held) {
+    pub fn set_durability_model(&mut self, at: usize, model: DurabilityModel) {
         let server = &mut self.servers[at];
-        let agreed = server.held.agreed.max(held.agreed);
-        server.held = Held { agreed, ..held };
+        let agreed = server.durability.agreed.max(model.agreed);
+        server.durability = DurabilityModel { agreed, ..model };
     }
 
     /// Checks a log that a server has just opened.
     pub fn check_opened(&mut self, at: usize, opened: &mut OpenedData<ServerDisk>) {
-        let result = self.opened(at, opened);
+        let result = self.verify_opened(at, opened);
         self.check(result.map_err(|text| format!("{} at startup: {text}", server_id(at))));
     }
 
-    fn opened(&mut self, at: usize, opened: &mut OpenedData<ServerDisk>) -> Result<(), String> {
+    fn verify_opened(&mut self, at: usize, opened: &mut OpenedData<ServerDisk>) -> Result<(), String> {
         // A sabotage must be detected by its effects, not by inspecting the disk.
-        let honest = self.sabotage.is_none();
+        let no_sabotage = self.sabotage.is_none();
         let found = &opened.recovered;
         let server = &mut self.servers[at];
-        sound(found)?;
-        let unsure = std::mem::replace(&mut server.held.unsure, server.damaged);
-        if !honest
-            || unsure
-            || server.damaged
-            || server.held.durable.entries.is_empty() && server.held.waiting.is_empty()
+        check_consistency(found)?;
+        let corrupted = std::mem::replace(&mut server.durability.corrupted, server.corrupted);
+        if !no_sabotage
+            || corrupted
+            || server.corrupted
+            || server.durability.durable.entries.is_empty() && server.durability.waiting.is_empty()
         {
-            let told = server.held.durable.clone();
-            server.held.begin(found, &told);
+            let expected = server.durability.durable.clone();
+            server.durability.reset_to(found, &expected);
         } else {
-            let held = &mut server.held;
-            let least = if held.lossy { AppendId(0) } else { held.written };
+            let model = &mut server.durability;
+            let least = if model.lossy { AppendId(0) } else { model.written };
             // The server installed the leader's checkpoint but crashed before it reset its log to that base.
-            let begun = found.base == found.last && held.durable.base.index < found.base.index;
+            let begun = found.base == found.last && model.durable.base.index < found.base.index;
             let committed = self.oracle.entries().get(found.base.index.0.wrapping_sub(1) as usize);
             let installed = begun && committed.is_some_and(|entry| entry.term == found.base.term);
-            match held.found(found, least) {
-                Err(_) if installed => held.begin(found, &Told::default()),
+            match model.check_recovered(found, least) {
+                Err(_) if installed => model.reset_to(found, &ExpectedLog::default()),
                 result => result?,
             }
-            self.counts.one("logs compared at a start");
+            self.coverage.increment("logs compared at a start");
         }
         let server = &mut self.servers[at];
-        let spoilt = server.damaged || !found.holes.is_empty();
+        let is_corrupt = server.corrupted || !found.holes.is_empty();
         let end = opened.log.end();
-        (server.held.lossy, server.held.end, server.held.synced) = (false, end, end);
+        (server.durability.lossy, server.durability.end, server.durability.synced) = (false, end, end);
         let last = found.last.index;
         let from = LogIndex(last.0.saturating_sub(8)).max(found.base.index).next();
         let entries = read_entries(&mut opened.reader, from, LogIndex(last.0 + 1_000))?;
-        if !spoilt && !entries.iter().map(|entry| entry.index.0).eq(from.0..=last.0) {
+        if !is_corrupt && !entries.iter().map(|entry| entry.index.0).eq(from.0..=last.0) {
             return Err(format!("log ends at {last}, but reading from {from} returns {entries:?}"));
         }
-        if honest {
-            self.disk_is_clean(at, &opened.log)?;
+        if no_sabotage {
+            self.check_disk_is_clean(at, &opened.log)?;
         }
-        self.trimmed_is_gone(at, opened)
+        self.check_trimmed_not_served(at, opened)
     }
 
     /// Checks that all recovered data is synced, and that no stale bytes follow it that later records could line up
     /// with.
-    fn disk_is_clean(&mut self, at: usize, log: &Log<ServerDisk>) -> Result<(), String> {
+    fn check_disk_is_clean(&mut self, at: usize, log: &Log<ServerDisk>) -> Result<(), String> {
         let disk = &self.servers[at].disk;
         let (current, end) = (log.segment(), log.end());
         for segment in segments(disk) {
@@ -361,7 +365,7 @@ impl World {
             if !disk.disk.is_durable(&name, used) {
                 return Err(format!("{name} is in use up to offset {used}, but not synced that far"));
             }
-            if segment.base >= current.base && disk.disk.has_data_from(&name, used) && !self.servers[at].damaged {
+            if segment.base >= current.base && disk.disk.has_data_from(&name, used) && !self.servers[at].corrupted {
                 return Err(format!("{name} has data after its end at offset {used}"));
             }
         }
@@ -369,17 +373,17 @@ impl World {
     }
 
     /// Checks that a freshly started server does not serve trimmed events.
-    fn trimmed_is_gone(&mut self, at: usize, opened: &mut OpenedData<ServerDisk>) -> Result<(), String> {
+    fn check_trimmed_not_served(&mut self, at: usize, opened: &mut OpenedData<ServerDisk>) -> Result<(), String> {
         let trimmed = opened.state.trimmed();
-        self.servers[at].held.trimmed = trimmed;
+        self.servers[at].durability.trimmed = trimmed;
         if trimmed == LogIndex(0) {
             return Ok(());
         }
         for (room, _, _) in opened.state.room_ends() {
             let request = ReadRequest::Items { token: 0, room, from: ReadFrom::Position(Position(1)), bytes_max: 1 };
-            let answer = opened.reader.read(&request).map_err(|error| error.to_string())?;
-            self.counts.one("rooms looked at behind what was trimmed");
-            self.servers[at].held.shows(&answer)?;
+            let response = opened.reader.read(&request).map_err(|error| error.to_string())?;
+            self.coverage.increment("rooms looked at behind what was trimmed");
+            self.servers[at].durability.check_read(&response)?;
         }
         Ok(())
     }
@@ -392,20 +396,20 @@ impl World {
         };
         let (end, segment) = (process.log.end(), process.log.segment());
         let taken = process.appends.front().map(|append| append.id);
-        let held = &mut self.servers[at].held;
+        let model = &mut self.servers[at].durability;
         let Some(id) = synced else {
-            let before = held.written;
-            let last = held.waiting.back().map_or(before, |&(id, _)| id);
-            held.written = taken.map_or(last, |next| AppendId(next.0 - 1));
+            let before = model.written;
+            let last = model.waiting.back().map_or(before, |&(id, _)| id);
+            model.written = taken.map_or(last, |next| AppendId(next.0 - 1));
             // An append without records writes nothing and needs no sync.
-            let new = |id: AppendId| before < id && id <= held.written;
-            if held.waiting.iter().any(|&(id, _)| new(id)) {
-                held.end = end;
+            let new = |id: AppendId| before < id && id <= model.written;
+            if model.waiting.iter().any(|&(id, _)| new(id)) {
+                model.end = end;
             }
             return;
         };
-        held.persist(id);
-        let used = held.end.0.saturating_sub(segment.base.0);
+        model.persist(id);
+        let used = model.end.0.saturating_sub(segment.base.0);
         let disk = &self.servers[at].disk;
         if self.sabotage.is_none() && !disk.disk.is_durable(&segment.file(), used) {
             self.fail(format!(
@@ -416,21 +420,21 @@ impl World {
         }
     }
 
-    /// Checks after a storage worker's step that a failed sync stopped the server, if `matters` is set.
-    pub fn check_syncs(&mut self, at: usize, goes_on: bool, matters: bool) {
+    /// Checks after a storage worker's step that a failed sync stopped the server, if `is_fatal` is set.
+    pub fn check_syncs(&mut self, at: usize, still_running: bool, is_fatal: bool) {
         let server = &mut self.servers[at];
         let failed = server.disk.failed_syncs();
-        let more = failed > server.held.failed_syncs;
-        server.held.failed_syncs = failed;
-        if more && matters && goes_on {
+        let more = failed > server.durability.failed_syncs;
+        server.durability.failed_syncs = failed;
+        if more && is_fatal && still_running {
             self.fail(format!("{} kept running after a failed sync", server_id(at)));
-        } else if more && matters {
-            self.counts.one("syncs that failed");
+        } else if more && is_fatal {
+            self.coverage.increment("syncs that failed");
         }
     }
 
     /// Checks that a new checkpoint matches the committed log.
-    pub fn check_made(&mut self, at: usize, id: &CheckpointId) {
+    pub fn check_checkpoint(&mut self, at: usize, id: &CheckpointId) {
         let index = id.at.index;
         let entry = self.oracle.entries().get(index.0.wrapping_sub(1) as usize);
         if entry.is_none_or(|entry| entry.term != id.at.term) || self.oracle.digest_at(index) != Some(id.digest) {
@@ -440,18 +444,18 @@ impl World {
 
     /// Checks a server that now keeps its log from `first` on. A majority must have agreed on the state before it,
     /// unless that state came from an installed checkpoint.
-    pub fn check_kept(&mut self, at: usize, first: LogIndex) {
+    pub fn check_retention(&mut self, at: usize, first: LogIndex) {
         let gone = first.previous();
-        let begun = self.servers[at].held.durable.base.index;
+        let begun = self.servers[at].durability.durable.base.index;
         let waits = |record: &Record| matches!(record, Record::Base { at, .. } if at.index >= gone);
-        let begins = self.servers[at].held.waiting.iter().any(|(_, record)| waits(record));
+        let begins = self.servers[at].durability.waiting.iter().any(|(_, record)| waits(record));
         if gone <= begun || begins {
             return;
         }
         // The server may not have announced its own digest yet.
-        let agrees = |server: &&Server| server.at == at || server.held.agreed >= gone;
+        let agrees = |server: &&Server| server.at == at || server.durability.agreed >= gone;
         let agree = self.servers.iter().filter(agrees).count();
-        self.counts.one("times that old segments went");
+        self.coverage.increment("times that old segments went");
         if 2 * agree <= self.servers.len() {
             self.fail(format!(
                 "{} removed entries up to {gone}, but only {agree} servers have announced a digest that far",

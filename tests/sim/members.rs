@@ -3,22 +3,22 @@
 
 use std::collections::BTreeSet;
 
-use syncnet::agent::calls::{Call, Input, Question, room_name, user_name};
+use syncnet::agent::calls::{Call, Input, Query, room_name, user_name};
 use syncnet::chat::State;
-use syncnet::chat::accounts::Person as Speaker;
+use syncnet::chat::accounts::Principal as Speaker;
 use syncnet::chat::command::{Command, KeyId};
 use syncnet::talk::{
-    AccountAsk, AccountChange, Act, AdminAsk, Amendment, Auth, Begin, Hidden, Hits, KeyOffer, KeySecret, Numbered,
-    Privacy, Rank, RoomChange, Search, Standing,
+    AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, AuthMode, Hits, KeySecret, KeySpec, Operation,
+    Privacy, RoomChange, RoomRole, Search, SecretString, SequencedOperation, StartAt,
 };
 use syncnet::types::{AccountId, Position, RoomId, Seq, Span, Tick};
 use syncnet::wire::auth::{key_id, operator_key};
 
-use super::people::Errand;
-use super::world::{Happening, World};
+use super::people::PendingRequest;
+use super::world::{SimEvent, World};
 
 /// The pause between operator actions, and between login attempts.
-const REST: (u64, u64) = (200_000, 1_500_000);
+const PAUSE: (u64, u64) = (200_000, 1_500_000);
 
 /// The state of the simulated operator.
 #[derive(Debug, Default)]
@@ -26,105 +26,109 @@ pub struct Operator {
     /// The operator's client index.
     pub at: Option<usize>,
     /// The number of accounts created so far.
-    members: usize,
+    accounts_created: usize,
     suspended: Option<usize>,
 }
 
 impl World {
-    pub fn operator_arrives(&mut self) {
-        if self.plan.config.chat.auth != Auth::Closed {
+    pub fn start_operator(&mut self) {
+        if self.plan.config.chat.auth != AuthMode::Closed {
             return;
         }
         let servers: Vec<usize> = (0..self.servers.len()).collect();
         let key = operator_key(&self.plan.config.name, self.plan.config.secrets.first());
-        self.operator.at = Some(self.add_client("operator", &servers, true, key));
-        self.later(Span(REST.0), Happening::Operate);
+        self.operator.at = Some(self.add_client_with_key("operator", &servers, true, key));
+        self.schedule_after(Span(PAUSE.0), SimEvent::OperatorAction);
     }
 
     /// Sends the operator's next request, if the previous one has completed.
-    pub fn operate(&mut self) {
+    pub fn next_operator_action(&mut self) {
         let Some(at) = self.operator.at else { return };
-        let rest = Span(self.people[at].rng.between(REST.0, REST.1));
-        self.later(rest, Happening::Operate);
-        if !self.people[at].is_served() {
+        let pause = Span(self.clients[at].rng.between(PAUSE.0, PAUSE.1));
+        self.schedule_after(pause, SimEvent::OperatorAction);
+        if !self.clients[at].is_idle() {
             return;
         }
-        let name = |person: usize| format!("person{person}");
-        let suspend = |person, is_suspended| {
+        let name = |client: usize| format!("person{client}");
+        let suspend = |client, is_suspended| {
             let change = AccountChange::Suspended(is_suspended);
-            AdminAsk::Change { name: name(person), change }
+            AdminRequest::Change { name: name(client), change }
         };
-        let ask = match self.operator.suspended {
-            _ if self.operator.members < self.plan.people.count => {
-                let name = name(self.operator.members);
-                AdminAsk::Add { password: password(&name), name, rank: Rank::Member }
+        let request = match self.operator.suspended {
+            _ if self.operator.accounts_created < self.plan.workload.count => {
+                let name = name(self.operator.accounts_created);
+                AdminRequest::Add { password: password(&name), name, rank: AccountRole::Member }
             }
             // Also after fault injection ends, because every client must eventually be served.
-            Some(person) => suspend(person, false),
-            None if !self.storm => return,
+            Some(client) => suspend(client, false),
+            None if !self.faults_active => return,
             None => {
-                let person = self.people[at].rng.below(self.plan.people.count as u64) as usize;
-                suspend(person, true)
+                let client = self.clients[at].rng.below(self.plan.workload.count as u64) as usize;
+                suspend(client, true)
             }
         };
-        let errand = Errand::Operate(ask.clone());
-        self.ask_about_accounts(at, errand, AccountAsk::Administer(ask));
+        let pending = PendingRequest::Admin(request.clone());
+        self.send_account_request(at, pending, AccountRequest::Administer(request));
     }
 
     /// Logs in with a password after a rejection.
     pub fn log_in(&mut self, at: usize, incarnation: u64) {
-        let person = &mut self.people[at];
-        if person.incarnation != incarnation || person.closed {
+        let client = &mut self.clients[at];
+        if client.incarnation != incarnation || client.closed {
             return;
         }
-        person.logs_in = false;
-        let key = KeySecret(person.key);
+        client.login_scheduled = false;
+        let key = KeySecret(client.key);
         // Failed password attempts are rate limited, so wait until the login can succeed.
-        if at >= self.operator.members || self.operator.suspended == Some(at) {
-            return self.log_in_soon(at);
+        if at >= self.operator.accounts_created || self.operator.suspended == Some(at) {
+            return self.schedule_login(at);
         }
         let name = format!("person{at}");
-        let key = KeyOffer { secret: key, label: "simulated".to_string(), ..KeyOffer::default() };
-        self.ask_about_accounts(at, Errand::Login, AccountAsk::Login { password: password(&name), name, key });
+        let key = KeySpec { secret: key, label: "simulated".to_string(), ..KeySpec::default() };
+        self.send_account_request(
+            at,
+            PendingRequest::Login,
+            AccountRequest::Login { password: password(&name), name, key },
+        );
     }
 
-    fn ask_about_accounts(&mut self, at: usize, errand: Errand, ask: AccountAsk) {
-        let ticket = self.people[at].ticket(errand);
-        self.people[at].call(Call::Ask { ticket, question: Question::Account(ask) });
-        self.tell_person(at, Input::Timer);
+    fn send_account_request(&mut self, at: usize, pending: PendingRequest, request: AccountRequest) {
+        let ticket = self.clients[at].ticket(pending);
+        self.clients[at].call(Call::Ask { ticket, question: Query::Account(request) });
+        self.step_client(at, Input::Timer);
     }
 
     /// Subscribes a client to a private room and makes that room a target of its operations, authorized or not.
-    pub(super) fn come_into(&mut self, at: usize, room: RoomId) {
-        if !self.people[at].own_rooms.contains(&room) {
-            self.people[at].own_rooms.push(room);
-            self.follow_from(at, room, Begin::Position(Position(1)));
+    pub(super) fn enter_private_room(&mut self, at: usize, room: RoomId) {
+        if !self.clients[at].private_rooms.contains(&room) {
+            self.clients[at].private_rooms.push(room);
+            self.follow_from(at, room, StartAt::Position(Position(1)));
         }
     }
 
     /// Performs a random private-room action: create a room, change its members, post, or amend a message.
-    pub(super) fn private_life(&mut self, at: usize) {
-        if let Some(&guessed) = self.oracle.insiders.private.last()
-            && self.people[at].rng.chance(5)
+    pub(super) fn private_room_action(&mut self, at: usize) {
+        if let Some(&guessed) = self.oracle.private_access.private.last()
+            && self.clients[at].rng.chance(5)
         {
-            self.counts.one("private ids guessed");
-            self.come_into(at, guessed);
+            self.coverage.increment("private ids guessed");
+            self.enter_private_room(at, guessed);
         }
-        let count = self.plan.people.count as u64;
-        let person = &mut self.people[at];
-        person.messages += 1;
-        let text = format!("{at}/{}/{} private", person.incarnation, person.messages);
-        let other = user_name(&format!("person{}", person.rng.below(count)));
-        let room = person.rng.pick(&person.own_rooms).copied();
-        let act = match (room, person.rng.below(12)) {
+        let count = self.plan.workload.count as u64;
+        let client = &mut self.clients[at];
+        client.messages += 1;
+        let text = format!("{at}/{}/{} private", client.incarnation, client.messages);
+        let other = user_name(&format!("person{}", client.rng.below(count)));
+        let room = client.rng.pick(&client.private_rooms).copied();
+        let operation = match (room, client.rng.below(12)) {
             (None, _) | (_, 0) => {
-                let name = person.rng.chance(50).then(|| room_name(&format!("secret{}", person.rng.below(3))));
-                Act::Gather { name, people: vec![other] }
+                let name = client.rng.chance(50).then(|| room_name(&format!("secret{}", client.rng.below(3))));
+                Operation::Gather { name, people: vec![other] }
             }
-            (Some(room), 1..=5) => Act::Post { room, text: text.into(), dedup: None },
+            (Some(room), 1..=5) => Operation::Post { room, text: text.into(), dedup: None },
             (Some(room), 6 | 7) => {
-                let standing = person.rng.pick(&Standing::ALL).copied().filter(|_| person.rng.chance(80));
-                Act::Place { room, person: other, standing }
+                let role = client.rng.pick(&RoomRole::ALL).copied().filter(|_| client.rng.chance(80));
+                Operation::Place { room, person: other, standing: role }
             }
             (Some(room), 8..=10) => {
                 let reminder = Amendment::Reminder { text: "private".into(), every_ms: 60_000 };
@@ -136,115 +140,115 @@ impl World {
                     Amendment::Reaction("+1".into(), true),
                     reminder,
                 ];
-                let amendment = person.rng.pick(&amendments).cloned().unwrap_or(Amendment::Settled);
-                Act::Amend { room, seq: Seq(person.rng.between(1, 5)), amendment }
+                let amendment = client.rng.pick(&amendments).cloned().unwrap_or(Amendment::Settled);
+                Operation::Amend { room, seq: Seq(client.rng.between(1, 5)), amendment }
             }
             (Some(room), _) => {
                 let changes = [
                     RoomChange::Name(room_name("other")),
-                    RoomChange::Archived(person.rng.chance(30)),
+                    RoomChange::Archived(client.rng.chance(30)),
                     RoomChange::Deleted,
                 ];
-                let change = person.rng.pick(&changes).cloned().unwrap_or(RoomChange::Archived(true));
-                Act::Change { room, change }
+                let change = client.rng.pick(&changes).cloned().unwrap_or(RoomChange::Archived(true));
+                Operation::Change { room, change }
             }
         };
         if let Some(room) = room {
-            let seq = Seq(person.rng.between(1, 5));
-            person.call(Call::Seen(room, seq));
+            let seq = Seq(client.rng.between(1, 5));
+            client.call(Call::Seen(room, seq));
         }
-        if person.rng.chance(10) {
-            let ticket = person.ticket(Errand::Search);
+        if client.rng.chance(10) {
+            let ticket = client.ticket(PendingRequest::Search);
             let search = Search { words: vec!["private".to_string()], ..Search::default() };
-            return person.call(Call::Ask { ticket, question: Question::Search { search, before: None } });
+            return client.call(Call::Ask { ticket, question: Query::Search { search, before: None } });
         }
-        let ticket = person.ticket(Errand::Private);
-        person.call(Call::Submit { ticket, act, deadline: None });
+        let ticket = client.ticket(PendingRequest::Private);
+        client.call(Call::Submit { ticket, act: operation, deadline: None });
     }
 
     /// Checks that search hits exist, are sorted newest first, and are readable by the user.
-    pub(super) fn check_found(&mut self, at: usize, hits: &Hits) -> Result<(), String> {
-        self.counts.add("messages found", hits.hits.len() as u64);
+    pub(super) fn check_search_hits(&mut self, at: usize, hits: &Hits) -> Result<(), String> {
+        self.coverage.add("messages found", hits.hits.len() as u64);
         for hit in &hits.hits {
-            self.oracle.shown(&hit.item)?;
-            self.oracle.insiders.check(hit.item.room, &self.people[at].key, self.oracle.model())?;
+            self.oracle.check_delivered(&hit.item)?;
+            self.oracle.private_access.check(hit.item.room, &self.clients[at].key, self.oracle.model())?;
         }
         let is_sorted = hits.hits.is_sorted_by(|one, next| one.item.lamport > next.item.lamport);
         if is_sorted { Ok(()) } else { Err(format!("search hits are out of order: {hits:?}")) }
     }
 
     /// Schedules another login attempt.
-    pub fn log_in_soon(&mut self, at: usize) {
-        if std::mem::replace(&mut self.people[at].logs_in, true) {
+    pub fn schedule_login(&mut self, at: usize) {
+        if std::mem::replace(&mut self.clients[at].login_scheduled, true) {
             return;
         }
-        let rest = Span(self.people[at].rng.between(REST.0, REST.1));
-        let incarnation = self.people[at].incarnation;
-        self.later(rest, Happening::LogIn { person: at, incarnation });
+        let pause = Span(self.clients[at].rng.between(PAUSE.0, PAUSE.1));
+        let incarnation = self.clients[at].incarnation;
+        self.schedule_after(pause, SimEvent::LogIn { client: at, incarnation });
     }
 
     /// Handles a successful account request.
-    pub(super) fn account_changed(&mut self, at: usize, errand: &Errand) {
-        match errand {
-            Errand::Login => {
-                self.counts.one("logins");
+    pub(super) fn account_changed(&mut self, at: usize, pending: &PendingRequest) {
+        match pending {
+            PendingRequest::Login => {
+                self.coverage.increment("logins");
                 let name = format!("person{at}");
-                self.people[at].call(Call::OpenAs(name));
+                self.clients[at].call(Call::OpenAs(name));
             }
-            Errand::Operate(AdminAsk::Add { .. }) => self.operator.members += 1,
-            Errand::Operate(AdminAsk::Change { name, change: AccountChange::Suspended(is_suspended) }) => {
-                let person = name.trim_start_matches("person").parse().ok();
-                self.operator.suspended = person.filter(|_| *is_suspended);
-                self.counts.add("suspensions", u64::from(*is_suspended));
+            PendingRequest::Admin(AdminRequest::Add { .. }) => self.operator.accounts_created += 1,
+            PendingRequest::Admin(AdminRequest::Change { name, change: AccountChange::Suspended(is_suspended) }) => {
+                let client = name.trim_start_matches("person").parse().ok();
+                self.operator.suspended = client.filter(|_| *is_suspended);
+                self.coverage.add("suspensions", u64::from(*is_suspended));
             }
             _ => {}
         }
     }
 
     /// Handles a rejected operator request. An earlier attempt whose response was lost may still have taken effect.
-    pub(super) fn operator_was_refused(&mut self, ask: &AdminAsk) {
-        if let AdminAsk::Change { name, change: AccountChange::Suspended(true) } = ask {
+    pub(super) fn on_operator_rejected(&mut self, request: &AdminRequest) {
+        if let AdminRequest::Change { name, change: AccountChange::Suspended(true) } = request {
             self.operator.suspended = name.trim_start_matches("person").parse().ok();
         }
     }
 
     /// Returns true if every user has an account and none is suspended.
-    pub fn everybody_is_let_in(&self) -> bool {
+    pub fn all_accounts_active(&self) -> bool {
         self.operator.at.is_none()
-            || (self.operator.members == self.plan.people.count && self.operator.suspended.is_none())
+            || (self.operator.accounts_created == self.plan.workload.count && self.operator.suspended.is_none())
     }
 
     /// Checks that a client may read before a server sends it events.
-    pub fn check_reader(&self, server: usize, person: usize) -> Result<(), String> {
+    pub fn check_reader(&self, server: usize, client: usize) -> Result<(), String> {
         let Some(node) = self.servers[server].node() else { return Ok(()) };
-        let (state, person) = (node.state(), &self.people[person]);
-        if state.auth() != Auth::Closed || is_member(state, &key_id(&person.key)) {
+        let (state, client) = (node.state(), &self.clients[client]);
+        if state.auth() != AuthMode::Closed || is_member(state, &key_id(&client.key)) {
             return Ok(());
         }
-        Err(format!("{} was sent events without permission to read", person.name))
+        Err(format!("{} was sent events without permission to read", client.name))
     }
 }
 
 /// Tracks every account that was ever allowed to read each private room.
 #[derive(Debug, Default)]
-pub struct Insiders {
+pub struct PrivateRoomAccess {
     private: BTreeSet<RoomId>,
     ever: BTreeSet<(RoomId, AccountId)>,
 }
 
-impl Insiders {
+impl PrivateRoomAccess {
     /// Records memberships from the state after `command` was applied.
-    pub fn note(&mut self, command: &Command<'_>, state: &State) {
+    pub fn record(&mut self, command: &Command<'_>, state: &State) {
         let room = match command {
-            Command::Act(Numbered { act: Act::Gather { .. }, .. }) => Some(RoomId(state.applied().0)),
-            Command::Act(Numbered { act: Act::Place { room, .. }, .. }) => Some(*room),
+            Command::Act(SequencedOperation { act: Operation::Gather { .. }, .. }) => Some(RoomId(state.applied().0)),
+            Command::Act(SequencedOperation { act: Operation::Place { room, .. }, .. }) => Some(*room),
             _ => None,
         };
         let group = room.and_then(|room| Some((room, state.room(room)?.group.as_deref()?)));
         if let Some((room, group)) = group.filter(|(_, group)| group.privacy != Privacy::Everybody) {
             self.private.insert(room);
-            let people = group.people().filter(|(_, standing)| *standing > Standing::Banned);
-            self.ever.extend(people.map(|(person, _)| (room, person)));
+            let people = group.roles().filter(|(_, role)| *role > RoomRole::Banned);
+            self.ever.extend(people.map(|(client, _)| (room, client)));
         }
     }
 
@@ -259,36 +263,36 @@ impl Insiders {
 }
 
 /// Checks that a command's author is authorized, based on the state before the command.
-pub fn check_speaker(state: &State, command: &Command<'_>, time_ms: u64) -> Result<(), String> {
-    let Command::Act(Numbered { head, user, act }) = command else { return Ok(()) };
+pub fn check_author(state: &State, command: &Command<'_>, time_ms: u64) -> Result<(), String> {
+    let Command::Act(SequencedOperation { head, user, act: operation }) = command else { return Ok(()) };
     let key = state.session(head.session).map_or(KeyId::default(), |session| session.key);
-    if let Act::Post { room, .. } = act
+    if let Operation::Post { room, .. } = operation
         && let Some(group) = state.room(*room).and_then(|room| room.group.as_deref())
     {
-        let standing = match state.accounts().person(&key, time_ms) {
+        let role = match state.accounts().principal(&key, time_ms) {
             Speaker::Account(account, _)
-                if account.rank == Rank::Administrator && group.privacy == Privacy::Everybody =>
+                if account.rank == AccountRole::Administrator && group.privacy == Privacy::Everybody =>
             {
-                Some(Standing::Owner)
+                Some(RoomRole::Owner)
             }
-            Speaker::Account(account, _) => group.standing(account.id),
+            Speaker::Account(account, _) => group.role(account.id),
             _ => None,
         };
-        if group.is_archived || standing.map_or(group.privacy != Privacy::Everybody, |is| is < Standing::Member) {
-            return Err(format!("{user} posted in room {room} with role {standing:?} in {group:?}"));
+        if group.is_archived || role.map_or(group.privacy != Privacy::Everybody, |is| is < RoomRole::Member) {
+            return Err(format!("{user} posted in room {room} with role {role:?} in {group:?}"));
         }
     }
-    if state.auth() != Auth::Closed || key == KeyId::AGENTS || is_member(state, &key) {
+    if state.auth() != AuthMode::Closed || key == KeyId::PROXY || is_member(state, &key) {
         return Ok(());
     }
     Err(format!("{user} posted without permission"))
 }
 
 fn is_member(state: &State, key: &KeyId) -> bool {
-    let speaker = state.accounts().person(key, Tick(0).0);
-    matches!(speaker, Speaker::Account(account, _) if !account.is_suspended)
+    let identity = state.accounts().principal(key, Tick(0).0);
+    matches!(identity, Speaker::Account(account, _) if !account.is_suspended)
 }
 
-fn password(name: &str) -> Hidden {
-    Hidden(format!("password of {name}"))
+fn password(name: &str) -> SecretString {
+    SecretString(format!("password of {name}"))
 }

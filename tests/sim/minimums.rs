@@ -15,12 +15,12 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::Early => &[],
         Mix::Authorization => AUTHORIZATION,
     };
-    let awaited = if SERVERS_REPAIR && mix != Mix::Authorization { REPAIRS } else { &[] };
-    let share = |&(what, rate): &(&'static str, u64)| (what, rate * seeds / 1000);
+    let repairs = if SERVERS_REPAIR && mix != Mix::Authorization { REPAIRS } else { &[] };
+    let share = |&(name, rate): &(&'static str, u64)| (name, rate * seeds / 1000);
     // Allow three standard deviations, because rare events vary by chance.
-    let spread = |(what, least): (&'static str, u64)| (what, least.saturating_sub(3 * least.isqrt()));
+    let spread = |(name, minimum): (&'static str, u64)| (name, minimum.saturating_sub(3 * minimum.isqrt()));
     let mut minimums: Vec<_> =
-        rates.iter().chain(awaited).map(share).filter(|&(_, least)| least >= LEAST).map(spread).collect();
+        rates.iter().chain(repairs).map(share).filter(|&(_, minimum)| minimum >= EXPECTED_MIN).map(spread).collect();
     if mix == Mix::Swarm {
         minimums.push(("worlds of seven servers", seeds / 100));
     }
@@ -35,7 +35,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
 /// Smaller runs are too uniform to check coverage.
 const SEEDS_MIN: u64 = 50;
 /// Counters with a lower expected value are not checked.
-const LEAST: u64 = 10;
+const EXPECTED_MIN: u64 = 10;
 
 /// Minimum coverage of self-repair, in every mix except `Authorization`.
 const REPAIRS: &[(&str, u64)] = &[

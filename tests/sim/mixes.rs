@@ -10,10 +10,10 @@ use std::sync::Arc;
 
 use syncnet::config::{Election, LeaderMode, Retention, Routing};
 use syncnet::rng::Rng;
-use syncnet::talk::Auth;
+use syncnet::talk::AuthMode;
 use syncnet::types::Span;
 
-use super::plan::{DAMAGES, Delay, FAULTS, Fault, MORE_FAULTS, Plan, SERVERS_REPAIR, config};
+use super::plan::{CORRUPTION_FAULTS, Delay, FAULTS, Fault, MORE_FAULTS, Plan, SERVERS_REPAIR, config};
 
 /// The duration of the workload and of fault injection in the standard mix.
 pub const STANDARD_SPAN: Span = Span::from_ms(60_000);
@@ -41,15 +41,15 @@ impl Mix {
         }
     }
 
-    pub fn named(name: &str) -> Option<Mix> {
+    pub fn from_name(name: &str) -> Option<Mix> {
         [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization].into_iter().find(|mix| mix.name() == name)
     }
 
     /// Generates the plan for a seed.
     pub fn draw(self, seed: u64) -> Plan {
         match self {
-            Mix::Standard => closed(standard(seed)),
-            Mix::Swarm => closed(wider(Plan::draw(seed))),
+            Mix::Standard => maybe_require_login(standard(seed)),
+            Mix::Swarm => maybe_require_login(extend_swarm(Plan::draw(seed))),
             Mix::Early => Plan::draw(seed),
             Mix::Authorization => authorization(seed),
         }
@@ -60,7 +60,7 @@ impl Mix {
 fn authorization(seed: u64) -> Plan {
     let mut plan = standard(seed);
     let mut config = (*plan.config).clone();
-    let defaults = Plan::calm(3).config;
+    let defaults = Plan::fault_free(3).config;
     (config.routing, config.secrets) = (Routing::Forward, defaults.secrets.clone());
     // Most of a run is spent waiting for reminders, and heartbeats are most of its cost.
     config.timing.heartbeat_interval = Span::from_ms(250);
@@ -68,7 +68,7 @@ fn authorization(seed: u64) -> Plan {
     config.log.checkpoint_every = config.log.checkpoint_every.max(100);
     config.log.segment_size = config.log.segment_size.max(32 * 1024);
     plan.config = Arc::new(config);
-    plan.people.count = 0;
+    plan.workload.count = 0;
     plan.faults = vec![
         Fault::Kill,
         Fault::KillAll,
@@ -86,19 +86,19 @@ fn authorization(seed: u64) -> Plan {
 }
 
 /// Makes some seeds require an account for every user.
-fn closed(mut plan: Plan) -> Plan {
+fn maybe_require_login(mut plan: Plan) -> Plan {
     if Rng::new(plan.seed ^ 0xC105_ED00).chance(20) {
         let mut config = (*plan.config).clone();
-        config.chat.auth = Auth::Closed;
+        config.chat.auth = AuthMode::Closed;
         plan.config = Arc::new(config);
     }
     plan
 }
 
 /// Extends an early swarm plan with the features added since, using separate RNGs.
-fn wider(mut plan: Plan) -> Plan {
+fn extend_swarm(mut plan: Plan) -> Plan {
     let mut rng = Rng::new(plan.seed ^ 0x71DE_5EED);
-    plan.faults_apart = true;
+    plan.independent_faults = true;
     let seed = plan.seed;
     small_storage(&mut plan, seed);
     if plan.servers() == 5 && rng.chance(40) {
@@ -108,23 +108,23 @@ fn wider(mut plan: Plan) -> Plan {
         wide.servers = config(7, &rings).servers;
         plan.config = Arc::new(wide);
     }
-    plan.people.keyed = *rng.pick(&[0, 0, 10, 50]).expect("four");
+    plan.workload.keyed = *rng.pick(&[0, 0, 10, 50]).expect("four");
     for fault in MORE_FAULTS {
         let weight = *rng.pick(&[0, 0, 1, 1, 3]).expect("five");
         plan.faults.extend(std::iter::repeat_n(fault, weight));
     }
     if rng.chance(40) {
-        age_fast(&mut plan, &mut rng);
+        use_short_expiry(&mut plan, &mut rng);
     }
     if rng.chance(4) {
         // A long, quiet run in which idempotency keys also expire.
-        plan.storm = Span::from_ms(rng.between(90_000, 150_000));
-        plan.people.pace = Delay::new(100_000, 2_000_000);
-        plan.people.keyed = 50;
-        plan.fault_pace = Delay::new(1_000_000, 10_000_000);
+        plan.fault_period = Span::from_ms(rng.between(90_000, 150_000));
+        plan.workload.interval = Delay::new(100_000, 2_000_000);
+        plan.workload.keyed = 50;
+        plan.fault_interval = Delay::new(1_000_000, 10_000_000);
     }
     if SERVERS_REPAIR {
-        for fault in DAMAGES {
+        for fault in CORRUPTION_FAULTS {
             let weight = *rng.pick(&[0, 1, 3]).expect("three");
             plan.faults.extend(std::iter::repeat_n(fault, weight));
         }
@@ -149,14 +149,14 @@ fn small_storage(plan: &mut Plan, seed: u64) {
 }
 
 /// Makes the names and sessions of idle users expire within seconds.
-fn age_fast(plan: &mut Plan, rng: &mut Rng) {
+fn use_short_expiry(plan: &mut Plan, rng: &mut Rng) {
     let mut config = (*plan.config).clone();
     let release = rng.between(1_500, 5_000);
     config.chat.name_release = Span::from_ms(release);
     config.chat.touch_interval = Span::from_ms(release / 3);
     config.chat.session_expiry = Span::from_ms(release + rng.between(0, 10_000));
     plan.config = Arc::new(config);
-    plan.ages = true;
+    plan.short_expiry = true;
 }
 
 /// Generates a plan for three servers and one minute, with default timeouts.
@@ -178,7 +178,7 @@ fn standard(seed: u64) -> Plan {
     let slow_disk = *rng.pick(&[300, 2_000, 10_000]).expect("three");
     let mut delay = |high: u64| Delay { low: quick, high: quick * rng.between(1, high), slow: rng.below(4) };
     let (link, datagram, client) = (delay(20), delay(40), delay(20));
-    let mut plan = Plan::calm(3);
+    let mut plan = Plan::fault_free(3);
     plan.seed = seed;
     plan.config = Arc::new(config);
     small_storage(&mut plan, seed);
@@ -190,33 +190,33 @@ fn standard(seed: u64) -> Plan {
     plan.sync = Delay { low: slow_disk / 4, high: slow_disk, slow: rng.below(4) };
     plan.prewrite = Span::from_ms(100);
     plan.read = Delay { low: 50, high: slow_disk, slow: rng.below(4) };
-    plan.turn = Delay::new(5, rng.between(10, 500));
+    plan.iteration = Delay::new(5, rng.between(10, 500));
     plan.drain_each = rng.chance(30);
-    let people = &mut plan.people;
-    people.count = rng.between(4, 8) as usize;
-    people.rooms = rng.between(1, 3) as usize;
+    let workload = &mut plan.workload;
+    workload.count = rng.between(4, 8) as usize;
+    workload.rooms = rng.between(1, 3) as usize;
     // About ten actions per second across all clients.
-    let pace = people.count as u64 * 100_000;
-    people.pace = Delay::new(pace / 10, pace * 19 / 10);
-    people.burst = *rng.pick(&[1, 1, 3]).expect("three");
-    people.text_max = *rng.pick(&[20, 100, 3_000]).expect("three");
-    people.asks = rng.below(30);
-    people.follows = rng.below(20);
-    people.closes = rng.below(4);
-    people.odd = rng.below(15);
-    people.window = *rng.pick(&[600, 8_192, 65_536]).expect("three");
+    let interval = workload.count as u64 * 100_000;
+    workload.interval = Delay::new(interval / 10, interval * 19 / 10);
+    workload.burst = *rng.pick(&[1, 1, 3]).expect("three");
+    workload.text_max = *rng.pick(&[20, 100, 3_000]).expect("three");
+    workload.reads = rng.below(30);
+    workload.follows = rng.below(20);
+    workload.closes = rng.below(4);
+    workload.rare = rng.below(15);
+    workload.window = *rng.pick(&[600, 8_192, 65_536]).expect("three");
     plan.faults = [&FAULTS[..], &MORE_FAULTS].concat();
-    plan.people.keyed = *rng.pick(&[0, 10, 40]).expect("three");
+    plan.workload.keyed = *rng.pick(&[0, 10, 40]).expect("three");
     if rng.chance(40) {
-        age_fast(&mut plan, &mut rng);
+        use_short_expiry(&mut plan, &mut rng);
     }
     if SERVERS_REPAIR {
-        plan.faults.extend(DAMAGES);
+        plan.faults.extend(CORRUPTION_FAULTS);
     }
-    plan.faults_apart = true;
+    plan.independent_faults = true;
     plan.standard = true;
-    plan.fault_pace = Delay::new(STANDARD_FAULT_EVERY, STANDARD_FAULT_EVERY);
+    plan.fault_interval = Delay::new(STANDARD_FAULT_EVERY, STANDARD_FAULT_EVERY);
     plan.fault_span = Delay::new(50_000, *rng.pick(&[1_000_000, 3_000_000, 6_000_000]).expect("three"));
-    plan.storm = STANDARD_SPAN;
+    plan.fault_period = STANDARD_SPAN;
     plan
 }

@@ -38,10 +38,10 @@
 //!
 //! | bug | location | detected by |
 //! |---|---|---|
-//! | a vote is granted before it is durable | `cluster::election::votes`, `pay_vote` | seed 1: a server forgot its vote |
-//! | the previous entry's term is not compared | `cluster::replication::follower`, `take_entries` | seed 35: the chain checksum differs |
+//! | a vote is granted before it is durable | `cluster::election::votes`, `send_pending_vote` | seed 1: a server forgot its vote |
+//! | the previous entry's term is not compared | `cluster::replication::follower`, `accept_entries` | seed 35: the chain checksum differs |
 //! | neither that term nor the chain checksum is compared | same | seed 35: an entry is committed with two terms |
-//! | received entries are reported as durable | `cluster::replication::follower`, `flush_answer` | seed 1: an entry that was durable is lost |
+//! | received entries are reported as durable | `cluster::replication::follower`, `flush_response` | seed 1: an entry that was durable is lost |
 //! | corruption in synced data is treated as a torn write | `log::walk`, `was_synced` | seed 20: a server lacks an entry |
 //! | one segment too many is removed | `log::remove` | seed 3: a reported gap includes retained events |
 //! | a session forgets outcomes that aren't acknowledged | `chat::sessions` | seed 5: a client waits forever |
@@ -54,12 +54,12 @@
 //! | a checkpoint's digest isn't compared | `keep::making` | the `OtherStates` sabotage: no server reports the mismatch |
 //! | a trim doesn't wait until a majority agrees | `keep::keeper` | seed 9: entries are removed before a majority announces their digest |
 //! | a hole counts as durable | `cluster::replication::repair`, `durable` | seed 4: a server acknowledges an unreadable entry |
-//! | a server with holes becomes a candidate | `cluster::election::nomination`, `may_stand` | seed 4: a candidate has an unreadable entry |
-//! | a vote from a non-member data directory counts | `cluster::election::votes`, `on_vote_answer` | seed 5: a leader without a majority's votes |
-//! | the replaced directory counts while an admission is pending | `cluster::membership::roster`, `is_certain` | seed 5: a leader without a majority's votes |
-//! | an admission counts before it is committed | `cluster::membership::roster`, `in_force` and `is_certain` | seed 2: a commit that a majority doesn't hold |
+//! | a server with holes becomes a candidate | `cluster::election::nomination`, `may_campaign` | seed 4: a candidate has an unreadable entry |
+//! | a vote from a non-member data directory counts | `cluster::election::votes`, `on_vote_response` | seed 5: a leader without a majority's votes |
+//! | the replaced directory counts while an admission is pending | `cluster::membership::roster`, `counts_toward_quorum` | seed 5: a leader without a majority's votes |
+//! | an admission counts before it is committed | `cluster::membership::roster`, `active` and `counts_toward_quorum` | seed 2: a commit that a majority doesn't hold |
 //! | sequence numbers are not checked | `chat::state::commands` | seed 1: an out-of-sequence command produces an event |
-//! | a read is served without a quorum round | `cluster::replication::read_index`, `flush_questions` | seed 1: a read misses an acknowledged message |
+//! | a read is served without a quorum round | `cluster::replication::read_index`, `flush_read_requests` | seed 1: a read misses an acknowledged message |
 //! | events of trimmed entries are served after a restart | `keep::open` | seed 5: a trimmed event is read at startup |
 
 // Two test binaries share this module, and each uses only part of it.

@@ -8,70 +8,70 @@ use syncnet::log::disk::simulated::SimDisk;
 use syncnet::rng::Rng;
 use syncnet::types::{Boot, DirectoryId, Lsn, Span};
 
-use super::clock::RIGHT;
+use super::clock::NOMINAL_RATE;
 use super::disk::ServerDisk;
 use super::faults::Healing;
 use super::plan::{Fault, server_id};
 use super::run::compare_logs;
-use super::server::SCRUB_WITHIN;
-use super::world::{Happening, World};
+use super::server::SCRUB_PERIOD;
+use super::world::{SimEvent, World};
 
 /// The number of datagrams kept for replay.
 const OLD_DATAGRAMS_MAX: usize = 200;
 
 impl World {
-    pub(super) fn strike_more(&mut self, fault: Fault, at: usize, person: usize, span: Span) {
+    pub(super) fn inject_more(&mut self, fault: Fault, at: usize, client: usize, span: Span) {
         match fault {
             Fault::SkewedClock => {
-                self.counts.one("clocks at another rate");
-                let rate = self.fault_rng().between(RIGHT / 2, RIGHT * 2);
+                self.coverage.increment("clocks at another rate");
+                let rate = self.fault_rng().between(NOMINAL_RATE / 2, NOMINAL_RATE * 2);
                 let now = self.now;
-                self.servers[at].clock.run_at(rate, now);
+                self.servers[at].clock.set_rate(rate, now);
                 self.wake_server(at);
-                self.later(span, Happening::Heal(Healing::Clock(at)));
+                self.schedule_after(span, SimEvent::Heal(Healing::Clock(at)));
             }
-            Fault::OldDatagrams => self.repeat_old_datagrams(),
+            Fault::OldDatagrams => self.replay_old_datagrams(),
             Fault::Jitter => {
-                self.counts.one("times of jitter");
+                self.coverage.increment("times of jitter");
                 self.net.jitter = self.fault_rng().between(2, 100);
-                self.later(span, Happening::Heal(Healing::Jitter));
+                self.schedule_after(span, SimEvent::Heal(Healing::Jitter));
             }
             Fault::OtherConfig => {
-                self.counts.one("restarts with another configuration");
+                self.coverage.increment("restarts with another configuration");
                 let config = other_config(&self.plan.config.clone(), self.fault_rng());
                 self.other_configs = true;
                 self.kill(at);
                 self.servers[at].config = Some(Arc::new(config));
                 self.start(at);
-                self.later(span, Happening::Heal(Healing::Config(at)));
+                self.schedule_after(span, SimEvent::Heal(Healing::Config(at)));
             }
             Fault::NoSpace => {
-                self.counts.one("full disks");
+                self.coverage.increment("full disks");
                 let left = self.fault_rng().below(64 * 1024);
                 let disk = &self.servers[at].disk.disk;
                 disk.set_space(Some(disk.used() + left));
-                self.later(span, Happening::Heal(Healing::Space(at)));
+                self.schedule_after(span, SimEvent::Heal(Healing::Space(at)));
             }
             Fault::PowerAfterKill => {
-                self.counts.one("power cuts behind a kill");
+                self.coverage.increment("power cuts behind a kill");
                 self.kill(at);
-                self.later(Span(span.0 / 2), Happening::Heal(Healing::Power(at)));
-                self.later(span, Happening::Heal(Healing::Start(at)));
+                self.schedule_after(Span(span.0 / 2), SimEvent::Heal(Healing::Power(at)));
+                self.schedule_after(span, SimEvent::Heal(Healing::Start(at)));
             }
-            Fault::HangClient if !self.people.is_empty() => {
-                let forgotten = self.fault_rng().chance(50);
-                self.hang_person(person, forgotten);
+            Fault::HangClient if !self.clients.is_empty() => {
+                let disconnected = self.fault_rng().chance(50);
+                self.hang_client(client, disconnected);
                 // Long enough for an idle user's name or session to expire.
-                self.later(span.times(3), Happening::Heal(Healing::Person(person)));
+                self.schedule_after(span.times(3), SimEvent::Heal(Healing::HungClient(client)));
             }
-            Fault::FlippedBit => self.flip_some_bit(at),
+            Fault::FlippedBit => self.flip_random_bit(at),
             Fault::LostDisk => self.lose_disk(at, span),
-            _ => self.strike_ambush(fault, at, span),
+            _ => self.inject_triggered_fault(fault, at, span),
         }
     }
 
     /// Restarts a server with the shared configuration, if it had its own.
-    pub(super) fn common_config(&mut self, at: usize) {
+    pub(super) fn restore_config(&mut self, at: usize) {
         if self.servers[at].config.take().is_some() {
             self.kill(at);
             self.start(at);
@@ -81,19 +81,19 @@ impl World {
     // --- Replay of past datagrams ---------------------------------------------------------------
 
     /// Keeps a sample of sent datagrams for replay.
-    pub(super) fn keep_datagram(&mut self, from: usize, bytes: &[u8]) {
+    pub(super) fn sample_datagram(&mut self, from: usize, bytes: &[u8]) {
         self.net.sent += 1;
-        if !self.plan.faults_apart || !self.net.sent.is_multiple_of(16) {
+        if !self.plan.independent_faults || !self.net.sent.is_multiple_of(16) {
             return;
         }
-        let place = (self.net.sent / 16) as usize % OLD_DATAGRAMS_MAX;
-        match self.net.old.get_mut(place) {
+        let slot = (self.net.sent / 16) as usize % OLD_DATAGRAMS_MAX;
+        match self.net.old.get_mut(slot) {
             Some(old) => *old = (from, bytes.to_vec()),
             None => self.net.old.push((from, bytes.to_vec())),
         }
     }
 
-    fn repeat_old_datagrams(&mut self) {
+    fn replay_old_datagrams(&mut self) {
         let count = self.servers.len();
         for _ in 0..self.fault_rng().between(1, 50) {
             let old = self.net.old.len() as u64;
@@ -103,8 +103,8 @@ impl World {
             if let Some((from, bytes)) = self.net.old.get(which).cloned()
                 && from != to
             {
-                self.counts.one("old datagrams sent again");
-                self.later(after, Happening::Datagram { from, to, bytes });
+                self.coverage.increment("old datagrams sent again");
+                self.schedule_after(after, SimEvent::Datagram { from, to, bytes });
             }
         }
     }
@@ -113,52 +113,52 @@ impl World {
 
     /// Returns true if a corrupted server is fully repaired: it is running, is not repairing, and would recover its
     /// whole log. After two scrub periods, no corruption can remain undetected.
-    fn is_whole_again(&mut self, at: usize) -> bool {
+    fn is_repaired(&mut self, at: usize) -> bool {
         let server = &self.servers[at];
-        let since = self.now.since(server.damaged_at);
-        let well = |node: &syncnet::node::Node| !node.cluster().is_repairing();
-        since > SCRUB_WITHIN.times(2) && server.node().is_some_and(well) && compare_logs(self, at, false).is_ok()
+        let since = self.now.since(server.corrupted_at);
+        let is_healthy = |node: &syncnet::node::Node| !node.cluster().is_repairing();
+        since > SCRUB_PERIOD.times(2) && server.node().is_some_and(is_healthy) && compare_logs(self, at, false).is_ok()
     }
 
     /// Clears the corruption flag of repaired servers, so that others may be corrupted.
-    fn forget_mended(&mut self) {
+    fn clear_repaired(&mut self) {
         for at in 0..self.servers.len() {
-            if self.servers[at].damaged && self.is_whole_again(at) {
-                self.say(|| format!("{} is fully repaired", server_id(at)));
-                self.counts.one("servers that were whole again");
-                self.servers[at].damaged = false;
+            if self.servers[at].corrupted && self.is_repaired(at) {
+                self.log_trace(|| format!("{} is fully repaired", server_id(at)));
+                self.coverage.increment("servers that were whole again");
+                self.servers[at].corrupted = false;
             }
         }
     }
 
     /// Marks a server as corrupted. No other server is corrupted until it is repaired.
-    pub(super) fn damage(&mut self, at: usize) {
-        self.servers[at].damaged = true;
-        self.servers[at].damaged_at = self.now;
-        self.servers[at].held.unsure = true;
+    pub(super) fn mark_corrupted(&mut self, at: usize) {
+        self.servers[at].corrupted = true;
+        self.servers[at].corrupted_at = self.now;
+        self.servers[at].durability.corrupted = true;
     }
 
     /// Returns true if all other servers have every committed entry on disk, so that corrupting this one loses no data.
     pub(super) fn others_hold_everything(&mut self, at: usize) -> bool {
-        self.forget_mended();
+        self.clear_repaired();
         let all = self.oracle.entries().len() as u64;
         let holds = |server: &super::server::Server| {
             let durable = server.node().map(|node| node.cluster().durable().0);
-            server.at == at || (!server.damaged && durable.is_some_and(|durable| durable >= all))
+            server.at == at || (!server.corrupted && durable.is_some_and(|durable| durable >= all))
         };
         self.servers.len() > 2 && all > 0 && self.servers.iter().all(holds)
     }
 
     /// Flips a synced bit in one of the server's files, or makes its page unreadable.
-    fn flip_some_bit(&mut self, at: usize) {
+    fn flip_random_bit(&mut self, at: usize) {
         if !self.others_hold_everything(at) {
             return;
         }
         let disk = self.servers[at].disk.disk.clone();
         let mut files = Vec::new();
-        for folder in ["log", "checkpoint"] {
-            let names = disk.list(folder).unwrap_or_default();
-            files.extend(names.into_iter().map(|name| format!("{folder}/{name}")));
+        for dir in ["log", "checkpoint"] {
+            let names = disk.list(dir).unwrap_or_default();
+            files.extend(names.into_iter().map(|name| format!("{dir}/{name}")));
         }
         let Some(name) = self.fault_rng().pick(&files).cloned() else {
             return;
@@ -172,34 +172,34 @@ impl World {
         // A file that is still being written is read from the page cache, not from the disk.
         let is_written = match name.rsplit_once('.') {
             Some((stem, "seg" | "idx")) => !files.contains(&format!("{stem}.idx")),
-            Some((_, ending)) => ending != "ckpt",
+            Some((_, extension)) => extension != "ckpt",
             None => true,
         };
         let is_lost = bit == 0 && !is_written;
-        let spoil = |disk: &SimDisk| match is_lost {
+        let corrupt = |disk: &SimDisk| match is_lost {
             true => disk.lose_page(&name, offset),
             false => disk.flip_bit(&name, offset, bit),
         };
-        if self.shows_damage(at, &spoil) && spoil(&disk) {
+        if self.is_corruption_detectable(at, &corrupt) && corrupt(&disk) {
             let what = if is_lost { "pages lost" } else { "bits flipped" };
-            self.say(|| format!("{what} on {}: byte {offset} of {name}, bit {bit}", server_id(at)));
-            self.counts.one(what);
-            self.damage(at);
+            self.log_trace(|| format!("{what} on {}: byte {offset} of {name}, bit {bit}", server_id(at)));
+            self.coverage.increment(what);
+            self.mark_corrupted(at);
         }
     }
 
     /// Returns true if the server could distinguish this corruption from a torn write, even after an immediate power
     /// cut. That is impossible if the last write is hit and no later record on disk proves that it was synced.
-    fn shows_damage(&self, at: usize, spoil: &dyn Fn(&SimDisk) -> bool) -> bool {
-        let promised = |spoils: bool| {
+    fn is_corruption_detectable(&self, at: usize, corrupt: &dyn Fn(&SimDisk) -> bool) -> bool {
+        let recoverable = |corrupts: bool| {
             let disk = self.servers[at].disk.disk.copy();
             disk.lose_unsynced();
-            if spoils {
-                spoil(&disk);
+            if corrupts {
+                corrupt(&disk);
             }
-            self.what_is_promised(at, disk)
+            self.recoverable_position(at, disk)
         };
-        promised(true) >= promised(false)
+        recoverable(true) >= recoverable(false)
     }
 
     /// Destroys a server's data directory.
@@ -213,19 +213,19 @@ impl World {
 
     /// Replaces a server's disk with an empty one that has the given directory id.
     pub(super) fn lose_disk_for(&mut self, at: usize, directory: DirectoryId, span: Span) {
-        self.counts.one("disks lost");
+        self.coverage.increment("disks lost");
         self.kill(at);
         let server = &mut self.servers[at];
         server.disk = ServerDisk::default();
         server.directory = directory;
         server.boot = Boot(0);
-        server.hard = None;
+        server.last_recovery = None;
         server.reached = Lsn(0);
         server.replaced = false;
-        self.damage(at);
-        self.oracle.begins_anew(at);
-        self.holds_nothing(at);
-        self.later(span, Happening::Heal(Healing::Start(at)));
+        self.mark_corrupted(at);
+        self.oracle.forget_server(at);
+        self.reset_durability_model(at);
+        self.schedule_after(span, SimEvent::Heal(Healing::Start(at)));
     }
 }
 

@@ -16,15 +16,15 @@ use syncnet::wire::peer::{
 
 use super::plan::server_id;
 use super::server::Arrival;
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 
 /// A unit of data delivered by a link.
 #[derive(Clone, Debug)]
-pub enum Bits {
+pub enum LinkData {
     /// The last handshake frame, with the sender's hello. Valid only for the given process incarnation.
     Proof {
         hello: Vec<u8>,
-        life: u64,
+        incarnation: u64,
     },
     Frame(Vec<u8>),
     /// End of stream.
@@ -36,7 +36,7 @@ pub enum Bits {
 pub struct End {
     /// The link's epoch, if it is up at this end.
     pub open: Option<u64>,
-    heard: Tick,
+    last_received: Tick,
 }
 
 /// The state of all links and partitions.
@@ -48,14 +48,14 @@ pub struct Net {
     /// Per direction: whether datagrams are blocked.
     datagrams_cut: Vec<bool>,
     /// Data blocked by a cut, in send order, with a flag for whether its transit delay has already elapsed.
-    stalled: Vec<BTreeMap<u64, (u64, Bits, bool)>>,
+    stalled: Vec<BTreeMap<u64, (u64, LinkData, bool)>>,
     /// The sequence counter for data sent on links and client streams.
-    pub numbers: u64,
+    pub sequence: u64,
     last: Vec<Tick>,
     epochs: u64,
     /// Per dialing server: the time of the last attempt and the current backoff.
-    tried: Vec<(Tick, Span)>,
-    dialling: BTreeSet<(usize, usize)>,
+    last_dial: Vec<(Tick, Span)>,
+    dialing: BTreeSet<(usize, usize)>,
     seen: BTreeSet<(usize, DirectoryId, Boot, u64)>,
     pub multicast_dead: bool,
     /// The maximum factor applied to delays between servers.
@@ -76,11 +76,11 @@ impl Net {
             links_cut: vec![false; pairs],
             datagrams_cut: vec![false; pairs],
             stalled: vec![BTreeMap::new(); pairs],
-            numbers: 0,
+            sequence: 0,
             last: vec![Tick(0); pairs],
             epochs: 0,
-            tried: vec![(Tick(0), Span(0)); pairs],
-            dialling: BTreeSet::new(),
+            last_dial: vec![(Tick(0), Span(0)); pairs],
+            dialing: BTreeSet::new(),
             seen: BTreeSet::new(),
             multicast_dead: false,
             jitter: 1,
@@ -119,12 +119,12 @@ impl World {
         let pair = self.net.pair(from, to);
         self.net.datagrams_cut[pair] = false;
         if std::mem::take(&mut self.net.links_cut[pair]) {
-            for (number, (epoch, bits, was_there)) in std::mem::take(&mut self.net.stalled[pair]) {
+            for (number, (epoch, data, had_arrived)) in std::mem::take(&mut self.net.stalled[pair]) {
                 // Data whose delay has elapsed arrives before data still in transit.
-                if was_there {
-                    self.arrive(to, Arrival::Bits { from, epoch, bits });
+                if had_arrived {
+                    self.arrive(to, Arrival::Bits { from, epoch, bits: data });
                 } else {
-                    self.deliver(from, to, epoch, bits, number);
+                    self.deliver(from, to, epoch, data, number);
                 }
             }
         }
@@ -132,12 +132,12 @@ impl World {
 
     /// Resets a link: both ends are notified, and data in flight is lost.
     pub fn reset_link(&mut self, a: usize, b: usize) {
-        self.counts.one("link resets");
+        self.coverage.increment("link resets");
         for (at, of) in [(a, b), (b, a)] {
             let pair = self.net.pair(at, of);
             self.net.stalled[pair].clear();
             if let Some(epoch) = self.net.end(at, of).open {
-                let arrival = Arrival::Bits { from: of, epoch, bits: Bits::End };
+                let arrival = Arrival::Bits { from: of, epoch, bits: LinkData::End };
                 self.arrive(at, arrival);
             }
         }
@@ -152,54 +152,54 @@ impl World {
 
     /// Handles a process start. The server dials its peers, and is dialed once they see it.
     pub fn net_started(&mut self, at: usize) {
-        if self.plan.faults_apart {
+        if self.plan.independent_faults {
             // A new process has an empty replay window.
             self.net.seen.retain(|seen| seen.0 != at);
         }
         for other in 0..self.servers.len() {
             if other != at {
-                self.net.dialling.remove(&(at, other));
+                self.net.dialing.remove(&(at, other));
                 let pair = self.net.pair(at, other);
-                self.net.tried[pair] = (Tick(0), self.plan.config.timing.heartbeat_interval);
+                self.net.last_dial[pair] = (Tick(0), self.plan.config.timing.heartbeat_interval);
                 if self.dials(at, other) {
                     let soon = Span(self.rng.between(10, 2_000));
-                    self.plan_dial(at, other, soon);
+                    self.schedule_dial(at, other, soon);
                 }
             }
         }
     }
 
     /// Closes the links of a process that ended. Peers are notified only if the machine stays up.
-    pub fn net_ended(&mut self, at: usize, machine_goes_on: bool) {
+    pub fn net_ended(&mut self, at: usize, machine_stays_up: bool) {
         for other in 0..self.servers.len() {
             let pair = self.net.pair(at, other);
             if let Some(epoch) = self.net.ends[pair].open.take()
-                && machine_goes_on
+                && machine_stays_up
             {
-                self.put_on_link(at, other, epoch, Bits::End);
+                self.put_on_link(at, other, epoch, LinkData::End);
             }
         }
     }
 
-    fn plan_dial(&mut self, from: usize, to: usize, after: Span) {
-        if self.net.dialling.insert((from, to)) {
-            self.later(after, Happening::Dial { from, to });
+    fn schedule_dial(&mut self, from: usize, to: usize, after: Span) {
+        if self.net.dialing.insert((from, to)) {
+            self.schedule_after(after, SimEvent::Dial { from, to });
         }
     }
 
     pub fn dial(&mut self, from: usize, to: usize) {
-        self.net.dialling.remove(&(from, to));
+        self.net.dialing.remove(&(from, to));
         if !self.servers[from].is_running() || self.net.end(from, to).open.is_some() {
             return;
         }
         let pair = self.net.pair(from, to);
-        let rest = self.net.tried[pair].1;
-        self.net.tried[pair] = (self.now, rest.times(2).min(Span::from_ms(1_000)));
+        let backoff = self.net.last_dial[pair].1;
+        self.net.last_dial[pair] = (self.now, backoff.times(2).min(Span::from_ms(1_000)));
         let reached = self.servers[to].is_running() && !self.net.is_cut(from, to) && !self.net.is_cut(to, from);
         // Always schedule a retry. It does nothing if this attempt succeeds.
         let silent = !reached && !self.servers[to].powered;
         let wait = if silent { self.plan.config.timing.connect_timeout } else { Span(0) };
-        self.plan_dial(from, to, Span(rest.0 + wait.0 + 2 * self.plan.link.high));
+        self.schedule_dial(from, to, Span(backoff.0 + wait.0 + 2 * self.plan.link.high));
         if !reached {
             return;
         }
@@ -208,11 +208,11 @@ impl World {
         let round_trip = self.plan.link.draw(&mut self.rng);
         for (a, b) in [(from, to), (to, from)] {
             let hello = self.hello(a);
-            let life = self.servers[b].life;
+            let incarnation = self.servers[b].incarnation;
             let pair = self.net.pair(a, b);
             // Frames of an older link neither delay those of a newer link nor overtake them at the node.
             self.net.last[pair] = self.net.last[pair].max(self.now.after(round_trip));
-            self.put_on_link(a, b, epoch, Bits::Proof { hello, life });
+            self.put_on_link(a, b, epoch, LinkData::Proof { hello, incarnation });
         }
     }
 
@@ -243,18 +243,18 @@ impl World {
         if bytes.len() > limits::PEER_FRAME_BYTES_MAX + LENGTH_BYTES {
             return self.fail(format!("{} sent an oversized frame of {} bytes", server_id(at), bytes.len()));
         }
-        self.put_on_link(at, to, epoch, Bits::Frame(bytes));
+        self.put_on_link(at, to, epoch, LinkData::Frame(bytes));
     }
 
-    fn put_on_link(&mut self, from: usize, to: usize, epoch: u64, bits: Bits) {
-        self.net.numbers += 1;
-        self.deliver(from, to, epoch, bits, self.net.numbers);
+    fn put_on_link(&mut self, from: usize, to: usize, epoch: u64, data: LinkData) {
+        self.net.sequence += 1;
+        self.deliver(from, to, epoch, data, self.net.sequence);
     }
 
-    fn deliver(&mut self, from: usize, to: usize, epoch: u64, bits: Bits, number: u64) {
+    fn deliver(&mut self, from: usize, to: usize, epoch: u64, data: LinkData, number: u64) {
         let pair = self.net.pair(from, to);
         if self.net.links_cut[pair] {
-            self.net.stalled[pair].insert(number, (epoch, bits, false));
+            self.net.stalled[pair].insert(number, (epoch, data, false));
             return;
         }
         let mut delay = self.plan.link.draw(&mut self.rng);
@@ -264,17 +264,17 @@ impl World {
         let arrives = self.now.after(delay);
         let at = arrives.max(Tick(self.net.last[pair].0 + 1));
         self.net.last[pair] = at;
-        self.at(at, Happening::Bits { from, to, epoch, bits, number });
+        self.schedule_at(at, SimEvent::LinkData { from, to, epoch, data, number });
     }
 
-    pub fn bits_arrive(&mut self, from: usize, to: usize, epoch: u64, bits: Bits, number: u64) {
+    pub fn link_data_arrives(&mut self, from: usize, to: usize, epoch: u64, data: LinkData, number: u64) {
         let pair = self.net.pair(from, to);
         if self.net.links_cut[pair] {
             // Models retransmission until the cut heals.
-            self.net.stalled[pair].insert(number, (epoch, bits, true));
+            self.net.stalled[pair].insert(number, (epoch, data, true));
             return;
         }
-        self.arrive(to, Arrival::Bits { from, epoch, bits });
+        self.arrive(to, Arrival::Bits { from, epoch, bits: data });
     }
 
     /// Delivers data to a server's sockets. A powered machine without a process responds with a reset.
@@ -283,9 +283,9 @@ impl World {
             self.servers[at].inbox.push_back(arrival);
             self.wake_server(at);
         } else if self.servers[at].powered
-            && let Arrival::Bits { from, epoch, bits: Bits::Frame(_) | Bits::Proof { .. } } = arrival
+            && let Arrival::Bits { from, epoch, bits: LinkData::Frame(_) | LinkData::Proof { .. } } = arrival
         {
-            self.put_on_link(at, from, epoch, Bits::End);
+            self.put_on_link(at, from, epoch, LinkData::End);
         }
     }
 
@@ -293,31 +293,31 @@ impl World {
     pub fn read_socket(&mut self, at: usize, arrival: Arrival) -> Vec<Input> {
         match arrival {
             Arrival::Input(input) => vec![input],
-            Arrival::Bits { from, epoch, bits } => self.read_link(at, from, epoch, bits),
+            Arrival::Bits { from, epoch, bits: data } => self.read_link(at, from, epoch, data),
             Arrival::Datagram { from, bytes } => self.read_datagram(at, from, &bytes).into_iter().collect(),
             Arrival::Stream { conn, bytes } => self.read_stream(at, conn, bytes).into_iter().collect(),
         }
     }
 
-    fn read_link(&mut self, at: usize, from: usize, epoch: u64, bits: Bits) -> Vec<Input> {
+    fn read_link(&mut self, at: usize, from: usize, epoch: u64, data: LinkData) -> Vec<Input> {
         let pair = self.net.pair(at, from);
         let open = self.net.ends[pair].open;
         let server = server_id(from);
-        match bits {
-            Bits::Proof { hello, life } => {
-                if life != self.servers[at].life || open.is_some_and(|open| open > epoch) {
-                    self.put_on_link(at, from, epoch, Bits::End);
+        match data {
+            LinkData::Proof { hello, incarnation } => {
+                if incarnation != self.servers[at].incarnation || open.is_some_and(|open| open > epoch) {
+                    self.put_on_link(at, from, epoch, LinkData::End);
                     return Vec::new();
                 }
                 let Some(SenderIdentity { directory, boot, .. }) = self.hello_of(at, &hello) else {
                     return Vec::new();
                 };
-                let end = End { open: Some(epoch), heard: self.now };
+                let end = End { open: Some(epoch), last_received: self.now };
                 self.net.ends[pair] = end;
-                self.net.tried[pair].1 = self.plan.config.timing.heartbeat_interval;
-                self.counts.one("links made");
-                let silence = self.plan.link_silence();
-                self.later(silence, Happening::Silence { at, of: from, epoch });
+                self.net.last_dial[pair].1 = self.plan.config.timing.heartbeat_interval;
+                self.coverage.increment("links made");
+                let silence = self.plan.link_idle_timeout();
+                self.schedule_after(silence, SimEvent::IdleCheck { at, of: from, epoch });
                 // Some seeds simulate one server with an older protocol version.
                 let is_old = self.plan.seed.is_multiple_of(8) && at.min(from) == 0;
                 let is_old = is_old && self.operator.at.is_none() && self.authorization.is_none();
@@ -329,8 +329,8 @@ impl World {
                 inputs.push(Input::LinkUp { server, directory, boot, version });
                 inputs
             }
-            Bits::Frame(bytes) if open == Some(epoch) => {
-                self.net.ends[pair].heard = self.now;
+            LinkData::Frame(bytes) if open == Some(epoch) => {
+                self.net.ends[pair].last_received = self.now;
                 let body = match split(&bytes, limits::PEER_FRAME_BYTES_MAX) {
                     Split::Complete { body, consumed } if consumed == bytes.len() => body,
                     other => {
@@ -346,12 +346,12 @@ impl World {
                     }
                 }
             }
-            Bits::Frame(_) => {
-                self.put_on_link(at, from, epoch, Bits::End);
+            LinkData::Frame(_) => {
+                self.put_on_link(at, from, epoch, LinkData::End);
                 Vec::new()
             }
-            Bits::End if open == Some(epoch) => self.close_end(at, from),
-            Bits::End => Vec::new(),
+            LinkData::End if open == Some(epoch) => self.close_end(at, from),
+            LinkData::End => Vec::new(),
         }
     }
 
@@ -379,25 +379,25 @@ impl World {
         let Some(epoch) = self.net.ends[pair].open.take() else {
             return Vec::new();
         };
-        self.put_on_link(at, of, epoch, Bits::End);
+        self.put_on_link(at, of, epoch, LinkData::End);
         if self.dials(at, of) {
-            let rest = self.net.tried[pair].1;
-            self.plan_dial(at, of, rest);
+            let backoff = self.net.last_dial[pair].1;
+            self.schedule_dial(at, of, backoff);
         }
         vec![Input::LinkDown { server: server_id(of) }]
     }
 
-    pub fn check_silence(&mut self, at: usize, of: usize, epoch: u64) {
+    pub fn check_idle_timeout(&mut self, at: usize, of: usize, epoch: u64) {
         let end = self.net.end(at, of);
         if end.open != Some(epoch) || self.servers[at].process.is_none() {
             return;
         }
-        let over = end.heard.after(self.plan.link_silence());
+        let over = end.last_received.after(self.plan.link_idle_timeout());
         if over > self.now {
-            self.at(over, Happening::Silence { at, of, epoch });
+            self.schedule_at(over, SimEvent::IdleCheck { at, of, epoch });
             return;
         }
-        self.counts.one("links given up for their silence");
+        self.coverage.increment("links given up for their silence");
         for input in self.close_end(at, of) {
             self.servers[at].inbox.push_back(Arrival::Input(input));
         }
@@ -410,13 +410,13 @@ impl World {
         if bytes.len() > limits::DATAGRAM_BYTES_MAX {
             return self.fail(format!("{} sent an oversized datagram of {} bytes", server_id(at), bytes.len()));
         }
-        self.keep_datagram(at, bytes);
+        self.sample_datagram(at, bytes);
         for to in (0..self.servers.len()).filter(|&to| to != at) {
             let copies = if self.rng.chance(self.plan.repeat) { 2 } else { 1 };
             for copy in 0..copies {
                 let cut = self.net.multicast_dead || self.net.datagrams_cut[self.net.pair(at, to)];
                 if cut || self.rng.chance(self.plan.loss) {
-                    self.counts.one("datagrams lost");
+                    self.coverage.increment("datagrams lost");
                     continue;
                 }
                 let mut delay = self.plan.datagram.draw(&mut self.rng);
@@ -427,7 +427,7 @@ impl World {
                     delay = delay.times(self.rng.between(1, 200));
                 }
                 let bytes = bytes.to_vec();
-                self.later(delay, Happening::Datagram { from: at, to, bytes });
+                self.schedule_after(delay, SimEvent::Datagram { from: at, to, bytes });
             }
         }
     }
@@ -440,7 +440,7 @@ impl World {
     }
 
     fn read_datagram(&mut self, at: usize, from: usize, bytes: &[u8]) -> Option<Input> {
-        let sealed = match datagram::open(bytes, &self.plan.config.secrets) {
+        let sealed = match datagram::decode_datagram(bytes, &self.plan.config.secrets) {
             Ok(sealed) => sealed,
             Err(error) => {
                 self.fail(format!("cannot decode a datagram from {}: {error}", server_id(from)));
@@ -450,19 +450,19 @@ impl World {
         let sender = sealed.sender;
         let fresh = self.net.seen.insert((at, sender.directory, sender.boot, sealed.sequence));
         if !fresh {
-            self.counts.one("datagrams repeated");
+            self.coverage.increment("datagrams repeated");
             if !self.plan.replays {
                 return None;
             }
         }
         let pair = self.net.pair(at, from);
-        let since = self.now.since(self.net.tried[pair].0);
+        let since = self.now.since(self.net.last_dial[pair].0);
         if self.dials(at, from)
             && self.net.ends[pair].open.is_none()
             && since.times(2) >= self.plan.config.timing.heartbeat_interval
         {
-            self.net.dialling.remove(&(at, from));
-            self.plan_dial(at, from, Span(0));
+            self.net.dialing.remove(&(at, from));
+            self.schedule_dial(at, from, Span(0));
         }
         Some(Input::Datagram(sender.server, sender.directory, sealed.datagram))
     }

@@ -8,40 +8,40 @@ use syncnet::chat::command::Command;
 use syncnet::types::{ClientSeq, LogIndex, SessionId};
 
 #[derive(Clone, Debug, Default)]
-pub struct Numbers {
+pub struct SequenceChecker {
     /// The last accepted sequence number of each session.
-    taken: BTreeMap<SessionId, ClientSeq>,
+    accepted: BTreeMap<SessionId, ClientSeq>,
 }
 
-impl Numbers {
+impl SequenceChecker {
     /// Returns true if the command belongs to an existing session. Call it before applying the command.
-    pub fn concerns(command: &Command, model: &State) -> bool {
+    pub fn has_session(command: &Command, model: &State) -> bool {
         command.head().is_some_and(|head| model.session(head.session).is_some())
     }
 
-    /// Checks an applied command. `made` is true if it produced a room event.
-    pub fn applied(
+    /// Checks an applied command. `produced_event` is true if it produced a room event.
+    pub fn check_applied(
         &mut self,
         (index, command): (LogIndex, &Command),
-        concerns: bool,
-        made: bool,
+        has_session: bool,
+        produced_event: bool,
         model: &State,
     ) -> Result<(), String> {
-        let Some(head) = command.head().filter(|_| concerns) else {
+        let Some(head) = command.head().filter(|_| has_session) else {
             return Ok(());
         };
-        let taken = self.taken.entry(head.session).or_default();
-        if head.seq == taken.next() {
-            *taken = head.seq;
-        } else if made {
+        let accepted = self.accepted.entry(head.session).or_default();
+        if head.seq == accepted.next() {
+            *accepted = head.seq;
+        } else if produced_event {
             return Err(format!(
-                "entry {index} produced an event for sequence number {} of session {}, whose last was {taken}",
+                "entry {index} produced an event for sequence number {} of session {}, whose last was {accepted}",
                 head.seq, head.session
             ));
         }
         match model.session(head.session) {
-            Some(session) if session.last != *taken => Err(format!(
-                "session {} is at sequence number {} after entry {index}, expected {taken}",
+            Some(session) if session.last != *accepted => Err(format!(
+                "session {} is at sequence number {} after entry {index}, expected {accepted}",
                 head.session, session.last
             )),
             _ => Ok(()),

@@ -10,26 +10,26 @@ use syncnet::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::cluster::ReplicaRole;
 use syncnet::cluster::message::{AppendResult, ClusterMessage, Entry, EntryKind, Recovered};
 use syncnet::node::Node;
-use syncnet::talk::{Item, Notice, Outcome, What};
+use syncnet::talk::{EventKind, Notice, Outcome, RoomEvent};
 use syncnet::types::{ClientSeq, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId, Term};
 use syncnet::wire::entry;
 use syncnet::wire::peer::PeerMessage;
 
-use super::ages::{self, Ages};
-use super::counts::Counts;
-use super::members::{Insiders, check_speaker};
-use super::numbers::Numbers;
+use super::ages::{self, ExpiryChecker};
+use super::counts::Coverage;
+use super::members::{PrivateRoomAccess, check_author};
+use super::numbers::SequenceChecker;
 use super::plan::server_id;
 
 /// A room event according to the committed log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Made {
+pub struct LoggedEvent {
     pub seq: Seq,
     pub stamp: Stamp,
     pub session: SessionId,
     pub client_seq: ClientSeq,
     pub user: String,
-    pub what: What<'static>,
+    pub kind: EventKind<'static>,
     pub index: LogIndex,
     /// The message that it repeats, if a reminder posted it.
     pub repeats: Option<Seq>,
@@ -37,7 +37,7 @@ pub struct Made {
 
 /// What the oracle knows about one server, across restarts.
 #[derive(Clone, Debug, Default)]
-struct Watched {
+struct ObservedServer {
     term: Term,
     commit: LogIndex,
     /// Committed entries up to this index have been compared.
@@ -56,24 +56,24 @@ pub struct Oracle {
     model: State,
     entries: Vec<Entry>,
     digests: Vec<u64>,
-    pub rooms: BTreeMap<RoomId, Vec<Made>>,
+    pub rooms: BTreeMap<RoomId, Vec<LoggedEvent>>,
     texts: BTreeMap<String, (RoomId, Position)>,
-    refused: BTreeSet<String>,
+    rejected: BTreeSet<String>,
     /// Per session, the sequence number of the last command that produced an event.
     sessions: BTreeMap<SessionId, ClientSeq>,
     lamport: Lamport,
     leaders: BTreeMap<Term, usize>,
     votes: BTreeMap<(usize, Term), ServerId>,
-    servers: Vec<Watched>,
+    servers: Vec<ObservedServer>,
     /// The highest acknowledged position of each room.
     pub acked: BTreeMap<RoomId, Position>,
     pub acks: u64,
     /// Rooms whose ids were returned to clients.
     pub known_rooms: BTreeMap<String, RoomId>,
     in_flight_leader: Option<usize>,
-    ages: Ages,
-    numbers: Numbers,
-    pub insiders: Insiders,
+    expiry: ExpiryChecker,
+    sequences: SequenceChecker,
+    pub private_access: PrivateRoomAccess,
 }
 
 impl Oracle {
@@ -84,19 +84,19 @@ impl Oracle {
             digests: Vec::new(),
             rooms: BTreeMap::new(),
             texts: BTreeMap::new(),
-            refused: BTreeSet::new(),
+            rejected: BTreeSet::new(),
             sessions: BTreeMap::new(),
             lamport: Lamport(0),
             leaders: BTreeMap::new(),
             votes: BTreeMap::new(),
-            servers: vec![Watched::default(); servers],
+            servers: vec![ObservedServer::default(); servers],
             acked: BTreeMap::new(),
             acks: 0,
             known_rooms: BTreeMap::from([("lobby".to_string(), RoomId::LOBBY)]),
             in_flight_leader: None,
-            ages: Ages::default(),
-            numbers: Numbers::default(),
-            insiders: Insiders::default(),
+            expiry: ExpiryChecker::default(),
+            sequences: SequenceChecker::default(),
+            private_access: PrivateRoomAccess::default(),
         }
     }
 
@@ -147,13 +147,13 @@ impl Oracle {
     }
 
     /// Forgets a server's votes and acknowledgments when it starts over with a new data directory.
-    pub fn begins_anew(&mut self, at: usize) {
-        self.servers[at] = Watched::default();
+    pub fn forget_server(&mut self, at: usize) {
+        self.servers[at] = ObservedServer::default();
         self.votes.retain(|&(server, _), _| server != at);
     }
 
     /// Records the votes and durability acknowledgments in an outgoing peer message.
-    pub fn sends(&mut self, at: usize, to: ServerId, message: &PeerMessage) -> Result<(), String> {
+    pub fn on_send(&mut self, at: usize, to: ServerId, message: &PeerMessage) -> Result<(), String> {
         let PeerMessage::Cluster(message) = message else {
             return Ok(());
         };
@@ -180,14 +180,14 @@ impl Oracle {
         Ok(())
     }
 
-    /// Checks a server after a loop iteration. `older` reads entries that the node no longer has in memory.
+    /// Checks a server after a loop iteration. `read_older` reads entries that the node no longer has in memory.
     pub fn observe(
         &mut self,
         at: usize,
         node: &Node,
         in_flight: bool,
-        counts: &mut Counts,
-        older: &mut dyn FnMut(LogIndex, LogIndex) -> Result<Vec<Entry>, String>,
+        coverage: &mut Coverage,
+        read_older: &mut dyn FnMut(LogIndex, LogIndex) -> Result<Vec<Entry>, String>,
     ) -> Result<(), String> {
         let cluster = node.cluster();
         let name = server_id(at);
@@ -203,14 +203,14 @@ impl Oracle {
         if cluster.formed() {
             let learner = cluster.role() == ReplicaRole::Learner;
             if server.learner && !learner {
-                counts.one("rejoins");
+                coverage.increment("rejoins");
             }
             server.learner = learner;
         }
         if cluster.role() == ReplicaRole::Leader {
             server.promised = server.promised.max(term);
             let leader = *self.leaders.entry(term).or_insert_with(|| {
-                counts.one("elections");
+                coverage.increment("elections");
                 at
             });
             if leader != at {
@@ -218,7 +218,7 @@ impl Oracle {
             }
             if self.in_flight_leader != Some(at) && self.leaders.last_key_value() == Some((&term, &at)) {
                 if self.in_flight_leader.is_some() && in_flight {
-                    counts.one("fail-overs with messages in flight");
+                    coverage.increment("fail-overs with messages in flight");
                 }
                 self.in_flight_leader = Some(at);
             }
@@ -226,12 +226,12 @@ impl Oracle {
         while self.servers[at].compared < commit {
             let index = self.servers[at].compared.next();
             if let Some(entry) = cluster.entry(index) {
-                self.committed(at, entry, counts)?;
+                self.committed(at, entry, coverage)?;
                 self.servers[at].compared = index;
                 continue;
             }
             // Past the durable index, the disk may still hold entries that are being overwritten.
-            let entries = older(index, commit.min(cluster.durable()))?;
+            let entries = read_older(index, commit.min(cluster.durable()))?;
             if entries.first().is_none_or(|first| first.index != index) && index < cluster.base().index.next() {
                 // The entry is covered by a checkpoint.
                 self.servers[at].compared = cluster.base().index;
@@ -249,7 +249,7 @@ impl Oracle {
                 break;
             }
             for entry in entries {
-                self.committed(at, &entry, counts)?;
+                self.committed(at, &entry, coverage)?;
                 self.servers[at].compared = entry.index;
             }
         }
@@ -271,9 +271,9 @@ impl Oracle {
     }
 
     /// Checks and records an entry that a server reports as committed.
-    pub fn committed(&mut self, at: usize, entry: &Entry, counts: &mut Counts) -> Result<(), String> {
-        let place = entry.index.0.wrapping_sub(1) as usize;
-        if let Some(known) = self.entries.get(place) {
+    pub fn committed(&mut self, at: usize, entry: &Entry, coverage: &mut Coverage) -> Result<(), String> {
+        let offset = entry.index.0.wrapping_sub(1) as usize;
+        if let Some(known) = self.entries.get(offset) {
             if known != entry {
                 return Err(format!(
                     "entry {} was committed with term {}, but {} committed it with term {}",
@@ -285,16 +285,16 @@ impl Oracle {
             }
             return Ok(());
         }
-        if place != self.entries.len() {
+        if offset != self.entries.len() {
             return Ok(());
         }
         self.entries.push(entry.clone());
-        self.apply(entry, counts)?;
+        self.apply(entry, coverage)?;
         self.digests.push(self.model.digest());
         Ok(())
     }
 
-    fn apply(&mut self, entry: &Entry, counts: &mut Counts) -> Result<(), String> {
+    fn apply(&mut self, entry: &Entry, coverage: &mut Coverage) -> Result<(), String> {
         if entry.kind != EntryKind::Command {
             self.model.skip(entry.index);
             return Ok(());
@@ -302,13 +302,13 @@ impl Oracle {
         let unreadable = |error| format!("cannot decode entry {}: {error}", entry.index);
         self.model.begin(entry.index);
         let mut commands = 0;
-        for opened in entry::open(&entry.payload).map_err(unreadable)? {
+        for opened in entry::parse_commands(&entry.payload).map_err(unreadable)? {
             let (stamp, command) = opened.map_err(unreadable)?;
-            self.command(entry.index, &stamp, &command, counts)?;
+            self.command(entry.index, &stamp, &command, coverage)?;
             commands += 1;
         }
         if commands > 1 {
-            counts.one("entries of several messages");
+            coverage.increment("entries of several messages");
         }
         Ok(())
     }
@@ -318,98 +318,104 @@ impl Oracle {
         index: LogIndex,
         stamp: &Stamp,
         command: &Command,
-        counts: &mut Counts,
+        coverage: &mut Coverage,
     ) -> Result<(), String> {
         if stamp.lamport <= self.lamport {
             return Err(format!("the Lamport time of entry {index} is {} after {}", stamp.lamport, self.lamport));
         }
         self.lamport = stamp.lamport;
-        self.count(command, counts);
-        let before = self.ages.before(command, &self.model);
-        let concerns = Numbers::concerns(command, &self.model);
-        let may_speak = check_speaker(&self.model, command, stamp.time_ms);
+        self.count(command, coverage);
+        let before = self.expiry.before(command, &self.model);
+        let has_session = SequenceChecker::has_session(command, &self.model);
+        let authorized = check_author(&self.model, command, stamp.time_ms);
         let applied = self.model.command(stamp, command);
         if applied.items.iter().any(|(_, _, seq)| *seq != Seq(0)) {
-            may_speak?;
+            authorized?;
         }
-        self.insiders.note(command, &self.model);
-        let made = !applied.items.is_empty();
-        self.ages.after(&before, (stamp, command), &self.model, made, counts)?;
-        self.numbers.applied((index, command), concerns, made, &self.model)?;
+        self.private_access.record(command, &self.model);
+        let logged = !applied.items.is_empty();
+        self.expiry.after(&before, (stamp, command), &self.model, logged, coverage)?;
+        self.sequences.check_applied((index, command), has_session, logged, &self.model)?;
         let keyed = match command {
             Command::Act(numbered) => ages::key_of(&numbered.act).is_some(),
             // Other commands, such as an operator's, may be repeated.
             _ => true,
         };
         for &(room, position, seq) in applied.items.iter() {
-            let item = command.item(stamp, (room, position, seq));
+            let item = command.event(stamp, (room, position, seq));
             let item =
                 item.ok_or_else(|| format!("entry {index} produced an event that cannot be built from its command"))?;
-            let made = Made {
+            let logged = LoggedEvent {
                 seq,
                 stamp: *stamp,
                 session: item.session,
                 client_seq: item.client_seq,
                 user: item.user.into_owned(),
-                what: owned(item.what),
+                kind: owned(item.what),
                 index,
                 repeats: match command {
                     Command::Leader(LeaderCommand::Remind { seq, .. }) => Some(*seq),
                     _ => None,
                 },
             };
-            self.made(room, position, made, keyed)?;
+            self.record_event(room, position, logged, keyed)?;
         }
         Ok(())
     }
 
     /// Updates the coverage counters for retries, gaps and skipped commands.
-    fn count(&self, command: &Command, counts: &mut Counts) {
+    fn count(&self, command: &Command, coverage: &mut Coverage) {
         if let Some(head) = command.head()
             && let Some(session) = self.model.session(head.session)
         {
             if head.seq <= session.last {
-                counts.one("retries recognised");
+                coverage.increment("retries recognised");
             } else if head.seq > session.last.next() {
-                counts.one("gaps recognised");
+                coverage.increment("gaps recognised");
             }
         }
         if matches!(command, Command::Server(ServerCommand::Skip { .. })) {
-            counts.one("refused at admission");
+            coverage.increment("refused at admission");
         }
     }
 
-    fn made(&mut self, room: RoomId, position: Position, made: Made, keyed: bool) -> Result<(), String> {
+    fn record_event(
+        &mut self,
+        room: RoomId,
+        position: Position,
+        logged: LoggedEvent,
+        keyed: bool,
+    ) -> Result<(), String> {
         let items = self.rooms.entry(room).or_default();
         if position.0 != items.len() as u64 + 1 {
             return Err(format!("room {room} has {} events, but the next is at position {position}", items.len()));
         }
         if let Some(last) = items.last()
-            && made.stamp.time_ms < last.stamp.time_ms
+            && logged.stamp.time_ms < last.stamp.time_ms
         {
             return Err(format!("time went backward in room {room} at {position}"));
         }
         // A message with an idempotency key may be stored again after the key expires.
-        if made.what.is_message() && !keyed {
-            let text = said(&made.what);
+        if logged.kind.is_message() && !keyed {
+            let text = message_text(&logged.kind);
             if let Some((room, position)) = self.texts.insert(text.clone(), (room, position)) {
                 return Err(format!("\"{text}\" is stored twice, first in room {room} at {position}"));
             }
-            if self.refused.contains(&text) {
+            if self.rejected.contains(&text) {
                 return Err(format!("\"{text}\" was rejected, but is stored in room {room}"));
             }
         }
-        if made.session.0 > 0 && made.client_seq.0 > 0 {
-            let last = self.sessions.entry(made.session).or_default();
-            if made.client_seq < *last {
+        if logged.session.0 > 0 && logged.client_seq.0 > 0 {
+            let last = self.sessions.entry(logged.session).or_default();
+            if logged.client_seq < *last {
                 return Err(format!(
                     "session {}: sequence number {} is stored after {last}",
-                    made.session, made.client_seq
+                    logged.session, logged.client_seq
                 ));
             }
-            *last = made.client_seq;
+            *last = logged.client_seq;
         }
-        self.rooms.entry(room).or_default().push(made);
+        self.rooms.entry(room).or_default().push(logged);
         Ok(())
     }
 
@@ -428,16 +434,16 @@ impl Oracle {
             return Err(format!("\"{text}\" had the unexpected outcome {outcome:?}"));
         };
         self.acks += 1;
-        let made = self.item(room, position)?;
-        let right = made.seq == seq
-            && made.stamp.lamport == lamport
-            && made.stamp.time_ms == time_ms
-            && made.session == session
-            && made.client_seq == number
-            && said(&made.what) == text;
-        if !right {
+        let logged = self.event_at(room, position)?;
+        let is_match = logged.seq == seq
+            && logged.stamp.lamport == lamport
+            && logged.stamp.time_ms == time_ms
+            && logged.session == session
+            && logged.client_seq == number
+            && message_text(&logged.kind) == text;
+        if !is_match {
             return Err(format!(
-                "\"{text}\" of {session}/{number} was acknowledged as {outcome:?}, but the log has {made:?}"
+                "\"{text}\" of {session}/{number} was acknowledged as {outcome:?}, but the log has {logged:?}"
             ));
         }
         if lamport <= seen {
@@ -454,9 +460,9 @@ impl Oracle {
             return Err(format!("\"{text}\" had the unexpected outcome {outcome:?}"));
         };
         self.acks += 1;
-        let made = self.item(room, position)?;
-        if made.seq != seq || said(&made.what) != text {
-            return Err(format!("\"{text}\" was acknowledged as {outcome:?}, but the log has {made:?}"));
+        let logged = self.event_at(room, position)?;
+        if logged.seq != seq || message_text(&logged.kind) != text {
+            return Err(format!("\"{text}\" was acknowledged as {outcome:?}, but the log has {logged:?}"));
         }
         let highest = self.acked.entry(room).or_default();
         *highest = position.max(*highest);
@@ -464,33 +470,33 @@ impl Oracle {
     }
 
     /// Records a rejected message and checks that it was not stored.
-    pub fn refused(&mut self, text: &str) -> Result<(), String> {
+    pub fn check_rejected(&mut self, text: &str) -> Result<(), String> {
         if let Some((room, position)) = self.texts.get(text) {
             return Err(format!("\"{text}\" was rejected, but is stored in room {room} at {position}"));
         }
-        self.refused.insert(text.to_string());
+        self.rejected.insert(text.to_string());
         Ok(())
     }
 
     /// Checks an event delivered to a client against the log.
-    pub fn shown(&self, item: &Item) -> Result<(), String> {
-        let made = self.item(item.room, item.position)?;
+    pub fn check_delivered(&self, item: &RoomEvent) -> Result<(), String> {
+        let logged = self.event_at(item.room, item.position)?;
         // A repetition quotes its message, so it is hidden with it.
         let is_deleted =
-            made.repeats.into_iter().chain([item.subject()]).any(|seq| self.model.is_deleted(item.room, seq));
-        let right = made.seq == item.seq
-            && made.stamp.lamport == item.lamport
-            && made.stamp.time_ms == item.time_ms
-            && made.session == item.session
-            && made.client_seq == item.client_seq
-            && made.user == item.user
-            && (made.what == item.what
-                || What::Message(said(&made.what).into()) == item.what
-                || (*item == item.clone().withdrawn() && is_deleted));
-        if right { Ok(()) } else { Err(format!("a client received {item:?}, but the log has {made:?}")) }
+            logged.repeats.into_iter().chain([item.subject()]).any(|seq| self.model.is_deleted(item.room, seq));
+        let is_match = logged.seq == item.seq
+            && logged.stamp.lamport == item.lamport
+            && logged.stamp.time_ms == item.time_ms
+            && logged.session == item.session
+            && logged.client_seq == item.client_seq
+            && logged.user == item.user
+            && (logged.kind == item.what
+                || EventKind::Message(message_text(&logged.kind).into()) == item.what
+                || (*item == item.clone().redacted() && is_deleted));
+        if is_match { Ok(()) } else { Err(format!("a client received {item:?}, but the log has {logged:?}")) }
     }
 
-    fn item(&self, room: RoomId, position: Position) -> Result<&Made, String> {
+    fn event_at(&self, room: RoomId, position: Position) -> Result<&LoggedEvent, String> {
         let items = self.rooms.get(&room).map_or(&[][..], Vec::as_slice);
         items
             .get(position.0.wrapping_sub(1) as usize)
@@ -500,19 +506,19 @@ impl Oracle {
     /// Returns the position of the message with this sequence number.
     pub fn position_of(&self, room: RoomId, seq: Seq) -> Option<Position> {
         let items = self.rooms.get(&room)?;
-        let at = items.iter().position(|made| made.seq == seq)?;
+        let at = items.iter().position(|logged| logged.seq == seq)?;
         Some(Position(at as u64 + 1))
     }
 
     /// Returns the Lamport time of the event at a position.
     pub fn lamport_at(&self, room: RoomId, position: Position) -> Option<Lamport> {
-        self.item(room, position).ok().map(|made| made.stamp.lamport)
+        self.event_at(room, position).ok().map(|logged| logged.stamp.lamport)
     }
 
     /// Returns the position, possibly a future one, of the first event after a Lamport time.
     pub fn position_after(&self, room: RoomId, lamport: Lamport) -> Position {
         let items = self.rooms.get(&room).map_or(&[][..], Vec::as_slice);
-        Position(items.partition_point(|made| made.stamp.lamport <= lamport) as u64 + 1)
+        Position(items.partition_point(|logged| logged.stamp.lamport <= lamport) as u64 + 1)
     }
 
     /// Returns whether the events in `from..to` include a message, or `None` unless all of them have been trimmed.
@@ -520,8 +526,8 @@ impl Oracle {
         let items = self.rooms.get(&room).map_or(&[][..], Vec::as_slice);
         let from = from.0.saturating_sub(1) as usize;
         let skipped = items.get(from..to.0.saturating_sub(1) as usize)?;
-        let gone = skipped.iter().all(|made| made.index <= self.model.trimmed());
-        gone.then(|| skipped.iter().any(|made| made.seq != Seq(0)))
+        let gone = skipped.iter().all(|logged| logged.index <= self.model.trimmed());
+        gone.then(|| skipped.iter().any(|logged| logged.seq != Seq(0)))
     }
 
     /// Returns the position of the room's last event.
@@ -531,31 +537,31 @@ impl Oracle {
 }
 
 /// Returns a message's text as protocol version 1 clients see it, or an empty string for other events.
-fn said(what: &What<'_>) -> String {
-    match what {
-        What::Message(text) => text.to_string(),
-        What::Notice(notice) => notice.plain(),
+fn message_text(kind: &EventKind<'_>) -> String {
+    match kind {
+        EventKind::Message(text) => text.to_string(),
+        EventKind::Notice(notice) => notice.plain(),
         _ => String::new(),
     }
 }
 
-fn owned(what: What<'_>) -> What<'static> {
+fn owned(kind: EventKind<'_>) -> EventKind<'static> {
     let own = |text: Cow<'_, str>| Cow::Owned(text.into_owned());
-    match what {
-        What::Message(text) => What::Message(own(text)),
-        What::Notice(notice) => {
+    match kind {
+        EventKind::Message(text) => EventKind::Message(own(text)),
+        EventKind::Notice(notice) => {
             let Notice { title, text, link, tags, key, priority } = *notice;
             let (title, text, link) = (own(title), own(text), own(link));
-            What::Notice(Notice { title, text, link, tags: own(tags), key: own(key), priority }.into())
+            EventKind::Notice(Notice { title, text, link, tags: own(tags), key: own(key), priority }.into())
         }
-        What::Created => What::Created,
-        What::Joined => What::Joined,
-        What::Left => What::Left,
-        What::Topic(text) => What::Topic(own(text)),
-        What::Renamed(name) => What::Renamed(own(name)),
-        What::Placed(person, standing) => What::Placed(own(person), standing),
-        What::Titled(name) => What::Titled(own(name)),
-        What::Archived(is_archived) => What::Archived(is_archived),
-        What::Amended(seq, amendment) => What::Amended(seq, amendment.into_owned().into()),
+        EventKind::Created => EventKind::Created,
+        EventKind::Joined => EventKind::Joined,
+        EventKind::Left => EventKind::Left,
+        EventKind::Topic(text) => EventKind::Topic(own(text)),
+        EventKind::Renamed(name) => EventKind::Renamed(own(name)),
+        EventKind::Placed(user, role) => EventKind::Placed(own(user), role),
+        EventKind::Titled(name) => EventKind::Titled(own(name)),
+        EventKind::Archived(is_archived) => EventKind::Archived(is_archived),
+        EventKind::Amended(seq, amendment) => EventKind::Amended(seq, amendment.into_owned().into()),
     }
 }

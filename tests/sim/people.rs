@@ -2,34 +2,34 @@
 //! sessions and crash, and they check every response.
 
 use std::collections::{BTreeMap, VecDeque};
-use syncnet::doors::Conversation;
-use syncnet::talk::What;
+use syncnet::doors::ClientProtocol;
+use syncnet::talk::EventKind;
 
-use syncnet::agent::Core;
+use syncnet::agent::ClientCore;
 use syncnet::agent::calls::{Call, Event, Input, Options, Output, Ticket};
-use syncnet::doors::native::encode_ask;
+use syncnet::doors::native::encode_request;
 use syncnet::rng::Rng;
-use syncnet::talk::{AdminAsk, Ask, Begin, Code, DedupKey, Item, Outcome};
+use syncnet::talk::{AdminRequest, ErrorCode, IdempotencyKey, Outcome, Request, RoomEvent, StartAt};
 use syncnet::types::{Lamport, Position, RoomId, Seq, ServerId, Tick};
 
 use super::plan::server_id;
-use super::sabotage::{Sabotage, renumbered};
-use super::world::{Happening, World};
+use super::sabotage::{Sabotage, append_renumbered};
+use super::world::{SimEvent, World};
 
 /// Both ends of a client connection.
 pub struct Conn {
     pub id: u64,
-    pub person: usize,
+    pub client: usize,
     pub incarnation: u64,
     pub server: usize,
     /// The incarnation of the server's process.
-    pub life: u64,
+    pub server_incarnation: u64,
     pub client_open: bool,
     pub server_open: bool,
     /// Bytes that the server has received but not parsed yet.
     pub input: Vec<u8>,
     /// The server's protocol state.
-    pub conversation: Conversation,
+    pub conversation: ClientProtocol,
     /// The client's protocol version.
     pub version: u16,
     pub output: Vec<u8>,
@@ -42,17 +42,17 @@ pub struct Conn {
 }
 
 impl Conn {
-    pub fn new(id: u64, person: usize, incarnation: u64, server: usize) -> Conn {
+    pub fn new(id: u64, client: usize, incarnation: u64, server: usize) -> Conn {
         Conn {
             id,
-            person,
+            client,
             incarnation,
             server,
-            life: 0,
+            server_incarnation: 0,
             client_open: true,
             server_open: false,
             input: Vec::new(),
-            conversation: Conversation::Native(Default::default()),
+            conversation: ClientProtocol::Native(Default::default()),
             version: 1,
             output: Vec::new(),
             in_flight: 0,
@@ -66,23 +66,23 @@ impl Conn {
 
 /// The pending request behind a ticket.
 #[derive(Clone, Debug)]
-pub(super) enum Errand {
+pub(super) enum PendingRequest {
     /// A message, with the client's Lamport time at submission and the expected rejection, if any.
     Post {
         text: String,
         seen: Lamport,
-        refusal: Option<Code>,
+        rejection: Option<ErrorCode>,
         /// Whether it has an idempotency key.
         keyed: bool,
         /// Whether it is a notice. Notices are rejected while any server is too old to support them.
-        noted: bool,
+        is_notice: bool,
     },
     /// The creation of the named room.
     Room(String),
     /// An operation whose outcome is not checked.
     Other,
     /// An operator request.
-    Operate(AdminAsk),
+    Admin(AdminRequest),
     Login,
     /// An operation on a private room.
     Private,
@@ -97,19 +97,19 @@ pub(super) enum Errand {
 
 /// A subscription to a room.
 #[derive(Clone, Debug)]
-pub(super) struct Reading {
-    pub from: Begin,
+pub(super) struct Subscription {
+    pub from: StartAt,
     pub next: Option<Position>,
-    /// For `Until::Now`: the room's highest acknowledged position when the read was requested.
+    /// For `StopAt::Now`: the room's highest acknowledged position when the read was requested.
     pub acked: Option<Position>,
 }
 
 /// A simulated user and their client.
-pub struct Person {
+pub struct SimClient {
     pub at: usize,
     /// Incremented when the client restarts.
     pub incarnation: u64,
-    pub core: Core,
+    pub core: ClientCore,
     pub conn: Option<u64>,
     pub(super) rng: Rng,
     pub(super) name: String,
@@ -117,8 +117,8 @@ pub struct Person {
     pub(super) key: [u8; 32],
     wake_at: Option<Tick>,
     tickets: u64,
-    errands: BTreeMap<Ticket, Errand>,
-    pub(super) readings: BTreeMap<RoomId, Reading>,
+    pending_requests: BTreeMap<Ticket, PendingRequest>,
+    pub(super) subscriptions: BTreeMap<RoomId, Subscription>,
     calls: VecDeque<Call>,
     pub closed: bool,
     /// Whether the client has asked to close its session.
@@ -127,21 +127,21 @@ pub struct Person {
     pub scripted: bool,
     pub(super) messages: u64,
     /// Messages with idempotency keys that may be resent: (first sent, room, text, key).
-    pub(super) keyed: VecDeque<(Tick, RoomId, String, DedupKey)>,
+    pub(super) keyed: VecDeque<(Tick, RoomId, String, IdempotencyKey)>,
     /// The number of acknowledged messages, for scenarios.
     pub acked: u64,
     pub server: Option<ServerId>,
     pub lines: Vec<(RoomId, String)>,
     pub ended: Vec<(RoomId, bool)>,
-    pub refusals: Vec<Code>,
+    pub rejections: Vec<ErrorCode>,
     /// The private rooms that the client knows of.
-    pub(super) own_rooms: Vec<RoomId>,
+    pub(super) private_rooms: Vec<RoomId>,
     /// Whether a login attempt is scheduled.
-    pub(super) logs_in: bool,
+    pub(super) login_scheduled: bool,
 }
 
-impl Person {
-    fn new_core(rng: &mut Rng, name: &str, key: [u8; 32], servers: &[usize], scripted: bool) -> Core {
+impl SimClient {
+    fn new_core(rng: &mut Rng, name: &str, key: [u8; 32], servers: &[usize], scripted: bool) -> ClientCore {
         let address = |&at: &usize| format!("{}:8000", server_id(at));
         let mut secret = [0; 16];
         secret[..8].copy_from_slice(&rng.draw().to_le_bytes());
@@ -157,11 +157,11 @@ impl Person {
             secret,
             agent: "simulated".to_string(),
         };
-        Core::new(options, rng.draw())
+        ClientCore::new(options, rng.draw())
     }
 
     /// Clears the scheduled wakeup after its time has passed.
-    pub(super) fn forget_wake(&mut self) {
+    pub(super) fn clear_wakeup(&mut self) {
         self.wake_at = None;
     }
 
@@ -169,36 +169,39 @@ impl Person {
         self.calls.push_back(call);
     }
 
-    pub(super) fn ticket(&mut self, errand: Errand) -> Ticket {
+    pub(super) fn ticket(&mut self, pending: PendingRequest) -> Ticket {
         self.tickets += 1;
-        self.errands.insert(Ticket(self.tickets), errand);
+        self.pending_requests.insert(Ticket(self.tickets), pending);
         Ticket(self.tickets)
     }
 
     /// Returns true if the client has no pending request.
-    pub fn is_served(&self) -> bool {
-        self.closed || (self.errands.is_empty() && self.readings.values().all(|reading| reading.acked.is_none()))
+    pub fn is_idle(&self) -> bool {
+        self.closed
+            || (self.pending_requests.is_empty()
+                && self.subscriptions.values().all(|subscription| subscription.acked.is_none()))
     }
 
     /// Describes the client's pending requests.
-    pub fn waits_for(&self) -> String {
-        let asked: Vec<_> = self.readings.iter().filter(|(_, reading)| reading.acked.is_some()).collect();
+    pub fn describe_pending(&self) -> String {
+        let reads: Vec<_> =
+            self.subscriptions.iter().filter(|(_, subscription)| subscription.acked.is_some()).collect();
         let mut core = format!("{:?}", self.core);
         core.truncate(core.char_indices().nth(900).map_or(core.len(), |(end, _)| end));
-        format!("{} pending requests, reads {asked:?}, {core}", self.errands.len())
+        format!("{} pending requests, reads {reads:?}, {core}", self.pending_requests.len())
     }
 
     /// Returns the subscribed rooms, each with the next expected position.
     pub fn follows(&self) -> impl Iterator<Item = (RoomId, Option<Position>)> {
-        let live = self.readings.iter().filter(|(_, reading)| reading.acked.is_none() && !self.closed);
-        live.map(|(&room, reading)| (room, reading.next))
+        let live = self.subscriptions.iter().filter(|(_, subscription)| subscription.acked.is_none() && !self.closed);
+        live.map(|(&room, subscription)| (room, subscription.next))
     }
 }
 
 impl World {
     /// Adds a client that knows the given servers.
-    pub fn add_person(&mut self, name: &str, servers: &[usize], scripted: bool) -> usize {
-        let at = self.people.len();
+    pub fn add_client_with_random_key(&mut self, name: &str, servers: &[usize], scripted: bool) -> usize {
+        let at = self.clients.len();
         let mut rng = self.rng.child();
         let mut key = [0; 32];
         key[..8].copy_from_slice(&rng.draw().to_le_bytes());
@@ -206,8 +209,8 @@ impl World {
     }
 
     /// Adds a client with a given key, without drawing from the shared RNG.
-    pub fn add_client(&mut self, name: &str, servers: &[usize], scripted: bool, key: [u8; 32]) -> usize {
-        let (rng, at) = (Rng::new(self.plan.seed ^ 0x0FE7), self.people.len());
+    pub fn add_client_with_key(&mut self, name: &str, servers: &[usize], scripted: bool, key: [u8; 32]) -> usize {
+        let (rng, at) = (Rng::new(self.plan.seed ^ 0x0FE7), self.clients.len());
         self.add_with(name, servers, scripted, key, rng, at)
     }
 
@@ -220,8 +223,8 @@ impl World {
         mut rng: Rng,
         at: usize,
     ) -> usize {
-        let core = Person::new_core(&mut rng, name, key, servers, scripted);
-        self.people.push(Person {
+        let core = SimClient::new_core(&mut rng, name, key, servers, scripted);
+        self.clients.push(SimClient {
             at,
             incarnation: 1,
             core,
@@ -232,8 +235,8 @@ impl World {
             key,
             wake_at: None,
             tickets: 0,
-            errands: BTreeMap::new(),
-            readings: BTreeMap::new(),
+            pending_requests: BTreeMap::new(),
+            subscriptions: BTreeMap::new(),
             calls: VecDeque::new(),
             closed: false,
             closing: false,
@@ -244,127 +247,132 @@ impl World {
             server: None,
             lines: Vec::new(),
             ended: Vec::new(),
-            refusals: Vec::new(),
-            own_rooms: Vec::new(),
-            logs_in: false,
+            rejections: Vec::new(),
+            private_rooms: Vec::new(),
+            login_scheduled: false,
         });
-        self.tell_person(at, Input::Timer);
+        self.step_client(at, Input::Timer);
         at
     }
 
     /// Restarts a client with a new session and no state.
-    pub fn restart_person(&mut self, at: usize) {
+    pub fn restart_client(&mut self, at: usize) {
         self.disconnect(at);
         let all: Vec<usize> = (0..self.servers.len()).collect();
-        let mut rng = self.people[at].rng.child();
-        let (name, key, scripted) = (self.people[at].name.clone(), self.people[at].key, self.people[at].scripted);
-        let core = Person::new_core(&mut rng, &name, key, &all, scripted);
-        let person = &mut self.people[at];
-        person.core = core;
-        person.incarnation += 1;
-        person.wake_at = None;
-        person.errands.clear();
-        person.readings.clear();
-        person.calls.clear();
-        person.closed = false;
-        person.closing = false;
-        person.logs_in = false;
-        self.tell_person(at, Input::Timer);
+        let mut rng = self.clients[at].rng.child();
+        let (name, key, scripted) = (self.clients[at].name.clone(), self.clients[at].key, self.clients[at].scripted);
+        let core = SimClient::new_core(&mut rng, &name, key, &all, scripted);
+        let client = &mut self.clients[at];
+        client.core = core;
+        client.incarnation += 1;
+        client.wake_at = None;
+        client.pending_requests.clear();
+        client.subscriptions.clear();
+        client.calls.clear();
+        client.closed = false;
+        client.closing = false;
+        client.login_scheduled = false;
+        self.step_client(at, Input::Timer);
     }
 
     // --- The core -------------------------------------------------------------------------------
 
     /// Passes an input to a client core and processes its outputs.
-    pub fn tell_person(&mut self, at: usize, input: Input) {
-        self.people[at].core.step(self.now, input);
-        self.drain_person(at);
-        while let Some(call) = self.people[at].calls.pop_front() {
-            self.counts.one("client operations");
-            self.say(|| format!("{} calls {call:?}", self.people[at].name));
-            self.people[at].core.step(self.now, Input::Call(call));
-            self.drain_person(at);
+    pub fn step_client(&mut self, at: usize, input: Input) {
+        self.clients[at].core.step(self.now, input);
+        self.drain_client(at);
+        while let Some(call) = self.clients[at].calls.pop_front() {
+            self.coverage.increment("client operations");
+            self.log_trace(|| format!("{} calls {call:?}", self.clients[at].name));
+            self.clients[at].core.step(self.now, Input::Call(call));
+            self.drain_client(at);
         }
-        let person = &mut self.people[at];
-        if let Some(deadline) = person.core.deadline()
-            && person.wake_at.is_none_or(|wake| wake > deadline || wake < self.now)
+        let client = &mut self.clients[at];
+        if let Some(deadline) = client.core.deadline()
+            && client.wake_at.is_none_or(|wake| wake > deadline || wake < self.now)
         {
             let deadline = deadline.max(Tick(self.now.0 + 1));
-            person.wake_at = Some(deadline);
-            let incarnation = person.incarnation;
-            self.at(deadline, Happening::Wake { person: at, incarnation });
+            client.wake_at = Some(deadline);
+            let incarnation = client.incarnation;
+            self.schedule_at(deadline, SimEvent::Wake { client: at, incarnation });
         }
     }
 
-    pub fn wake_person(&mut self, at: usize, incarnation: u64) {
-        let person = &mut self.people[at];
-        if person.incarnation != incarnation || person.wake_at != Some(self.now) {
+    pub fn wake_client(&mut self, at: usize, incarnation: u64) {
+        let client = &mut self.clients[at];
+        if client.incarnation != incarnation || client.wake_at != Some(self.now) {
             return;
         }
-        person.wake_at = None;
-        self.tell_person(at, Input::Timer);
+        client.wake_at = None;
+        self.step_client(at, Input::Timer);
     }
 
-    fn drain_person(&mut self, at: usize) {
-        while let Some(output) = self.people[at].core.poll() {
+    fn drain_client(&mut self, at: usize) {
+        while let Some(output) = self.clients[at].core.poll() {
             match output {
                 Output::Connect { address } => self.connect(at, &address),
                 Output::Send(request) => {
-                    let Some(conn) = self.people[at].conn else {
-                        self.fail(format!("{} sent a request without a connection", self.people[at].name));
+                    let Some(conn) = self.clients[at].conn else {
+                        self.fail(format!("{} sent a request without a connection", self.clients[at].name));
                         return;
                     };
                     let mut bytes = Vec::new();
-                    encode_ask(&request, &mut bytes);
-                    if matches!(request, Ask::Hello { .. }) && at % 2 == 1 && self.operator.at.is_none() {
+                    encode_request(&request, &mut bytes);
+                    if matches!(request, Request::Hello { .. }) && at % 2 == 1 && self.operator.at.is_none() {
                         // Every second client simulates the first release, whose highest protocol version is 1.
                         bytes[11] = 1;
                     }
                     if self.sabotage == Some(Sabotage::RenumberedRetries) {
-                        renumbered(&request, &mut bytes);
+                        append_renumbered(&request, &mut bytes);
                     }
                     self.put_on_stream(conn, true, Some(bytes));
                 }
                 Output::Disconnect => self.disconnect(at),
-                Output::Event(event) => self.hear(at, event),
+                Output::Event(event) => self.on_client_event(at, event),
             }
         }
     }
 
     /// Handles and checks an event from a client core.
-    fn hear(&mut self, at: usize, event: Event) {
-        self.say(|| format!("{} receives {event:?}", self.people[at].name));
+    fn on_client_event(&mut self, at: usize, event: Event) {
+        self.log_trace(|| format!("{} receives {event:?}", self.clients[at].name));
         let result = match event {
             Event::Done { ticket, session, seq, outcome } => {
-                match self.people[at].errands.remove(&ticket) {
-                    Some(errand) => {
+                match self.clients[at].pending_requests.remove(&ticket) {
+                    Some(pending) => {
                         // Operations must complete in order. Queries may complete at any time.
-                        let is_question =
-                            |errand: &Errand| matches!(errand, Errand::Lookup { .. } | Errand::Login | Errand::Search);
-                        if self.people[at].errands.range(..ticket).any(|(_, earlier)| !is_question(earlier)) {
-                            Err(format!("{ticket:?} of {} completed before an earlier ticket", self.people[at].name))
+                        let is_query = |pending: &PendingRequest| {
+                            matches!(
+                                pending,
+                                PendingRequest::Lookup { .. } | PendingRequest::Login | PendingRequest::Search
+                            )
+                        };
+                        if self.clients[at].pending_requests.range(..ticket).any(|(_, earlier)| !is_query(earlier)) {
+                            Err(format!("{ticket:?} of {} completed before an earlier ticket", self.clients[at].name))
                         } else {
-                            self.done(at, errand, session, seq, &outcome)
+                            self.check_outcome(at, pending, session, seq, &outcome)
                         }
                     }
-                    None => Err(format!("{ticket:?} of {} completed twice or was never issued", self.people[at].name)),
+                    None => Err(format!("{ticket:?} of {} completed twice or was never issued", self.clients[at].name)),
                 }
             }
             Event::Unknown { ticket } => {
-                self.counts.one("outcomes that nobody knows");
-                self.people[at].errands.remove(&ticket);
+                self.coverage.increment("outcomes that nobody knows");
+                self.clients[at].pending_requests.remove(&ticket);
                 Ok(())
             }
-            Event::Item(item) => self.read_item(at, &item),
+            Event::Item(item) => self.check_event(at, &item),
             Event::Gap { room, positions, .. } => {
-                self.counts.one("gaps told");
-                self.gap(at, room, positions)
+                self.coverage.increment("gaps told");
+                self.check_gap(at, room, positions)
             }
-            Event::End { room, fresh } => self.reading_ended(at, room, fresh),
+            Event::End { room, fresh } => self.check_read_end(at, room, fresh),
             Event::SubscribeRefused { room, code, .. } => {
-                self.people[at].readings.remove(&room);
-                self.counts.one("subscriptions refused");
-                let is_out = matches!(code, Code::LoginNeeded | Code::Suspended) && self.operator.at.is_some();
-                if room == RoomId::LOBBY && !is_out {
+                self.clients[at].subscriptions.remove(&room);
+                self.coverage.increment("subscriptions refused");
+                let is_locked_out =
+                    matches!(code, ErrorCode::LoginNeeded | ErrorCode::Suspended) && self.operator.at.is_some();
+                if room == RoomId::LOBBY && !is_locked_out {
                     Err(format!("cannot subscribe to the lobby: {code:?}"))
                 } else {
                     Ok(())
@@ -372,88 +380,88 @@ impl World {
             }
             Event::Room { ticket, room, fresh } => {
                 let room = room.map(|room| room.room);
-                match self.people[at].errands.remove(&ticket) {
-                    Some(Errand::Lookup { name, known }) if fresh && known.is_some() && room != known => {
+                match self.clients[at].pending_requests.remove(&ticket) {
+                    Some(PendingRequest::Lookup { name, known }) if fresh && known.is_some() && room != known => {
                         Err(format!("room {name} was acknowledged as {known:?}, but a fresh lookup returned {room:?}"))
                     }
                     _ => {
-                        self.counts.one(if fresh { "fresh lookups" } else { "stale lookups" });
+                        self.coverage.increment(if fresh { "fresh lookups" } else { "stale lookups" });
                         Ok(())
                     }
                 }
             }
             Event::Found { ticket, hits } => {
-                self.people[at].errands.remove(&ticket);
-                self.check_found(at, &hits)
+                self.clients[at].pending_requests.remove(&ticket);
+                self.check_search_hits(at, &hits)
             }
             Event::OpenRefused { code, .. } => {
-                self.people[at].refusals.push(code);
-                if matches!(code, Code::LoginNeeded | Code::Suspended) && self.operator.at.is_some() {
-                    self.log_in_soon(at);
+                self.clients[at].rejections.push(code);
+                if matches!(code, ErrorCode::LoginNeeded | ErrorCode::Suspended) && self.operator.at.is_some() {
+                    self.schedule_login(at);
                 }
-                if matches!(code, Code::NameTaken | Code::NameOwned) && !self.people[at].scripted {
-                    self.counts.one("names taken");
-                    let person = &mut self.people[at];
-                    person.names += 1;
-                    person.name = format!("guest{}-{}", at, person.names);
-                    let name = person.name.clone();
-                    person.call(Call::OpenAs(name));
+                if matches!(code, ErrorCode::NameTaken | ErrorCode::NameOwned) && !self.clients[at].scripted {
+                    self.coverage.increment("names taken");
+                    let client = &mut self.clients[at];
+                    client.names += 1;
+                    client.name = format!("guest{}-{}", at, client.names);
+                    let name = client.name.clone();
+                    client.call(Call::OpenAs(name));
                 }
                 Ok(())
             }
             Event::Opened { name, new, .. } => {
-                self.counts.one(if new { "sessions opened" } else { "sessions gone on with" });
-                self.people[at].name = name;
+                self.coverage.increment(if new { "sessions opened" } else { "sessions gone on with" });
+                self.clients[at].name = name;
                 Ok(())
             }
             Event::Expired => {
-                self.counts.one("sessions gone");
+                self.coverage.increment("sessions gone");
                 // Unless sessions can expire in this plan, only a client that closed its session may find it gone.
-                let person = &self.people[at];
-                if person.closing || self.plan.ages || self.operator.at.is_some() {
+                let client = &self.clients[at];
+                if client.closing || self.plan.short_expiry || self.operator.at.is_some() {
                     Ok(())
                 } else {
-                    Err(format!("the session of {} expired unexpectedly", person.name))
+                    Err(format!("the session of {} expired unexpectedly", client.name))
                 }
             }
             Event::Invited(info) => {
-                self.counts.one("private invitations");
-                self.come_into(at, info.room);
-                self.oracle.insiders.check(info.room, &self.people[at].key, self.oracle.model())
+                self.coverage.increment("private invitations");
+                self.enter_private_room(at, info.room);
+                self.oracle.private_access.check(info.room, &self.clients[at].key, self.oracle.model())
             }
             Event::NoQuorum => {
-                self.counts.one("clients told of no quorum");
+                self.coverage.increment("clients told of no quorum");
                 Ok(())
             }
             Event::AskRefused { ticket, .. } => {
-                match self.people[at].errands.remove(&ticket) {
-                    Some(Errand::Login) => self.log_in_soon(at),
-                    Some(Errand::Operate(ask)) => self.operator_was_refused(&ask),
+                match self.clients[at].pending_requests.remove(&ticket) {
+                    Some(PendingRequest::Login) => self.schedule_login(at),
+                    Some(PendingRequest::Admin(request)) => self.on_operator_rejected(&request),
                     _ => {}
                 }
                 Ok(())
             }
             Event::Account { ticket, .. } => {
-                if let Some(errand) = self.people[at].errands.remove(&ticket) {
-                    self.account_changed(at, &errand);
+                if let Some(pending) = self.clients[at].pending_requests.remove(&ticket) {
+                    self.account_changed(at, &pending);
                 }
                 Ok(())
             }
             Event::Closed => {
-                self.counts.one("clients closed");
-                let person = &mut self.people[at];
-                person.closed = true;
-                person.errands.clear();
-                person.readings.clear();
+                self.coverage.increment("clients closed");
+                let client = &mut self.clients[at];
+                client.closed = true;
+                client.pending_requests.clear();
+                client.subscriptions.clear();
                 Ok(())
             }
             Event::Disconnected { .. } => {
-                self.counts.one("clients that lost their server");
-                self.people[at].server = None;
+                self.coverage.increment("clients that lost their server");
+                self.clients[at].server = None;
                 Ok(())
             }
             Event::Connected { server, .. } => {
-                self.people[at].server = Some(server);
+                self.clients[at].server = Some(server);
                 Ok(())
             }
             // Expected for a notice sent before all servers are known to support notices.
@@ -462,68 +470,68 @@ impl World {
             {
                 Ok(())
             }
-            Event::Remark(text) => Err(format!("{} received an unexpected remark: {text}", self.people[at].name)),
+            Event::Remark(text) => Err(format!("{} received an unexpected remark: {text}", self.clients[at].name)),
             _ => Ok(()),
         };
         self.check(result);
     }
 
-    fn done(
+    fn check_outcome(
         &mut self,
         at: usize,
-        errand: Errand,
+        pending: PendingRequest,
         session: syncnet::types::SessionId,
         seq: syncnet::types::ClientSeq,
         outcome: &Outcome,
     ) -> Result<(), String> {
-        match (errand, outcome) {
-            (Errand::Post { text, refusal, keyed, noted, .. }, Outcome::Refused(code)) => {
-                self.counts.one("messages refused");
-                let expected = refusal == Some(*code)
-                    || matches!(code, Code::NameTaken | Code::NameOwned | Code::NoSuchSession)
-                    || (self.operator.at.is_some() && matches!(code, Code::LoginNeeded | Code::Suspended))
-                    || (noted && [Code::NotYet, Code::NotYet.released()].contains(code))
-                    || (self.other_configs && *code == Code::TextTooLong);
+        match (pending, outcome) {
+            (PendingRequest::Post { text, rejection, keyed, is_notice, .. }, Outcome::Refused(code)) => {
+                self.coverage.increment("messages refused");
+                let expected = rejection == Some(*code)
+                    || matches!(code, ErrorCode::NameTaken | ErrorCode::NameOwned | ErrorCode::NoSuchSession)
+                    || (self.operator.at.is_some() && matches!(code, ErrorCode::LoginNeeded | ErrorCode::Suspended))
+                    || (is_notice && [ErrorCode::NotYet, ErrorCode::NotYet.to_legacy()].contains(code))
+                    || (self.other_configs && *code == ErrorCode::TextTooLong);
                 if !expected {
                     return Err(format!("\"{text}\" was unexpectedly rejected: {code:?}"));
                 }
-                if *code == Code::LoginNeeded {
-                    self.log_in_soon(at);
+                if *code == ErrorCode::LoginNeeded {
+                    self.schedule_login(at);
                 }
-                if refusal.is_none() && !keyed {
-                    self.oracle.refused(&text)?;
+                if rejection.is_none() && !keyed {
+                    self.oracle.check_rejected(&text)?;
                 }
                 Ok(())
             }
-            (Errand::Post { text, refusal: Some(code), .. }, _) => {
+            (PendingRequest::Post { text, rejection: Some(code), .. }, _) => {
                 Err(format!("\"{text}\" was accepted, expected rejection with {code:?}"))
             }
-            (Errand::Post { text, seen, refusal: None, keyed, noted }, _) => {
-                self.counts.add("notices posted", u64::from(noted));
-                self.people[at].acked += 1;
+            (PendingRequest::Post { text, seen, rejection: None, keyed, is_notice }, _) => {
+                self.coverage.add("notices posted", u64::from(is_notice));
+                self.clients[at].acked += 1;
                 if keyed {
                     return self.oracle.acknowledged_by_key(&text, outcome);
                 }
                 self.oracle.acknowledged(&text, seen, session, seq, outcome)
             }
-            (Errand::Private, Outcome::Room { room, .. }) => {
-                self.counts.one("private rooms");
-                self.come_into(at, *room);
+            (PendingRequest::Private, Outcome::Room { room, .. }) => {
+                self.coverage.increment("private rooms");
+                self.enter_private_room(at, *room);
                 Ok(())
             }
-            (Errand::Private, Outcome::Posted { .. }) => {
-                self.counts.one("private messages");
+            (PendingRequest::Private, Outcome::Posted { .. }) => {
+                self.coverage.increment("private messages");
                 Ok(())
             }
-            (Errand::Private, Outcome::Done) => {
-                self.counts.one("private changes");
+            (PendingRequest::Private, Outcome::Done) => {
+                self.coverage.increment("private changes");
                 Ok(())
             }
-            (Errand::Room(_), Outcome::Refused(code)) => {
-                self.people[at].refusals.push(*code);
+            (PendingRequest::Room(_), Outcome::Refused(code)) => {
+                self.clients[at].rejections.push(*code);
                 Ok(())
             }
-            (Errand::Room(name), Outcome::Room { room, .. }) => {
+            (PendingRequest::Room(name), Outcome::Room { room, .. }) => {
                 let known = *self.oracle.known_rooms.entry(name.clone()).or_insert(*room);
                 if known == *room { Ok(()) } else { Err(format!("room {name} has two ids: {known} and {room}")) }
             }
@@ -531,29 +539,29 @@ impl World {
         }
     }
 
-    fn read_item(&mut self, at: usize, item: &Item) -> Result<(), String> {
-        self.oracle.shown(item)?;
-        self.oracle.insiders.check(item.room, &self.people[at].key, self.oracle.model())?;
-        self.counts.one("items read");
-        let name = &self.people[at].name;
+    fn check_event(&mut self, at: usize, item: &RoomEvent) -> Result<(), String> {
+        self.oracle.check_delivered(item)?;
+        self.oracle.private_access.check(item.room, &self.clients[at].key, self.oracle.model())?;
+        self.coverage.increment("items read");
+        let name = &self.clients[at].name;
         let after = |seq: Seq| match seq {
             Seq(0) => Some(Position(1)),
             seq => self.oracle.position_of(item.room, seq).map(Position::next),
         };
-        let Some(reading) = self.people[at].readings.get(&item.room) else {
+        let Some(subscription) = self.clients[at].subscriptions.get(&item.room) else {
             return Err(format!("{name} received an event of room {} without a subscription", item.room));
         };
-        let expected = match (reading.next, reading.from) {
+        let expected = match (subscription.next, subscription.from) {
             (Some(next), _) => Some(next),
-            (None, Begin::Position(position)) => Some(position),
-            (None, Begin::AfterSeq(seq)) => after(seq),
-            (None, Begin::After(lamport)) => Some(self.oracle.position_after(item.room, lamport)),
-            (None, Begin::Last(_) | Begin::Time(_) | Begin::Ago(_)) => None,
+            (None, StartAt::Position(position)) => Some(position),
+            (None, StartAt::AfterSeq(seq)) => after(seq),
+            (None, StartAt::After(lamport)) => Some(self.oracle.position_after(item.room, lamport)),
+            (None, StartAt::Last(_) | StartAt::Time(_) | StartAt::Ago(_)) => None,
         };
         let skips = expected.is_some_and(|expected| {
             let skipped = self.oracle.skipped(item.room, expected, item.position);
             // No gap is reported if only non-message events were trimmed, or if the read starts after a Lamport time.
-            let may_be_gone = reading.next.is_none() && matches!(reading.from, Begin::After(_));
+            let may_be_gone = subscription.next.is_none() && matches!(subscription.from, StartAt::After(_));
             expected != item.position && skipped != Some(false) && !(may_be_gone && skipped.is_some())
         });
         if skips {
@@ -562,35 +570,37 @@ impl World {
                 item.room, item.position
             ));
         }
-        let person = &mut self.people[at];
-        if let Some(reading) = person.readings.get_mut(&item.room) {
-            reading.next = Some(item.position.next());
+        let client = &mut self.clients[at];
+        if let Some(subscription) = client.subscriptions.get_mut(&item.room) {
+            subscription.next = Some(item.position.next());
         }
-        if person.scripted {
+        if client.scripted {
             let text = match &item.what {
-                What::Message(text) => text.to_string(),
+                EventKind::Message(text) => text.to_string(),
                 other => format!("({other:?})"),
             };
-            person.lines.push((item.room, text));
+            client.lines.push((item.room, text));
         }
         Ok(())
     }
 
     /// Checks a reported gap: every event in it must have been trimmed.
-    fn gap(&mut self, at: usize, room: RoomId, (first, last): (Position, Position)) -> Result<(), String> {
-        let name = &self.people[at].name;
-        let Some(reading) = self.people[at].readings.get(&room) else {
+    fn check_gap(&mut self, at: usize, room: RoomId, (first, last): (Position, Position)) -> Result<(), String> {
+        let name = &self.clients[at].name;
+        let Some(subscription) = self.clients[at].subscriptions.get(&room) else {
             return Err(format!("{name} received a gap in room {room} without a subscription"));
         };
-        let due = match (reading.next, reading.from) {
+        let due = match (subscription.next, subscription.from) {
             (Some(next), _) => next,
-            (None, Begin::Position(position)) => position,
-            (None, Begin::AfterSeq(seq)) if seq > Seq(0) => {
+            (None, StartAt::Position(position)) => position,
+            (None, StartAt::AfterSeq(seq)) if seq > Seq(0) => {
                 self.oracle.position_of(room, seq).map_or(Position(1), Position::next)
             }
-            (None, Begin::AfterSeq(_)) => Position(1),
+            (None, StartAt::AfterSeq(_)) => Position(1),
             // The start position of these reads is unknown, so accept any.
-            (None, Begin::Last(_) | Begin::After(_) | Begin::Time(_) | Begin::Ago(_)) => Position(first.0.max(1)),
+            (None, StartAt::Last(_) | StartAt::After(_) | StartAt::Time(_) | StartAt::Ago(_)) => {
+                Position(first.0.max(1))
+            }
         };
         if first != Position(0) && first != due {
             return Err(format!("{name} received a gap in room {room} starting at {first}, expected {due}"));
@@ -598,25 +608,25 @@ impl World {
         if self.oracle.skipped(room, due, last.next()).is_none() {
             return Err(format!("{name} received a gap in room {room} up to {last}, which includes retained events"));
         }
-        if let Some(reading) = self.people[at].readings.get_mut(&room) {
-            reading.next = Some(last.next());
+        if let Some(subscription) = self.clients[at].subscriptions.get_mut(&room) {
+            subscription.next = Some(last.next());
         }
         Ok(())
     }
 
-    fn reading_ended(&mut self, at: usize, room: RoomId, fresh: bool) -> Result<(), String> {
-        let person = &mut self.people[at];
-        person.ended.push((room, fresh));
-        let Some(reading) = person.readings.remove(&room) else {
-            return Err(format!("{} reached the end of room {room} without a subscription", person.name));
+    fn check_read_end(&mut self, at: usize, room: RoomId, fresh: bool) -> Result<(), String> {
+        let client = &mut self.clients[at];
+        client.ended.push((room, fresh));
+        let Some(subscription) = client.subscriptions.remove(&room) else {
+            return Err(format!("{} reached the end of room {room} without a subscription", client.name));
         };
-        self.counts.one(if fresh { "fresh readings" } else { "stale readings" });
-        let shown = reading.next.map_or(Position(0), Position::previous);
-        let began = match reading.from {
-            Begin::Position(position) => position,
+        self.coverage.increment(if fresh { "fresh readings" } else { "stale readings" });
+        let shown = subscription.next.map_or(Position(0), Position::previous);
+        let began = match subscription.from {
+            StartAt::Position(position) => position,
             _ => Position(1),
         };
-        match reading.acked {
+        match subscription.acked {
             // Trimmed events are not delivered, and a read of the last N events reports no gap.
             Some(acked)
                 if fresh
@@ -627,7 +637,7 @@ impl World {
                 Err(format!(
                     "{} was acknowledged at {acked} in room {room} before the read by {}, which ended at \
                          {shown}",
-                    "a message", person.name
+                    "a message", client.name
                 ))
             }
             _ => Ok(()),

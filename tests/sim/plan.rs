@@ -9,7 +9,7 @@ use syncnet::config::{
 };
 use syncnet::limits;
 use syncnet::rng::Rng;
-use syncnet::talk::Auth;
+use syncnet::talk::AuthMode;
 use syncnet::types::{RingPosition, ServerId, Span, Tick};
 
 /// A range of microseconds from which delays are drawn.
@@ -63,15 +63,15 @@ pub enum Fault {
     HangClient,
     FlippedBit,
     LostDisk,
-    RottenLog,
-    AdmissionCutOff,
-    FormerIsBack,
-    FormerVotes,
+    CorruptLog,
+    InterruptedAdmission,
+    OldDiskReturns,
+    OldDiskVotes,
     BrokenBurst,
-    LateLeader,
+    StaleLeader,
     /// This and the following faults are injected only by `ambushes`, never by a plan.
-    Overruled,
-    Upstart,
+    KillAfterOverwrite,
+    IsolateNewLeader,
     TornBatch,
     PowerAfterRestart,
     SyncFailsTwice,
@@ -89,7 +89,7 @@ pub const MORE_FAULTS: [Fault; 7] = [
 ];
 
 /// Faults that a server survives only by repairing itself from its peers.
-pub const DAMAGES: [Fault; 2] = [Fault::FlippedBit, Fault::LostDisk];
+pub const CORRUPTION_FAULTS: [Fault; 2] = [Fault::FlippedBit, Fault::LostDisk];
 /// Whether servers repair themselves. If false, disks are never corrupted or lost.
 pub const SERVERS_REPAIR: bool = true;
 
@@ -117,20 +117,20 @@ pub const FAULTS: [Fault; 19] = [
 
 /// The parameters of the client workload.
 #[derive(Clone, Debug)]
-pub struct PeoplePlan {
+pub struct WorkloadPlan {
     pub count: usize,
     pub rooms: usize,
     /// The time between two actions of a client.
-    pub pace: Delay,
+    pub interval: Delay,
     /// The maximum number of messages in a burst.
     pub burst: u64,
     /// The maximum text length in bytes.
     pub text_max: u64,
     /// This and the next three fields are percentages of a client's actions.
-    pub asks: u64,
+    pub reads: u64,
     pub follows: u64,
     pub closes: u64,
-    pub odd: u64,
+    pub rare: u64,
     /// The percentage of messages with an idempotency key. Some of them are resent, possibly in another session.
     pub keyed: u64,
     /// The bytes in flight to one client before its server must wait.
@@ -157,24 +157,24 @@ pub struct Plan {
     pub prewrite: Span,
     pub read: Delay,
     /// The duration of one iteration of a server's poll loop.
-    pub turn: Delay,
+    pub iteration: Delay,
     /// Whether effects are drained after each input instead of once per iteration.
     pub drain_each: bool,
-    pub people: PeoplePlan,
+    pub workload: WorkloadPlan,
     /// The enabled faults, weighted by repetition.
     pub faults: Vec<Fault>,
     /// Whether each fault has its own RNG, so that omitting one does not change the others.
-    pub faults_apart: bool,
+    pub independent_faults: bool,
     /// Whether the names and sessions of idle users can expire during the run.
-    pub ages: bool,
+    pub short_expiry: bool,
     /// Whether this is the standard mix.
     pub standard: bool,
     /// The time between two faults.
-    pub fault_pace: Delay,
+    pub fault_interval: Delay,
     /// How long a fault lasts.
     pub fault_span: Delay,
     /// The duration of fault injection.
-    pub storm: Span,
+    pub fault_period: Span,
 }
 
 /// Returns the id of the server with this zero-based index.
@@ -209,7 +209,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
         log: LogConfig {
             segment_size: limits::SEGMENT_BYTES_MIN,
             checkpoint_every: 100_000,
-            digest_every: limits::DIGEST_EVERY,
+            digest_every: limits::DIGEST_INTERVAL,
             retention: Retention::Forever,
         },
         chat: ChatConfig {
@@ -219,7 +219,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
             session_expiry: limits::SESSION_EXPIRY_DEFAULT,
             name_release: limits::NAME_RELEASE,
             touch_interval: limits::TOUCH_INTERVAL,
-            auth: Auth::Open,
+            auth: AuthMode::Open,
         },
         servers: (0..servers)
             .map(|at| ServerConfig {
@@ -238,7 +238,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
 
 impl Plan {
     /// Returns a plan without faults and with short, steady delays. Scenarios start from it.
-    pub fn calm(servers: usize) -> Plan {
+    pub fn fault_free(servers: usize) -> Plan {
         let rings: Vec<u16> = (0..servers as u16).collect();
         Plan {
             seed: 1,
@@ -253,28 +253,28 @@ impl Plan {
             sync: Delay::new(1_000, 2_000),
             prewrite: Span::from_ms(20),
             read: Delay::new(100, 200),
-            turn: Delay::new(5, 10),
+            iteration: Delay::new(5, 10),
             drain_each: false,
-            people: PeoplePlan {
+            workload: WorkloadPlan {
                 count: 0,
                 rooms: 1,
-                pace: Delay::new(1_000, 2_000),
+                interval: Delay::new(1_000, 2_000),
                 burst: 1,
                 text_max: 40,
-                asks: 0,
+                reads: 0,
                 follows: 0,
                 closes: 0,
-                odd: 0,
+                rare: 0,
                 keyed: 0,
                 window: 64 * 1024,
             },
             faults: Vec::new(),
-            faults_apart: false,
-            ages: false,
+            independent_faults: false,
+            short_expiry: false,
             standard: false,
-            fault_pace: Delay::new(1_000_000, 1_000_000),
+            fault_interval: Delay::new(1_000_000, 1_000_000),
             fault_span: Delay::new(1_000_000, 1_000_000),
-            storm: Span::from_ms(1_000),
+            fault_period: Span::from_ms(1_000),
         }
     }
 
@@ -329,28 +329,28 @@ impl Plan {
             sync: Delay { low: slow_disk / 4, high: slow_disk, slow: rng.below(4) },
             prewrite: Span::from_ms(20),
             read: Delay { low: 50, high: slow_disk, slow: rng.below(4) },
-            turn: Delay::new(5, rng.between(10, 500)),
+            iteration: Delay::new(5, rng.between(10, 500)),
             drain_each: rng.chance(30),
-            people: PeoplePlan {
+            workload: WorkloadPlan {
                 count: rng.between(2, 9) as usize,
                 rooms: rng.between(1, 3) as usize,
-                pace: Delay::new(1_000, *rng.pick(&[30_000, 150_000, 600_000]).expect("three")),
+                interval: Delay::new(1_000, *rng.pick(&[30_000, 150_000, 600_000]).expect("three")),
                 burst: *rng.pick(&[1, 3, 30]).expect("three"),
                 text_max: *rng.pick(&[20, 100, 3_000]).expect("three"),
-                asks: rng.below(30),
+                reads: rng.below(30),
                 follows: rng.below(30),
                 closes: rng.below(4),
-                odd: rng.below(15),
+                rare: rng.below(15),
                 keyed: 0,
                 window: *rng.pick(&[600, 8_192, 65_536]).expect("three"),
             },
             faults: Vec::new(),
-            faults_apart: false,
-            ages: false,
+            independent_faults: false,
+            short_expiry: false,
             standard: false,
-            fault_pace: Delay::new(50_000, *rng.pick(&[300_000, 1_500_000, 4_000_000]).expect("three")),
+            fault_interval: Delay::new(50_000, *rng.pick(&[300_000, 1_500_000, 4_000_000]).expect("three")),
             fault_span: Delay::new(20_000, *rng.pick(&[600_000, 2_500_000, 6_000_000]).expect("three")),
-            storm: Span::from_ms(rng.between(4_000, 14_000)),
+            fault_period: Span::from_ms(rng.between(4_000, 14_000)),
         };
         for fault in FAULTS {
             // Runs without a fault are as valuable as runs in which it is frequent.
@@ -365,7 +365,7 @@ impl Plan {
     }
 
     /// Returns the idle timeout of a link, computed as in the real server.
-    pub fn link_silence(&self) -> Span {
+    pub fn link_idle_timeout(&self) -> Span {
         let timing = self.config.timing;
         timing.connect_timeout.max(timing.failure_timeout.times(2))
     }
@@ -380,16 +380,16 @@ impl Plan {
             c.leader,
             c.routing,
             c.servers.iter().map(|s| s.ring.0).collect::<Vec<_>>(),
-            self.people.count,
-            self.people.rooms,
+            self.workload.count,
+            self.workload.rooms,
             self.loss,
-            self.storm.as_ms(),
+            self.fault_period.as_ms(),
             self.faults
         )
     }
 }
 
 /// Formats a time as seconds.
-pub fn shown(tick: Tick) -> String {
+pub fn format_time(tick: Tick) -> String {
     format!("{:>4}.{:06}", tick.0 / 1_000_000, tick.0 % 1_000_000)
 }

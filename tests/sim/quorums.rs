@@ -14,7 +14,7 @@ use syncnet::node::Input;
 use syncnet::types::{AppendId, DirectoryId, LogIndex, ServerId, Term};
 use syncnet::wire::peer::PeerMessage;
 
-use super::counts::Counts;
+use super::counts::Coverage;
 use super::plan::server_id;
 
 /// A term and the vote cast in it: the candidate and its data directory.
@@ -34,12 +34,12 @@ struct Directory {
     /// The durable vote.
     vote: Vote,
     /// Appends waiting for a sync.
-    waiting: VecDeque<(AppendId, Vec<Line>)>,
+    waiting: VecDeque<(AppendId, Vec<PendingWrite>)>,
 }
 
 /// The effect of a record once it is synced.
 #[derive(Debug)]
-enum Line {
+enum PendingWrite {
     Entry(LogIndex, Term),
     Vote(Vote),
 }
@@ -70,42 +70,42 @@ impl Directory {
     }
 
     fn write(&mut self, append: &Append) {
-        let mut lines = Vec::new();
+        let mut pending = Vec::new();
         for record in &append.records {
             match record {
-                Record::State { state, .. } => lines.push(Line::Vote((state.term, state.vote))),
+                Record::State { state, .. } => pending.push(PendingWrite::Vote((state.term, state.vote))),
                 Record::Entry { entry, .. } => {
                     self.log.split_off(&entry.index);
                     self.log.insert(entry.index, entry.term);
                     self.members.split_off(&entry.index);
                     self.learn_members(entry);
-                    lines.push(Line::Entry(entry.index, entry.term));
+                    pending.push(PendingWrite::Entry(entry.index, entry.term));
                 }
                 Record::Fill { entry, .. } => {
                     self.log.insert(entry.index, entry.term);
                     self.learn_members(entry);
-                    lines.push(Line::Entry(entry.index, entry.term));
+                    pending.push(PendingWrite::Entry(entry.index, entry.term));
                 }
                 Record::Base { at, members, .. } => {
                     self.log = BTreeMap::from([(at.index, at.term)]);
                     self.base = at.index;
                     self.members.clear();
                     self.learn_members(members);
-                    lines.push(Line::Entry(at.index, at.term));
+                    pending.push(PendingWrite::Entry(at.index, at.term));
                 }
             }
         }
-        self.waiting.push_back((append.id, lines));
+        self.waiting.push_back((append.id, pending));
     }
 
     fn synced(&mut self, id: AppendId) {
         while self.waiting.front().is_some_and(|&(waiting, _)| waiting <= id) {
-            for line in self.waiting.pop_front().map_or(Vec::new(), |(_, lines)| lines) {
-                match line {
-                    Line::Entry(index, term) => {
+            for write in self.waiting.pop_front().map_or(Vec::new(), |(_, pending)| pending) {
+                match write {
+                    PendingWrite::Entry(index, term) => {
                         self.durable.insert(index, term);
                     }
-                    Line::Vote(vote) => self.vote = vote,
+                    PendingWrite::Vote(vote) => self.vote = vote,
                 }
             }
         }
@@ -118,7 +118,7 @@ impl Directory {
 
     /// Returns the voters at a commit index, and the total number of members. Voters are the members of the last
     /// committed membership entry, except those to which a later entry assigns another directory.
-    fn electorate(&self, commit: LogIndex) -> (Vec<ClusterMember>, usize) {
+    fn voters(&self, commit: LogIndex) -> (Vec<ClusterMember>, usize) {
         let committed = self.members.range(..=commit).next_back();
         let Some((&at, members)) = committed.or(self.members.first_key_value()) else {
             return (Vec::new(), 0);
@@ -128,14 +128,14 @@ impl Directory {
             found.is_some_and(|other| other.directory == member.directory)
         };
         let certain = |member: &&ClusterMember| self.members.range(at..).all(|(_, later)| same(member, later));
-        let electors = members.members.iter().filter(certain).copied().collect();
-        (electors, members.members.len())
+        let eligible = members.members.iter().filter(certain).copied().collect();
+        (eligible, members.members.len())
     }
 }
 
 /// A server's last observed state, and the messages that its current process has received.
 #[derive(Debug, Default)]
-struct Seen {
+struct ServerView {
     directory: DirectoryId,
     commit: LogIndex,
     /// Whether its log has unreadable entries.
@@ -147,21 +147,21 @@ struct Seen {
     /// The votes that it received in a term.
     votes: (Term, BTreeSet<(ServerId, DirectoryId)>),
     /// Its pending read index requests: (peer, request id) to the global commit index when the request was sent.
-    questions: BTreeMap<(ServerId, u64), LogIndex>,
+    read_requests: BTreeMap<(ServerId, u64), LogIndex>,
 }
 
 /// Checks the quorum invariants.
 #[derive(Debug, Default)]
-pub struct Quorums {
+pub struct QuorumChecker {
     directories: BTreeMap<DirectoryId, Directory>,
-    servers: Vec<Seen>,
+    servers: Vec<ServerView>,
     /// The highest commit index that any server has reached.
     committed: LogIndex,
 }
 
-impl Quorums {
-    pub fn new(servers: usize) -> Quorums {
-        Quorums { servers: (0..servers).map(|_| Seen::default()).collect(), ..Quorums::default() }
+impl QuorumChecker {
+    pub fn new(servers: usize) -> QuorumChecker {
+        QuorumChecker { servers: (0..servers).map(|_| ServerView::default()).collect(), ..QuorumChecker::default() }
     }
 
     /// Records a process start. Everything that recovery found is durable.
@@ -172,16 +172,16 @@ impl Quorums {
         }
         found.durable.extend(&found.log);
         self.directories.insert(directory, found);
-        self.servers[at] = Seen {
+        self.servers[at] = ServerView {
             directory,
             commit: recovered.state.commit,
             has_holes: !recovered.holes.is_empty(),
-            ..Seen::default()
+            ..ServerView::default()
         };
     }
 
     /// Records an append sent to a server's disk.
-    pub fn writes(&mut self, at: usize, append: &Append) {
+    pub fn on_write(&mut self, at: usize, append: &Append) {
         self.directory_mut(at).write(append);
     }
 
@@ -199,7 +199,7 @@ impl Quorums {
     }
 
     /// Returns true if the server's log has an uncommitted membership change.
-    pub fn admission_waits(&self, at: usize) -> bool {
+    pub fn has_pending_admission(&self, at: usize) -> bool {
         let last = self.directory(at).and_then(|directory| directory.members.last_key_value());
         last.is_some_and(|(&index, _)| index.0 > 1 && index > self.committed)
     }
@@ -216,28 +216,30 @@ impl Quorums {
     }
 
     /// Checks and records an input before the server processes it.
-    pub fn hears(&mut self, at: usize, input: &Input) -> Result<(), String> {
-        let seen = &mut self.servers[at];
+    pub fn on_input(&mut self, at: usize, input: &Input) -> Result<(), String> {
+        let view = &mut self.servers[at];
         match input {
             Input::LinkUp { server, directory, .. } => {
-                seen.links.insert(*server, *directory);
-                seen.questions.retain(|(to, _), _| to != server);
+                view.links.insert(*server, *directory);
+                view.read_requests.retain(|(to, _), _| to != server);
             }
             Input::LinkDown { server } => {
-                seen.links.remove(server);
+                view.links.remove(server);
             }
             Input::Peer(from, PeerMessage::Cluster(ClusterMessage::VoteAnswer { term, granted: true, .. })) => {
-                if seen.votes.0 < *term {
-                    seen.votes = (*term, BTreeSet::new());
+                if view.votes.0 < *term {
+                    view.votes = (*term, BTreeSet::new());
                 }
-                if let Some(&directory) = seen.links.get(from).filter(|_| seen.votes.0 == *term) {
-                    seen.votes.1.insert((*from, directory));
+                if let Some(&directory) = view.links.get(from).filter(|_| view.votes.0 == *term) {
+                    view.votes.1.insert((*from, directory));
                 }
             }
             Input::Peer(from, PeerMessage::Cluster(ClusterMessage::ReadIndexAnswer { id, index: Some(index), .. })) => {
-                if let Some(asked) = seen.questions.remove(&(*from, *id)).filter(|asked| asked > index) {
+                if let Some(commit_at_request) =
+                    view.read_requests.remove(&(*from, *id)).filter(|commit_at_request| commit_at_request > index)
+                {
                     return Err(format!(
-                        "{} requested a read index when {asked} was committed, but {from} returned {index}",
+                        "{} requested a read index when {commit_at_request} was committed, but {from} returned {index}",
                         server_id(at)
                     ));
                 }
@@ -248,7 +250,7 @@ impl Quorums {
     }
 
     /// Checks and records an outgoing peer message.
-    pub fn says(&mut self, at: usize, to: ServerId, message: &PeerMessage, cluster: &Cluster) -> Result<(), String> {
+    pub fn on_send(&mut self, at: usize, to: ServerId, message: &PeerMessage, cluster: &Cluster) -> Result<(), String> {
         let PeerMessage::Cluster(message) = message else {
             return Ok(());
         };
@@ -256,7 +258,7 @@ impl Quorums {
         match message {
             ClusterMessage::ReadIndex { id, .. } => {
                 let committed = self.committed;
-                self.servers[at].questions.insert((to, *id), committed);
+                self.servers[at].read_requests.insert((to, *id), committed);
             }
             ClusterMessage::PreVote { .. } | ClusterMessage::Vote { .. } if self.servers[at].has_holes => {
                 if let Some(hole) = cluster.first_hole() {
@@ -287,21 +289,21 @@ impl Quorums {
     }
 
     /// Checks a server after a loop iteration.
-    pub fn observe(&mut self, at: usize, cluster: &Cluster, counts: &mut Counts) -> Result<(), String> {
+    pub fn observe(&mut self, at: usize, cluster: &Cluster, coverage: &mut Coverage) -> Result<(), String> {
         let (term, commit) = (cluster.term(), cluster.commit());
         if cluster.role() == ReplicaRole::Leader && self.servers[at].led < term {
             self.check_election(at, cluster)?;
             self.servers[at].led = term;
-            if self.servers.iter().any(|seen| seen.has_holes) {
-                counts.one("elections beside a log with holes");
+            if self.servers.iter().any(|view| view.has_holes) {
+                coverage.increment("elections beside a log with holes");
             }
         }
         if cluster.role() == ReplicaRole::Leader && commit > self.committed {
             self.check_commit(at, term, commit)?;
         }
         let holes = cluster.holes() > 0;
-        let seen = &mut self.servers[at];
-        (seen.commit, seen.has_holes) = (commit, holes);
+        let view = &mut self.servers[at];
+        (view.commit, view.has_holes) = (commit, holes);
         self.committed = self.committed.max(commit);
         Ok(())
     }
@@ -309,39 +311,39 @@ impl Quorums {
     /// Checks that a new leader has the votes of a majority of member directories. Its own vote counts only if it is
     /// durable.
     fn check_election(&self, at: usize, cluster: &Cluster) -> Result<(), String> {
-        let (me, term, seen) = (server_id(at), cluster.term(), &self.servers[at]);
+        let (me, term, view) = (server_id(at), cluster.term(), &self.servers[at]);
         let Some(directory) = self.directory(at) else {
             return Ok(());
         };
-        if let Some(hole) = cluster.first_hole().filter(|_| seen.has_holes) {
+        if let Some(hole) = cluster.first_hole().filter(|_| view.has_holes) {
             return Err(format!("{me} leads term {term}, but cannot read entry {hole}"));
         }
         let mut votes = BTreeSet::new();
-        if directory.vote == (term, Some((me, seen.directory))) {
-            votes.insert((me, seen.directory));
+        if directory.vote == (term, Some((me, view.directory))) {
+            votes.insert((me, view.directory));
         }
-        if seen.votes.0 == term {
-            votes.extend(&seen.votes.1);
+        if view.votes.0 == term {
+            votes.extend(&view.votes.1);
         }
         // In the same iteration, it may have learned that an admission was committed.
-        let elected = [seen.commit, cluster.commit()].into_iter().any(|commit| {
-            let (electors, members) = directory.electorate(commit);
-            let voted = electors.iter().filter(|member| votes.contains(&(member.id, member.directory)));
+        let elected = [view.commit, cluster.commit()].into_iter().any(|commit| {
+            let (eligible, members) = directory.voters(commit);
+            let voted = eligible.iter().filter(|member| votes.contains(&(member.id, member.directory)));
             2 * voted.count() > members
         });
         if elected {
             return Ok(());
         }
-        let (electors, members) = directory.electorate(seen.commit);
+        let (eligible, members) = directory.voters(view.commit);
         Err(format!(
-            "{me} leads term {term} without a majority: votes {votes:?}, {members} members, voters {electors:?}"
+            "{me} leads term {term} without a majority: votes {votes:?}, {members} members, voters {eligible:?}"
         ))
     }
 
     /// Checks a leader that advances the global commit index. The entry must be from the leader's term and durable on a
     /// majority. A membership change needs a majority of the previous membership.
     fn check_commit(&self, at: usize, term: Term, commit: LogIndex) -> Result<(), String> {
-        let (me, seen) = (server_id(at), &self.servers[at]);
+        let (me, view) = (server_id(at), &self.servers[at]);
         let Some(directory) = self.directory(at) else {
             return Ok(());
         };
@@ -353,16 +355,16 @@ impl Quorums {
                 "{me} leads term {term}, but committed entry {commit} of term {last} by counting replicas"
             ));
         }
-        let before = seen.commit.max(self.committed);
+        let before = view.commit.max(self.committed);
         let changes = directory.members.range(before.next()..commit).map(|(&index, _)| index);
         for index in changes.chain([commit]) {
             let of = directory.log.get(&index).copied().unwrap_or_default();
-            let (electors, members) = directory.electorate(index.previous());
+            let (eligible, members) = directory.voters(index.previous());
             let holds = |member: &&ClusterMember| {
                 let other = self.directories.get(&member.directory);
                 other.is_some_and(|other| other.has_held(index, of))
             };
-            let holders: Vec<_> = electors.iter().filter(holds).map(|member| member.id).collect();
+            let holders: Vec<_> = eligible.iter().filter(holds).map(|member| member.id).collect();
             if 2 * holders.len() <= members {
                 return Err(format!(
                     "{me} committed entry {index}, but of {members} members only {holders:?} have it on disk"

@@ -9,26 +9,26 @@ use syncnet::log::recovery::OpenError;
 use syncnet::rng::Rng;
 use syncnet::types::{LogIndex, Span};
 
-use super::counts::Counts;
-use super::faults::Struck;
+use super::counts::Coverage;
+use super::faults::InjectedFault;
 use super::mixes::{Mix, STANDARD_OPERATIONS_MIN, STANDARD_SPAN};
 use super::plan::{Fault, server_id};
 use super::sabotage::Sabotage;
-use super::server::{SCRUB_WITHIN, open_log, read_entries};
-use super::world::{Happening, World};
+use super::server::{SCRUB_PERIOD, open_log, read_entries};
+use super::world::{SimEvent, World};
 
 /// The design's bound on convergence after the last fault, with default timeouts. It scales with the configured
 /// timeouts.
-const WELL_WITHIN: Span = Span::from_ms(10_000);
+const CONVERGENCE_TIMEOUT: Span = Span::from_ms(10_000);
 /// Extra time for the clients' own timeouts.
-const CLIENTS_WITHIN: Span = Span::from_ms(5_000);
+const CLIENT_GRACE: Span = Span::from_ms(5_000);
 
 /// How many times to poll for presence to converge.
 const PRESENCE_TRIES: usize = 100;
 /// How long an idle server may take to create a checkpoint, possibly of its whole log.
-const MADE_WITHIN: Span = Span::from_ms(120_000);
+const CHECKPOINT_TIMEOUT: Span = Span::from_ms(120_000);
 /// The polling interval for that checkpoint. Also the time allowed to repair corruption that it uncovers.
-const MADE_LOOK: Span = Span::from_ms(3_000);
+const CHECKPOINT_POLL_INTERVAL: Span = Span::from_ms(3_000);
 
 /// A seed that violated an invariant.
 #[derive(Clone, Debug)]
@@ -36,7 +36,7 @@ pub struct Failure {
     pub case: Case,
     pub text: String,
     /// The faults of the run.
-    pub struck: Vec<Struck>,
+    pub injected: Vec<InjectedFault>,
 }
 
 /// The parameters of a run.
@@ -53,7 +53,7 @@ pub struct Case {
 /// The result of a run.
 #[derive(Debug)]
 pub struct Outcome {
-    pub counts: Counts,
+    pub coverage: Coverage,
     pub failure: Option<Failure>,
 }
 
@@ -71,12 +71,12 @@ impl Case {
         world.trace = self.trace;
         world.sabotage = self.sabotage;
         world.only = self.only.clone();
-        world.say(|| world.plan.summary());
-        let began = world.now;
-        let run = if self.mix == Mix::Authorization { super::authorization::run } else { live };
+        world.log_trace(|| world.plan.summary());
+        let started = world.now;
+        let run = if self.mix == Mix::Authorization { super::authorization::run } else { simulate };
         let ended = catch_unwind(AssertUnwindSafe(|| run(&mut world)));
-        let virtual_ms = world.now.since(began).as_ms();
-        world.counts.add("virtual milliseconds", virtual_ms);
+        let virtual_ms = world.now.since(started).as_ms();
+        world.coverage.add("virtual milliseconds", virtual_ms);
         let text = match ended {
             Ok(()) => world.failure.take(),
             Err(panic) => {
@@ -85,8 +85,9 @@ impl Case {
                 Some(format!("with a panic: {}", text.unwrap_or_default()))
             }
         };
-        let failure = text.map(|text| Failure { case: self.clone(), text, struck: std::mem::take(&mut world.struck) });
-        Outcome { counts: world.counts, failure }
+        let failure =
+            text.map(|text| Failure { case: self.clone(), text, injected: std::mem::take(&mut world.injected) });
+        Outcome { coverage: world.coverage, failure }
     }
 
     /// Returns the shell command that replays this case.
@@ -114,113 +115,113 @@ impl Failure {
     }
 }
 
-fn live(world: &mut World) {
+fn simulate(world: &mut World) {
     for server in 0..world.servers.len() {
         let after = Span(world.rng.between(0, 300_000));
-        world.later(after, Happening::Start { server });
+        world.schedule_after(after, SimEvent::Start { server });
     }
     if world.sabotage == Some(Sabotage::ForgedAppends) {
         // Data that never reached a disk is only missed after a power cut.
         world.plan.faults = vec![Fault::PowerCut, Fault::PowerCutAll, Fault::HungDisk];
     }
-    world.people_arrive();
-    world.operator_arrives();
-    world.somebody_steers();
-    if world.plan.faults_apart {
+    world.start_clients();
+    world.start_operator();
+    world.schedule_leadership_transfers();
+    if world.plan.independent_faults {
         let callers = Rng::new(world.plan.seed ^ 0xCA11).below(4);
-        world.callers_arrive(callers as usize);
+        world.start_http_clients(callers as usize);
     }
-    world.storm = true;
+    world.faults_active = true;
     if world.sabotage == Some(Sabotage::LyingDisks) {
         // Not from the start, because a log without its first record is too easy to detect.
         world.run_for(Span::from_ms(1_000));
-        world.servers.iter().for_each(|server| server.disk.lie());
+        world.servers.iter().for_each(|server| server.disk.skip_syncs());
     }
     // Some seeds let the cluster form before the first fault.
-    let peace = if world.rng.chance(70) { Span::from_ms(2_000) } else { Span(0) };
-    world.later(peace, Happening::Fault);
-    world.plan_recipes();
-    world.plan_ambushes();
-    let storm = world.plan.storm;
-    if !world.run_for(Span(peace.0 + storm.0)) {
+    let warmup = if world.rng.chance(70) { Span::from_ms(2_000) } else { Span(0) };
+    world.schedule_after(warmup, SimEvent::Fault);
+    world.schedule_fault_sequences();
+    world.schedule_triggers();
+    let fault_period = world.plan.fault_period;
+    if !world.run_for(Span(warmup.0 + fault_period.0)) {
         return;
     }
     // Extend the run if faults blocked the clients for too long.
     let late = world.now.after(STANDARD_SPAN);
-    while world.plan.standard && world.now < late && world.counts.get("client operations") < STANDARD_OPERATIONS_MIN {
+    while world.plan.standard && world.now < late && world.coverage.get("client operations") < STANDARD_OPERATIONS_MIN {
         if !world.run_for(Span::from_ms(1_000)) {
             return;
         }
     }
     world.heal_all();
     let slower = world.plan.config.timing.election_timeout.0 / 500_000;
-    let most = Span(WELL_WITHIN.0 * slower.max(1) + CLIENTS_WITHIN.0);
-    match world.settle(most) {
+    let timeout = Span(CONVERGENCE_TIMEOUT.0 * slower.max(1) + CLIENT_GRACE.0);
+    match world.await_convergence(timeout) {
         Ok(took) => {
-            world.counts.highest("longest way back in ms", took.as_ms());
-            world.counts.add("ways back in ms", took.as_ms());
+            world.coverage.record_max("longest way back in ms", took.as_ms());
+            world.coverage.add("ways back in ms", took.as_ms());
         }
         Err(text) => {
-            return world.fail(format!("not converged {} ms after the last fault: {text}", most.as_ms()));
+            return world.fail(format!("not converged {} ms after the last fault: {text}", timeout.as_ms()));
         }
     }
-    if world.servers.iter().any(|server| server.damaged) {
+    if world.servers.iter().any(|server| server.corrupted) {
         // The scrub finds corruption that no read touched, at the latest in its next full pass. A pass takes slightly
         // longer than its nominal period.
-        world.run_for(Span(3 * SCRUB_WITHIN.0));
-        if let Err(text) = world.settle(most) {
+        world.run_for(Span(3 * SCRUB_PERIOD.0));
+        if let Err(text) = world.await_convergence(timeout) {
             return world.fail(format!("corruption was not repaired: {text}"));
         }
     }
     // A server is detected by its next heartbeat.
     world.run_for(Span(world.plan.config.timing.heartbeat_interval.0 * 4));
-    let result = world.compare_memories();
+    let result = world.check_cluster_history();
     world.check(result);
     // Clients keep switching servers, so retry.
     for _ in 0..PRESENCE_TRIES {
-        if world.compare_presence().is_ok() || !world.run_for(Span::from_ms(37)) {
+        if world.check_presence().is_ok() || !world.run_for(Span::from_ms(37)) {
             break;
         }
     }
-    let result = world.compare_presence();
+    let result = world.check_presence();
     world.check(result);
     for at in 0..world.servers.len() {
-        let result = compare_logs(world, at, world.servers[at].damaged);
+        let result = compare_logs(world, at, world.servers[at].corrupted);
         world.check(result);
     }
-    let result = housekeeping_goes_on(world);
+    let result = check_checkpoints_succeed(world);
     world.check(result);
-    let operations = world.counts.get("client operations");
+    let operations = world.coverage.get("client operations");
     if world.only.is_none() && world.plan.standard && operations < STANDARD_OPERATIONS_MIN {
         world.fail(format!("the workload ran only {operations} operations"));
     }
-    world.counts.one("worlds");
+    world.coverage.increment("worlds");
     if world.servers.len() == 7 {
-        world.counts.one("worlds of seven servers");
+        world.coverage.increment("worlds of seven servers");
     }
-    world.counts.add("entries committed", world.oracle.entries().len() as u64);
-    world.counts.add("messages acknowledged", world.oracle.acks);
+    world.coverage.add("entries committed", world.oracle.entries().len() as u64);
+    world.coverage.add("messages acknowledged", world.oracle.acks);
 }
 
 /// Checks that every server can still create a checkpoint; otherwise it could never trim its log again. Corruption
 /// found by the first attempt must be repaired by the second.
-fn housekeeping_goes_on(world: &mut World) -> Result<(), String> {
+fn check_checkpoints_succeed(world: &mut World) -> Result<(), String> {
     for last in [false, true] {
         for at in 0..world.servers.len() {
-            world.make_checkpoint(at);
+            world.request_checkpoint(at);
         }
-        for _ in 0..MADE_WITHIN.0 / MADE_LOOK.0 {
-            if !world.run_for(MADE_LOOK) {
+        for _ in 0..CHECKPOINT_TIMEOUT.0 / CHECKPOINT_POLL_INTERVAL.0 {
+            if !world.run_for(CHECKPOINT_POLL_INTERVAL) {
                 return Ok(());
             }
-            if world.servers.iter().all(|server| !matches!(server.unmade, Some((_, None)))) {
+            if world.servers.iter().all(|server| !matches!(server.pending_checkpoint, Some((_, None)))) {
                 break;
             }
         }
-        let unmade = |at: usize| Some((at, world.servers[at].unmade.clone()?.1));
+        let unmade = |at: usize| Some((at, world.servers[at].pending_checkpoint.clone()?.1));
         match (0..world.servers.len()).find_map(unmade) {
             None => return Ok(()),
-            Some((_, Some(_))) if !last => world.counts.one("damage found by a last checkpoint"),
+            Some((_, Some(_))) if !last => world.coverage.increment("damage found by a last checkpoint"),
             Some((at, why)) => {
                 let why = why.unwrap_or_else(|| "timed out".to_owned());
                 return Err(format!("{} can no longer create a checkpoint: {why}", server_id(at)));
@@ -230,20 +231,20 @@ fn housekeeping_goes_on(world: &mut World) -> Result<(), String> {
     Ok(())
 }
 
-/// Checks that a server's disk holds the whole committed log. If `spoilt` is set, entries that a restart would fetch
+/// Checks that a server's disk holds the whole committed log. If `is_corrupt` is set, entries that a restart would fetch
 /// may be missing.
-pub fn compare_logs(world: &mut World, at: usize, spoilt: bool) -> Result<(), String> {
+pub fn compare_logs(world: &mut World, at: usize, is_corrupt: bool) -> Result<(), String> {
     let disk = super::disk::ServerDisk { disk: world.servers[at].disk.disk.copy(), ..Default::default() };
     let opened = match open_log(world, at, disk) {
         // A restart would quarantine this directory. Until then, the server has everything it needs.
-        Err(OpenError::Untrusted { .. }) if spoilt => return Ok(()),
+        Err(OpenError::Untrusted { .. }) if is_corrupt => return Ok(()),
         opened => opened.map_err(|error| format!("cannot open the log of {} after the run: {error}", server_id(at)))?,
     };
     // A follower may know of a commit while its own write is still on the way. It applies only what is durable.
     let commit = world.servers[at].node().map_or(LogIndex(0), |node| node.state().applied());
     // Entries past retention are not repaired, even if their segment still exists.
-    let given_up = world.servers[at].node().map_or(LogIndex(0), |node| node.cluster().base().index);
-    let base = opened.recovered.base.index.max(given_up);
+    let trimmed = world.servers[at].node().map_or(LogIndex(0), |node| node.cluster().base().index);
+    let base = opened.recovered.base.index.max(trimmed);
     let mut next = LogIndex(1);
     let mut reader = opened.reader;
     while next <= commit {
@@ -252,7 +253,7 @@ pub fn compare_logs(world: &mut World, at: usize, spoilt: bool) -> Result<(), St
             next = next.next();
             continue;
         }
-        if entries.is_empty() && spoilt && opened.recovered.holes.iter().any(|hole| hole.index == next) {
+        if entries.is_empty() && is_corrupt && opened.recovered.holes.iter().any(|hole| hole.index == next) {
             // A restart would fetch it.
             next = next.next();
             continue;
@@ -261,8 +262,8 @@ pub fn compare_logs(world: &mut World, at: usize, spoilt: bool) -> Result<(), St
             return Err(format!("{} lacks entry {next}, but {commit} is committed", server_id(at)));
         }
         for entry in entries {
-            let mut counts = Counts::default();
-            world.oracle.committed(at, &entry, &mut counts)?;
+            let mut coverage = Coverage::default();
+            world.oracle.committed(at, &entry, &mut coverage)?;
             next = entry.index.next();
         }
     }
@@ -271,29 +272,29 @@ pub fn compare_logs(world: &mut World, at: usize, spoilt: bool) -> Result<(), St
 
 /// The combined result of many cases.
 #[derive(Debug, Default)]
-pub struct Many {
-    pub counts: Counts,
+pub struct Summary {
+    pub coverage: Coverage,
     pub failures: Vec<Failure>,
     /// The CPU time of all threads, which does not depend on other load on the machine.
-    pub core_seconds: f64,
+    pub cpu_seconds: f64,
 }
 
 /// Runs cases in parallel until all are done or `failures_max` have failed.
-pub fn run_many(cases: &[Case], threads: usize, failures_max: usize) -> Many {
+pub fn run_many(cases: &[Case], threads: usize, failures_max: usize) -> Summary {
     let next = AtomicU64::new(0);
-    let seen = Mutex::new(Many::default());
+    let summary = Mutex::new(Summary::default());
     let work = || {
         loop {
             let at = next.fetch_add(1, Ordering::Relaxed) as usize;
             let Some(case) = cases.get(at) else { return };
-            let Outcome { counts, failure } = case.run();
-            let mut seen = seen.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-            seen.counts.merge(&counts);
+            let Outcome { coverage, failure } = case.run();
+            let mut summary = summary.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+            summary.coverage.merge(&coverage);
             if let Some(failure) = failure {
                 println!("{}", failure.line());
-                seen.failures.push(failure);
+                summary.failures.push(failure);
             }
-            if seen.failures.len() >= failures_max {
+            if summary.failures.len() >= failures_max {
                 return;
             }
         }
@@ -302,16 +303,16 @@ pub fn run_many(cases: &[Case], threads: usize, failures_max: usize) -> Many {
         for _ in 0..threads.max(1) {
             scope.spawn(|| {
                 work();
-                let mut seen = seen.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-                seen.core_seconds += core_seconds();
+                let mut summary = summary.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+                summary.cpu_seconds += cpu_seconds();
             });
         }
     });
-    seen.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner)
+    summary.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
 /// Returns this thread's CPU time in seconds.
-fn core_seconds() -> f64 {
+fn cpu_seconds() -> f64 {
     let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap_or_default();
     // Fields 14 and 15 (utime and stime) follow the thread name. Linux reports them in hundredths of a second.
     let fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields).split_whitespace();

@@ -1,12 +1,12 @@
 //! Deliberate bugs that prove the invariant checks can fail. Each is injected in the simulated environment; the code
 //! under test is not modified.
 
-use syncnet::chat::command::{Command, Open, ServerCommand};
-use syncnet::cluster::message::{AppendResult, ClusterMessage, Entry, EntryKind, PreVoteRefusal};
-use syncnet::doors::native::encode_ask;
-use syncnet::keep::KeepJob;
-use syncnet::log::ReadAnswer;
-use syncnet::talk::{Act, Ask, Numbered};
+use syncnet::chat::command::{Command, OpenCommand, ServerCommand};
+use syncnet::cluster::message::{AppendResult, ClusterMessage, Entry, EntryKind, PreVoteRejection};
+use syncnet::doors::native::encode_request;
+use syncnet::keep::MaintenanceJob;
+use syncnet::log::ReadResponse;
+use syncnet::talk::{Operation, Request, SequencedOperation};
 use syncnet::types::{Blob, Lsn};
 use syncnet::wire::peer::PeerMessage;
 use syncnet::wire::{command, entry};
@@ -50,7 +50,7 @@ pub const SABOTAGES: [Sabotage; 9] = [
 ];
 
 impl Sabotage {
-    pub fn named(name: &str) -> Option<Sabotage> {
+    pub fn from_name(name: &str) -> Option<Sabotage> {
         SABOTAGES.into_iter().find(|sabotage| format!("{sabotage:?}") == name)
     }
 }
@@ -73,10 +73,10 @@ impl World {
         }
     }
 
-    /// Returns the client that actually receives the events meant for `person`.
-    pub fn reader(&self, person: usize) -> usize {
+    /// Returns the client that actually receives the events meant for `client`.
+    pub fn actual_recipient(&self, client: usize) -> usize {
         let is_mixed_up = self.sabotage == Some(Sabotage::MixedUpReaders);
-        if is_mixed_up { (person + 1) % self.plan.people.count.max(1) } else { person }
+        if is_mixed_up { (client + 1) % self.plan.workload.count.max(1) } else { client }
     }
 
     /// Applies the sabotage to a peer message.
@@ -86,15 +86,15 @@ impl World {
         };
         let forged = match (sabotage, message) {
             (Sabotage::ForgedVotes, ClusterMessage::PreVote { term, .. }) => {
-                self.asked_for[from] = *term;
+                self.pre_vote_terms[from] = *term;
                 message.clone()
             }
             (Sabotage::ForgedVotes, &ClusterMessage::PreVoteAnswer { group, granted: false, .. }) => {
                 ClusterMessage::PreVoteAnswer {
                     group,
-                    term: self.asked_for[to],
+                    term: self.pre_vote_terms[to],
                     granted: true,
-                    refusal: PreVoteRefusal::None,
+                    refusal: PreVoteRejection::None,
                 }
             }
             (Sabotage::ForgedVotes, &ClusterMessage::VoteAnswer { group, term, .. }) => {
@@ -103,7 +103,7 @@ impl World {
             (Sabotage::ForgedAppends, ClusterMessage::AppendAnswer { group, term, round, result }) => {
                 let result = match *result {
                     AppendResult::Matched { received, .. } => AppendResult::Matched { received, durable: received },
-                    refused => refused,
+                    rejected => rejected,
                 };
                 ClusterMessage::AppendAnswer { group: *group, term: *term, round: *round, result }
             }
@@ -114,25 +114,25 @@ impl World {
 }
 
 /// Applies the sabotage to a maintenance job.
-pub fn misled(sabotage: Option<Sabotage>, mut job: KeepJob) -> KeepJob {
-    if let (Some(Sabotage::OtherStates), KeepJob::Make { digest, .. }) = (sabotage, &mut job) {
+pub fn tamper_with_job(sabotage: Option<Sabotage>, mut job: MaintenanceJob) -> MaintenanceJob {
+    if let (Some(Sabotage::OtherStates), MaintenanceJob::Make { digest, .. }) = (sabotage, &mut job) {
         *digest ^= 1;
     }
     job
 }
 
 /// Applies the sabotage to a log reader's response.
-pub fn altered(sabotage: Option<Sabotage>, mut answer: ReadAnswer) -> ReadAnswer {
-    match (sabotage, &mut answer) {
-        (Some(Sabotage::AlteredItems), ReadAnswer::Items { items, .. }) => {
-            items.iter_mut().for_each(|item| alter(&mut item.entry, other_text));
+pub fn tamper_with_read(sabotage: Option<Sabotage>, mut response: ReadResponse) -> ReadResponse {
+    match (sabotage, &mut response) {
+        (Some(Sabotage::AlteredItems), ReadResponse::Items { items, .. }) => {
+            items.iter_mut().for_each(|item| alter(&mut item.entry, change_text));
         }
-        (Some(Sabotage::ForgottenSessions), ReadAnswer::Entries { entries, .. }) => {
-            entries.iter_mut().for_each(|entry| alter(entry, nobody));
+        (Some(Sabotage::ForgottenSessions), ReadResponse::Entries { entries, .. }) => {
+            entries.iter_mut().for_each(|entry| alter(entry, drop_session_open));
         }
         _ => {}
     }
-    answer
+    response
 }
 
 /// Rewrites an entry's commands, keeping its format and stamp.
@@ -140,7 +140,7 @@ fn alter(entry: &mut Entry, change: impl Fn(Command<'_>) -> Option<Command<'_>>)
     if entry.kind != EntryKind::Command {
         return;
     }
-    let Ok(commands) = entry::open(&entry.payload) else {
+    let Ok(commands) = entry::parse_commands(&entry.payload) else {
         return;
     };
     let mut payload = entry.payload[..entry::STAMP_BYTES].to_vec();
@@ -151,27 +151,29 @@ fn alter(entry: &mut Entry, change: impl Fn(Command<'_>) -> Option<Command<'_>>)
     entry.payload = Blob::new(&payload);
 }
 
-fn other_text(command: Command<'_>) -> Option<Command<'_>> {
+fn change_text(command: Command<'_>) -> Option<Command<'_>> {
     match command {
-        Command::Act(Numbered { head, user, act: Act::Post { room, text, dedup } }) => Some(Command::Act(Numbered {
-            head,
-            user,
-            act: Act::Post { room, text: text.replacen('/', ":", 1).into(), dedup },
-        })),
+        Command::Act(SequencedOperation { head, user, act: Operation::Post { room, text, dedup } }) => {
+            Some(Command::Act(SequencedOperation {
+                head,
+                user,
+                act: Operation::Post { room, text: text.replacen('/', ":", 1).into(), dedup },
+            }))
+        }
         _ => None,
     }
 }
 
-fn nobody(command: Command<'_>) -> Option<Command<'_>> {
-    matches!(command, Command::Open(Open { .. }))
+fn drop_session_open(command: Command<'_>) -> Option<Command<'_>> {
+    matches!(command, Command::Open(OpenCommand { .. }))
         .then(|| Command::Server(ServerCommand::Touch { server: server_id(0), sessions: Vec::new() }))
 }
 
 /// Appends a copy of a post with the next sequence number.
-pub fn renumbered(request: &Ask, bytes: &mut Vec<u8>) {
-    if let Ask::Act(act @ Numbered { act: Act::Post { .. }, .. }) = request {
-        let mut act = act.clone();
-        act.head.seq = act.head.seq.next();
-        encode_ask(&Ask::Act(act), bytes);
+pub fn append_renumbered(request: &Request, bytes: &mut Vec<u8>) {
+    if let Request::Act(operation @ SequencedOperation { act: Operation::Post { .. }, .. }) = request {
+        let mut operation = operation.clone();
+        operation.head.seq = operation.head.seq.next();
+        encode_request(&Request::Act(operation), bytes);
     }
 }

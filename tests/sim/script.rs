@@ -19,45 +19,45 @@ use std::sync::Arc;
 use syncnet::agent::calls::{Input, room_name, user_name};
 use syncnet::cluster::ReplicaRole;
 use syncnet::config::{Config, Election, LeaderMode, Routing};
-use syncnet::talk::{Act, Begin, What};
+use syncnet::talk::{EventKind, Operation, StartAt};
 use syncnet::types::{RingPosition, RoomId, Seq, Span, Tick};
 
 use super::faults::Healing;
-use super::plan::{Plan, server_id, shown};
-use super::world::{Happening, World};
+use super::plan::{Plan, format_time, server_id};
+use super::world::{SimEvent, World};
 
 /// The default timeout of an expectation.
-const PATIENCE: Span = Span::from_ms(1_000);
+const DEFAULT_TIMEOUT: Span = Span::from_ms(1_000);
 /// The polling interval of an expectation.
-const LOOK: Span = Span::from_ms(2);
+const POLL_INTERVAL: Span = Span::from_ms(2);
 
 /// A running scenario.
 pub struct Script {
     plan: Plan,
     world: Option<World>,
-    people: BTreeMap<String, usize>,
+    clients: BTreeMap<String, usize>,
     trace: bool,
 }
 
 /// Runs a scenario. An error gives the line, the expectation and the actual value.
 pub fn run(name: &str, text: &str, trace: bool) -> Result<(), String> {
-    let mut script = Script { plan: Plan::calm(3), world: None, people: BTreeMap::new(), trace };
+    let mut script = Script { plan: Plan::fault_free(3), world: None, clients: BTreeMap::new(), trace };
     for (number, line) in text.lines().enumerate() {
         let line = line.split('#').next().unwrap_or_default().trim();
         if line.is_empty() {
             continue;
         }
         let words: Vec<&str> = line.split_whitespace().collect();
-        let outcome = script.command(&words).and_then(|()| script.unbroken());
+        let outcome = script.command(&words).and_then(|()| script.check_invariants());
         if let Err(text) = outcome {
-            let said = script.last_events();
-            return Err(format!("{name}:{}: {line}\n    {text}\n{said}", number + 1));
+            let logged = script.last_events();
+            return Err(format!("{name}:{}: {line}\n    {text}\n{logged}", number + 1));
         }
     }
     Ok(())
 }
 
-fn span(text: &str) -> Result<Span, String> {
+fn parse_span(text: &str) -> Result<Span, String> {
     let number = |digits: &str| digits.parse::<u64>().map_err(|_| format!("invalid duration {text}"));
     if let Some(ms) = text.strip_suffix("ms") {
         return Ok(Span::from_ms(number(ms)?));
@@ -76,7 +76,7 @@ impl Script {
         let (plan, trace) = (&self.plan, self.trace);
         self.world.get_or_insert_with(|| {
             let mut world = World::new(plan.clone());
-            world.keep_events = true;
+            world.keep_log_lines = true;
             world.trace = trace;
             world
         })
@@ -90,17 +90,17 @@ impl Script {
         Ok(())
     }
 
-    fn unbroken(&self) -> Result<(), String> {
+    fn check_invariants(&self) -> Result<(), String> {
         let failure = self.world.as_ref().and_then(|world| world.failure.clone());
         failure.map_or(Ok(()), |text| Err(format!("invariant violated {text}")))
     }
 
     fn last_events(&self) -> String {
         let Some(world) = &self.world else { return String::new() };
-        let from = world.events.len().saturating_sub(12);
-        let mut text = format!("    at {}; last server log lines:\n", shown(world.now).trim());
-        for (at, server, said) in &world.events[from..] {
-            text += &format!("    {} {}: {said}\n", shown(*at), server_id(*server));
+        let from = world.log_lines.len().saturating_sub(12);
+        let mut text = format!("    at {}; last server log lines:\n", format_time(world.now).trim());
+        for (at, server, logged) in &world.log_lines[from..] {
+            text += &format!("    {} {}: {logged}\n", format_time(*at), server_id(*server));
         }
         text
     }
@@ -122,13 +122,13 @@ impl Script {
         known.ok_or_else(|| format!("room {name} has not been created"))
     }
 
-    fn person(&mut self, name: &str) -> usize {
-        if let Some(&at) = self.people.get(name) {
+    fn client_index(&mut self, name: &str) -> usize {
+        if let Some(&at) = self.clients.get(name) {
             return at;
         }
         let all: Vec<usize> = (0..self.plan.servers()).collect();
-        let at = self.world().add_person(name, &all, true);
-        self.people.insert(name.to_string(), at);
+        let at = self.world().add_client_with_random_key(name, &all, true);
+        self.clients.insert(name.to_string(), at);
         at
     }
 
@@ -136,7 +136,7 @@ impl Script {
         match words {
             ["servers", count] => {
                 let count: usize = count.parse().map_err(|_| "invalid number of servers")?;
-                self.plan = Plan::calm(count);
+                self.plan = Plan::fault_free(count);
                 Ok(())
             }
             ["rings", rings @ ..] => {
@@ -152,7 +152,7 @@ impl Script {
             ["routing", "forward"] => self.configure(|config| config.routing = Routing::Forward),
             ["routing", "redirect"] => self.configure(|config| config.routing = Routing::Redirect),
             ["wait", time] => {
-                let time = span(time)?;
+                let time = parse_span(time)?;
                 self.world().run_for(time);
                 Ok(())
             }
@@ -175,28 +175,28 @@ impl Script {
                 Ok(())
             }
             ["hang-disk", name, time] => {
-                let (at, time) = (self.server(name)?, span(time)?);
+                let (at, time) = (self.server(name)?, parse_span(time)?);
                 let world = self.world();
                 world.servers[at].disk_hangs_until = world.now.after(time);
                 Ok(())
             }
             ["fill-disk", name, time] => {
-                let (at, time) = (self.server(name)?, span(time)?);
+                let (at, time) = (self.server(name)?, parse_span(time)?);
                 let world = self.world();
                 let disk = &world.servers[at].disk.disk;
                 disk.set_space(Some(disk.used()));
-                world.later(time, Happening::Heal(Healing::Space(at)));
+                world.schedule_after(time, SimEvent::Heal(Healing::Space(at)));
                 Ok(())
             }
             ["clock", name, skew] => {
                 let at = self.server(name)?;
                 let (sign, time) = skew.strip_prefix('-').map_or((1, *skew), |rest| (-1, rest));
-                self.world().servers[at].clock.wall_skew_ms = sign * span(time)?.as_ms() as i64;
+                self.world().servers[at].clock.wall_skew_ms = sign * parse_span(time)?.as_ms() as i64;
                 Ok(())
             }
             ["expect", rest @ ..] => self.expect(rest),
             _ => self.network(words).or_else(|unknown| match unknown {
-                None => self.people(words),
+                None => self.client_command(words),
                 Some(text) => Err(text),
             }),
         }
@@ -246,18 +246,18 @@ impl Script {
         Ok(())
     }
 
-    fn people(&mut self, words: &[&str]) -> Result<(), String> {
+    fn client_command(&mut self, words: &[&str]) -> Result<(), String> {
         match words {
             ["client", name, known @ ..] => {
                 let known = self.servers(known)?;
-                let at = self.world().add_person(name, &known, true);
-                self.people.insert((*name).to_string(), at);
+                let at = self.world().add_client_with_random_key(name, &known, true);
+                self.clients.insert((*name).to_string(), at);
                 Ok(())
             }
             ["create", name, room] => {
-                let at = self.person(name);
-                self.world().create(at, room, true);
-                self.world().tell_person(at, Input::Timer);
+                let at = self.client_index(name);
+                self.world().create_room(at, room, true);
+                self.world().step_client(at, Input::Timer);
                 let room = (*room).to_string();
                 self.until(Span::from_ms(5_000), &|script| {
                     let known = script.world().oracle.known_rooms.contains_key(&room);
@@ -265,54 +265,54 @@ impl Script {
                 })
             }
             ["create-again", name, room] => {
-                let at = self.person(name);
-                self.world().create(at, room, false);
-                self.world().tell_person(at, Input::Timer);
+                let at = self.client_index(name);
+                self.world().create_room(at, room, false);
+                self.world().step_client(at, Input::Timer);
                 Ok(())
             }
-            ["join", name, room] => self.submit(name, Act::Join { room: room_name(room) }),
-            ["rename", name, new] => self.submit(name, Act::Rename { name: user_name(new) }),
+            ["join", name, room] => self.submit(name, Operation::Join { room: room_name(room) }),
+            ["rename", name, new] => self.submit(name, Operation::Rename { name: user_name(new) }),
             ["say", name, room, texts @ ..] => {
-                let (at, room) = (self.person(name), self.room(room)?);
+                let (at, room) = (self.client_index(name), self.room(room)?);
                 let world = self.world();
-                texts.iter().for_each(|text| world.say_in(at, room, (*text).to_string(), None));
-                world.tell_person(at, Input::Timer);
+                texts.iter().for_each(|text| world.post_in(at, room, (*text).to_string(), None));
+                world.step_client(at, Input::Timer);
                 Ok(())
             }
             [what @ ("follow" | "read"), name, room] => {
-                let (at, room) = (self.person(name), self.room(room)?);
+                let (at, room) = (self.client_index(name), self.room(room)?);
                 let world = self.world();
-                world.people[at].lines.clear();
-                world.people[at].ended.clear();
-                let from = Begin::AfterSeq(Seq(0));
+                world.clients[at].lines.clear();
+                world.clients[at].ended.clear();
+                let from = StartAt::AfterSeq(Seq(0));
                 if *what == "read" {
                     world.read_now(at, room, from)
                 } else {
                     world.follow_from(at, room, from)
                 }
-                world.tell_person(at, Input::Timer);
+                world.step_client(at, Input::Timer);
                 Ok(())
             }
             _ => Err("unknown command".into()),
         }
     }
 
-    fn submit(&mut self, name: &str, act: Act<'static>) -> Result<(), String> {
-        let at = self.person(name);
-        self.world().submit_action(at, act);
-        self.world().tell_person(at, Input::Timer);
+    fn submit(&mut self, name: &str, operation: Operation<'static>) -> Result<(), String> {
+        let at = self.client_index(name);
+        self.world().submit_operation(at, operation);
+        self.world().step_client(at, Input::Timer);
         Ok(())
     }
 
     /// Polls until a condition holds or the timeout expires.
-    fn until(&mut self, patience: Span, look: &dyn Fn(&mut Script) -> Result<(), String>) -> Result<(), String> {
-        let end = self.world().now.after(patience);
+    fn until(&mut self, timeout: Span, condition: &dyn Fn(&mut Script) -> Result<(), String>) -> Result<(), String> {
+        let end = self.world().now.after(timeout);
         loop {
-            self.unbroken()?;
-            match look(self) {
+            self.check_invariants()?;
+            match condition(self) {
                 Ok(()) => return Ok(()),
                 Err(text) if self.world().now >= end => return Err(format!("expected {text}")),
-                Err(_) => self.world().run_for(LOOK),
+                Err(_) => self.world().run_for(POLL_INTERVAL),
             };
         }
     }
@@ -330,30 +330,30 @@ impl Script {
     /// Each may end with `within TIME`, or with `for TIME` if it must hold throughout.
     fn expect(&mut self, words: &[&str]) -> Result<(), String> {
         let (words, within, lasting) = match words {
-            [words @ .., "within", time] => (words, span(time)?, None),
-            [words @ .., "for", time] => (words, Span(0), Some(span(time)?)),
-            words => (words, PATIENCE, None),
+            [words @ .., "within", time] => (words, parse_span(time)?, None),
+            [words @ .., "for", time] => (words, Span(0), Some(parse_span(time)?)),
+            words => (words, DEFAULT_TIMEOUT, None),
         };
         let words: Vec<String> = words.iter().map(ToString::to_string).collect();
-        let look = |script: &mut Script| {
+        let condition = |script: &mut Script| {
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
-            script.look(&words)
+            script.evaluate(&words)
         };
         let Some(lasting) = lasting else {
-            return self.until(within, &look);
+            return self.until(within, &condition);
         };
         let end = self.world().now.after(lasting);
         while self.world().now < end {
-            look(self).map_err(|text| format!("expected throughout: {text}"))?;
-            self.world().run_for(LOOK);
-            self.unbroken()?;
+            condition(self).map_err(|text| format!("expected throughout: {text}"))?;
+            self.world().run_for(POLL_INTERVAL);
+            self.check_invariants()?;
         }
         Ok(())
     }
 
-    fn look(&mut self, words: &[&str]) -> Result<(), String> {
+    fn evaluate(&mut self, words: &[&str]) -> Result<(), String> {
         match words {
-            ["leader", name] => self.look_leader(name),
+            ["leader", name] => self.check_leader(name),
             ["leads", name] => {
                 let at = self.server(name)?;
                 let leaders: Vec<_> = self.world().leaders().into_iter().map(server_id).collect();
@@ -361,70 +361,80 @@ impl Script {
             }
             ["role", name, role] => {
                 let at = self.server(name)?;
-                let is = self.world().servers[at].node().map(|node| node.cluster().role());
-                let wanted = match *role {
+                let actual = self.world().servers[at].node().map(|node| node.cluster().role());
+                let expected = match *role {
                     "leader" => ReplicaRole::Leader,
                     "follower" => ReplicaRole::Follower,
                     "candidate" => ReplicaRole::Candidate,
                     _ => ReplicaRole::Learner,
                 };
-                equal(&format!("{name} to be {role}"), is, Some(wanted), &is)
+                equal(&format!("{name} to be {role}"), actual, Some(expected), &actual)
             }
             ["acked", name, count] => {
-                let at = self.person(name);
-                let acked = self.world().people[at].acked.to_string();
+                let at = self.client_index(name);
+                let acked = self.world().clients[at].acked.to_string();
                 equal(&format!("{count} messages of {name} acknowledged"), acked.as_str(), *count, &acked)
             }
             ["history", room, "=", texts @ ..] => {
                 let room = self.room(room)?;
                 let items = self.world().oracle.rooms.get(&room).cloned().unwrap_or_default();
-                let said: Vec<String> = items
+                let logged: Vec<String> = items
                     .into_iter()
-                    .filter_map(|made| match made.what {
-                        What::Message(text) => Some(text.into_owned()),
+                    .filter_map(|event| match event.kind {
+                        EventKind::Message(text) => Some(text.into_owned()),
                         _ => None,
                     })
                     .collect();
-                equal(&format!("history {texts:?}"), said.iter().map(String::as_str).collect(), texts.to_vec(), &said)?;
-                self.look_same_states()
+                equal(
+                    &format!("history {texts:?}"),
+                    logged.iter().map(String::as_str).collect(),
+                    texts.to_vec(),
+                    &logged,
+                )?;
+                self.check_same_states()
             }
             ["shown", name, "=", texts @ ..] => {
-                let at = self.person(name);
-                let lines = self.world().people[at].lines.clone();
+                let at = self.client_index(name);
+                let lines = self.world().clients[at].lines.clone();
                 let messages: Vec<&str> =
                     lines.iter().map(|(_, text)| text.as_str()).filter(|text| !text.starts_with('(')).collect();
                 equal(&format!("{name} to receive {texts:?}"), messages.clone(), texts.to_vec(), &messages)
             }
             ["read", name, kind] => {
-                let at = self.person(name);
-                let ended = self.world().people[at].ended.last().map(|&(_, fresh)| fresh);
+                let at = self.client_index(name);
+                let ended = self.world().clients[at].ended.last().map(|&(_, fresh)| fresh);
                 equal(&format!("{name} to get a {kind} response"), ended, Some(*kind == "fresh"), &ended)
             }
             ["rooms", names @ ..] => {
-                self.look_same_states()?;
+                self.check_same_states()?;
                 let model = self.world().oracle.model();
                 let rooms: Vec<String> = model.rooms_after(RoomId(0)).map(|room| room.name.shown.to_string()).collect();
                 equal(&format!("rooms {names:?}"), rooms.iter().map(String::as_str).collect(), names.to_vec(), &rooms)
             }
             ["people", room, names @ ..] => {
-                self.look_same_states()?;
+                self.check_same_states()?;
                 let room = self.room(room)?;
                 let users = self.world().oracle.model().users_in(room);
                 equal(&format!("users {names:?}"), users.iter().map(String::as_str).collect(), names.to_vec(), &users)
             }
             ["connected", name, server] => {
-                let (at, server) = (self.person(name), self.server(server)?);
-                let is = self.world().people[at].server;
-                equal(&format!("{name} to be connected to {}", server_id(server)), is, Some(server_id(server)), &is)
+                let (at, server) = (self.client_index(name), self.server(server)?);
+                let actual = self.world().clients[at].server;
+                equal(
+                    &format!("{name} to be connected to {}", server_id(server)),
+                    actual,
+                    Some(server_id(server)),
+                    &actual,
+                )
             }
             ["refused", name, code] => {
-                let at = self.person(name);
+                let at = self.client_index(name);
                 let codes: Vec<String> =
-                    self.world().people[at].refusals.iter().map(|code| format!("{code:?}")).collect();
+                    self.world().clients[at].rejections.iter().map(|code| format!("{code:?}")).collect();
                 equal(&format!("{name} to be rejected with {code}"), codes.iter().any(|c| c == code), true, &codes)
             }
             ["redirects"] => {
-                let redirects = self.world().counts.get("redirects");
+                let redirects = self.world().coverage.get("redirects");
                 equal("a client to be redirected to the leader", redirects > 0, true, &redirects)
             }
             ["stopped", name] => {
@@ -434,7 +444,7 @@ impl Script {
             }
             ["said", text @ ..] => {
                 let text = text.join(" ");
-                let found = self.world().events.iter().any(|(_, _, said)| said.contains(&text));
+                let found = self.world().log_lines.iter().any(|(_, _, logged)| logged.contains(&text));
                 equal(&format!("a server to log \"{text}\""), found, true, &"no such line")
             }
             ["hops", path @ ..] => {
@@ -442,27 +452,28 @@ impl Script {
                 equal(&format!("a token to take the path {path:?}"), paths.iter().any(|p| p == path), true, &paths)
             }
             ["healthy"] => {
-                let missing = self.world().unsettled();
+                let missing = self.world().convergence_blocker();
                 equal("the cluster to be healthy", missing.is_none(), true, &missing)
             }
             _ => Err("a known expectation".into()),
         }
     }
 
-    fn look_leader(&mut self, name: &str) -> Result<(), String> {
-        let wanted = if name == "none" { None } else { Some(server_id(self.server(name)?)) };
+    fn check_leader(&mut self, name: &str) -> Result<(), String> {
+        let expected = if name == "none" { None } else { Some(server_id(self.server(name)?)) };
         let world = self.world();
         let mut views = Vec::new();
         for server in world.servers.iter().filter(|server| server.is_running()) {
             views.push((server.id, server.node().and_then(|node| node.cluster().leader())));
         }
-        let agreed = !views.is_empty() && views.iter().all(|&(_, leader)| leader == wanted);
-        let leads = wanted.is_none() || world.leaders().into_iter().map(server_id).any(|leader| Some(leader) == wanted);
+        let agreed = !views.is_empty() && views.iter().all(|&(_, leader)| leader == expected);
+        let leads =
+            expected.is_none() || world.leaders().into_iter().map(server_id).any(|leader| Some(leader) == expected);
         equal(&format!("leader {name}"), agreed && leads, true, &views)
     }
 
     /// Checks that every running server has applied the whole log and has the same state.
-    fn look_same_states(&mut self) -> Result<(), String> {
+    fn check_same_states(&mut self) -> Result<(), String> {
         let world = self.world();
         for server in &world.servers {
             if let Some(node) = server.node()
@@ -479,8 +490,8 @@ impl Script {
     fn token_paths(&mut self, origin: &str) -> Vec<Vec<String>> {
         let mark = format!("token of {origin} ");
         let mut paths: Vec<Vec<String>> = Vec::new();
-        for (_, _, said) in self.world().events.iter().filter(|(_, _, said)| said.contains(&mark)) {
-            let Some((before, to)) = said.rsplit_once(" to ") else {
+        for (_, _, logged) in self.world().log_lines.iter().filter(|(_, _, logged)| logged.contains(&mark)) {
+            let Some((before, to)) = logged.rsplit_once(" to ") else {
                 continue;
             };
             if before.contains("hop 1,") {
@@ -495,9 +506,9 @@ impl Script {
 }
 
 /// Compares two values, and describes the expectation and the actual value on a mismatch.
-fn equal<T: PartialEq>(what: &str, is: T, wanted: T, found: &dyn std::fmt::Debug) -> Result<(), String> {
-    if is == wanted { Ok(()) } else { Err(format!("{what}\n    found: {found:?}")) }
+fn equal<T: PartialEq>(what: &str, actual: T, expected: T, found: &dyn std::fmt::Debug) -> Result<(), String> {
+    if actual == expected { Ok(()) } else { Err(format!("{what}\n    found: {found:?}")) }
 }
 
 /// The virtual time at which a scenario starts.
-pub const BEGINS: Tick = Tick::from_ms(1_000);
+pub const START_TIME: Tick = Tick::from_ms(1_000);

@@ -4,42 +4,44 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use syncnet::agent::residents::Residents;
+use syncnet::agent::residents::ProxyPool;
 use syncnet::chat::command::PasswordHash;
 use syncnet::cluster::message::Entry;
-use syncnet::keep::keeper::Keeper;
+use syncnet::keep::keeper::MaintenanceWorker;
 use syncnet::keep::open::OpenedData;
 use syncnet::limits;
 use syncnet::log::reader::LogReader;
 use syncnet::log::reader::queue::{ReaderJob, ReaderQueue};
 use syncnet::log::recovery::{LogOptions, OpenError};
 use syncnet::log::writer::Log;
-use syncnet::log::{Append, ReadAnswer, ReadRequest, Recovered};
-use syncnet::node::{Effect, HashJob, Hashed, Input, Node, Setup};
+use syncnet::log::{Append, ReadRequest, ReadResponse, Recovered};
+use syncnet::node::{Effect, HashJob, HashResult, Input, Node, Setup};
 use syncnet::rng::Rng;
-use syncnet::talk::{Answer, Hidden};
-use syncnet::types::{AppendId, Boot, ConnId, DirectoryId, GroupId, Level, LogIndex, Lsn, Now, ServerId, Span, Tick};
-use syncnet::wire::command::decode_act;
-use syncnet::wire::datagram::{Sealed, seal};
+use syncnet::talk::{Response, SecretString};
+use syncnet::types::{
+    AppendId, Boot, ConnId, DirectoryId, GroupId, LogIndex, LogLevel, Lsn, Now, ServerId, Span, Tick,
+};
+use syncnet::wire::command::decode_operation;
+use syncnet::wire::datagram::{DatagramEnvelope, encode_datagram};
 
-use super::ambushes::Ambush;
+use super::ambushes::Trigger;
 use super::clock::Clock;
 use super::disk::ServerDisk;
-use super::held::Held;
-use super::net::Bits;
+use super::held::DurabilityModel;
+use super::net::LinkData;
 use super::plan::server_id;
 use super::threads::DiskStep;
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 
 /// The duration of one full scrub of a disk.
-pub const SCRUB_WITHIN: Span = Span::from_ms(5_000);
+pub const SCRUB_PERIOD: Span = Span::from_ms(5_000);
 /// The maximum number of iterations per 100 ms of virtual time. More indicates a busy loop.
-const TURNS_MAX: u32 = 20_000;
+const ITERATIONS_MAX: u32 = 20_000;
 
 /// Input waiting in a server's sockets.
 #[derive(Clone, Debug)]
 pub enum Arrival {
-    Bits { from: usize, epoch: u64, bits: Bits },
+    Bits { from: usize, epoch: u64, bits: LinkData },
     Datagram { from: usize, bytes: Vec<u8> },
     Stream { conn: u64, bytes: Option<Vec<u8>> },
     Input(Input),
@@ -59,39 +61,39 @@ pub struct Server {
     /// Overrides the plan's configuration.
     pub config: Option<Arc<syncnet::config::Config>>,
     /// Incremented on every process start and exit. Events for an earlier incarnation are ignored.
-    pub life: u64,
+    pub incarnation: u64,
     pub process: Option<Box<Process>>,
     /// Whether the machine is up. Without a process, it responds with resets.
     pub powered: bool,
     pub paused: bool,
-    pub frozen: Vec<Happening>,
+    pub deferred: Vec<SimEvent>,
     pub inbox: VecDeque<Arrival>,
     pub(super) rng: Rng,
     pub clock: Clock,
-    turn_at: Option<Tick>,
+    next_iteration: Option<Tick>,
     /// The times of all scheduled iterations, including superseded ones.
-    turns_planned: Vec<Tick>,
-    turns: (Tick, u32),
+    scheduled_iterations: Vec<Tick>,
+    iterations: (Tick, u32),
     pub disk_factor: u64,
     pub disk_hangs_until: Tick,
     /// The result of the last recovery.
-    pub hard: Option<Recovered>,
+    pub last_recovery: Option<Recovered>,
     /// The end of the log when it was last opened, as stored in the identity file.
     pub reached: Lsn,
     /// Whether the process was asked to stop.
     pub stopping: bool,
     /// Whether its disk has corruption that is not repaired yet.
-    pub damaged: bool,
+    pub corrupted: bool,
     /// When the corruption was injected.
-    pub damaged_at: Tick,
+    pub corrupted_at: Tick,
     /// The index of the outstanding final checkpoint and, if it failed, the reason.
-    pub unmade: Option<(LogIndex, Option<String>)>,
+    pub pending_checkpoint: Option<(LogIndex, Option<String>)>,
     /// The expected contents of its log.
-    pub held: Held,
+    pub durability: DurabilityModel,
     /// The trigger armed on its log writer.
-    pub ambush: Option<Ambush>,
+    pub trigger: Option<Trigger>,
     /// The applied position at the start of the latest iteration.
-    pub applied_before_turn: LogIndex,
+    pub applied_before_iteration: LogIndex,
 }
 
 /// A running process.
@@ -105,12 +107,12 @@ pub struct Process {
     pub(super) persisted: AppendId,
     pub(super) jobs: ReaderQueue,
     pub(super) reading: bool,
-    pub(super) keeper: Keeper<ServerDisk>,
+    pub(super) maintenance: MaintenanceWorker<ServerDisk>,
     /// The time of the maintenance worker's next step.
-    pub(super) keep_at: Option<Tick>,
+    pub(super) next_maintenance: Option<Tick>,
     datagrams: u64,
     /// The proxy sessions for HTTP clients.
-    pub agents: Residents,
+    pub proxy_sessions: ProxyPool,
     /// Connections whose subscriptions may have events to send.
     pub ready: BTreeSet<u64>,
 }
@@ -126,28 +128,28 @@ impl Server {
             replaced: false,
             boot: Boot(0),
             config: None,
-            life: 0,
+            incarnation: 0,
             process: None,
             powered: true,
             paused: false,
-            frozen: Vec::new(),
+            deferred: Vec::new(),
             inbox: VecDeque::new(),
             rng: rng.child(),
             clock: Clock::new(),
-            turn_at: None,
-            turns_planned: Vec::new(),
-            turns: (Tick(0), 0),
+            next_iteration: None,
+            scheduled_iterations: Vec::new(),
+            iterations: (Tick(0), 0),
             disk_factor: 1,
             disk_hangs_until: Tick(0),
-            hard: None,
+            last_recovery: None,
             reached: Lsn(0),
             stopping: false,
-            damaged: false,
-            damaged_at: Tick(0),
-            unmade: None,
-            held: Held::default(),
-            ambush: None,
-            applied_before_turn: LogIndex(0),
+            corrupted: false,
+            corrupted_at: Tick(0),
+            pending_checkpoint: None,
+            durability: DurabilityModel::default(),
+            trigger: None,
+            applied_before_iteration: LogIndex(0),
         }
     }
 
@@ -179,9 +181,9 @@ pub fn open_log(world: &World, at: usize, disk: ServerDisk) -> Result<OpenedData
 pub fn read_entries(reader: &mut LogReader<ServerDisk>, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, String> {
     let (group, bytes_max) = (GroupId::ROOT, 1 << 20);
     match reader.read(&ReadRequest::Entries { token: 0, group, from, to, bytes_max }) {
-        Ok(ReadAnswer::Entries { entries, .. }) => Ok(entries),
+        Ok(ReadResponse::Entries { entries, .. }) => Ok(entries),
         // The server will fetch them from a peer.
-        Ok(ReadAnswer::Damaged { .. }) => Ok(Vec::new()),
+        Ok(ReadResponse::Damaged { .. }) => Ok(Vec::new()),
         other => Err(format!("cannot read entries {from} to {to}: {other:?}")),
     }
 }
@@ -200,12 +202,12 @@ impl World {
             Err(OpenError::Io { .. }) => {
                 self.check_syncs(at, false, true);
                 // The disk failed again. A supervisor restarts the server.
-                self.counts.one("failed disks");
-                return self.later(Span::from_ms(300), Happening::Start { server: at });
+                self.coverage.increment("failed disks");
+                return self.schedule_after(Span::from_ms(300), SimEvent::Start { server: at });
             }
             Err(error @ OpenError::Untrusted { .. }) if self.servers.len() > 1 => {
-                let why = error.to_string();
-                self.set_aside(at, &why);
+                let reason = error.to_string();
+                self.quarantine(at, &reason);
                 match open_log(self, at, self.servers[at].disk.clone()) {
                     Ok(opened) => opened,
                     Err(error) => {
@@ -216,18 +218,18 @@ impl World {
             Err(error) => return self.fail(format!("{} cannot start: {error}", server_id(at))),
         };
         if opened.report.cut_bytes > 0 {
-            self.counts.one("torn ends cut off");
-            self.counts.add("bytes cut off", opened.report.cut_bytes);
+            self.coverage.increment("torn ends cut off");
+            self.coverage.add("bytes cut off", opened.report.cut_bytes);
         }
-        self.counts.highest("most segments of a log", opened.report.segments as u64);
+        self.coverage.record_max("most segments of a log", opened.report.segments as u64);
         if opened.report.rewritten_bytes > 0 {
-            self.counts.one("ends written anew");
+            self.coverage.increment("ends written anew");
         }
         self.check_syncs(at, true, true);
         self.check_opened(at, &mut opened);
         let recovered = opened.recovered;
         if !recovered.holes.is_empty() {
-            self.counts.add("holes found at a start", recovered.holes.len() as u64);
+            self.coverage.add("holes found at a start", recovered.holes.len() as u64);
         }
         let result = self.oracle.restarted(at, &recovered);
         self.check(result);
@@ -236,12 +238,12 @@ impl World {
         self.quorums.started(at, self.servers[at].directory, &recovered);
         let server = &mut self.servers[at];
         server.reached = opened.log.end();
-        server.life += 1;
+        server.incarnation += 1;
         server.boot = server.boot.next();
         server.powered = true;
         server.stopping = false;
         server.clock.start_at(server.rng.below(1 << 40), self.now);
-        server.hard = Some(recovered.clone());
+        server.last_recovery = Some(recovered.clone());
         server.inbox.clear();
         let setup = Setup {
             config,
@@ -258,9 +260,9 @@ impl World {
             Err(text) => return self.fail(format!("{} cannot start: {text}", server_id(at))),
         };
         let mut own = [at as u8; 16];
-        own[8..].copy_from_slice(&server.life.to_le_bytes());
-        let mut keeper = opened.keeper;
-        keeper.scrub_within(SCRUB_WITHIN);
+        own[8..].copy_from_slice(&server.incarnation.to_le_bytes());
+        let mut maintenance = opened.keeper;
+        maintenance.set_scrub_period(SCRUB_PERIOD);
         server.process = Some(Box::new(Process {
             node,
             log: opened.log,
@@ -271,46 +273,46 @@ impl World {
             persisted: AppendId(0),
             jobs: ReaderQueue::default(),
             reading: false,
-            keeper,
-            keep_at: None,
+            maintenance,
+            next_maintenance: None,
             datagrams: 0,
-            agents: Residents::new(own, server.life),
+            proxy_sessions: ProxyPool::new(own, server.incarnation),
             ready: BTreeSet::new(),
         }));
-        let life = server.life;
-        self.counts.one("starts");
-        self.say(|| format!("{} starts, incarnation {life}", server_id(at)));
+        let incarnation = server.incarnation;
+        self.coverage.increment("starts");
+        self.log_trace(|| format!("{} starts, incarnation {incarnation}", server_id(at)));
         self.net_started(at);
         let step = DiskStep::Prewrite;
-        self.later(Span::from_ms(5), Happening::Disk { server: at, life, step });
-        self.keep_at(at, self.now.after(Span::from_ms(5)));
+        self.schedule_after(Span::from_ms(5), SimEvent::Disk { server: at, incarnation, step });
+        self.schedule_maintenance(at, self.now.after(Span::from_ms(5)));
         self.wake_server(at);
     }
 
     /// Ends the process and discards its memory. Its peers and clients are notified only if the machine stays up.
-    pub fn end_process(&mut self, at: usize, machine_goes_on: bool) {
+    pub fn end_process(&mut self, at: usize, machine_stays_up: bool) {
         let server = &mut self.servers[at];
         if server.process.take().is_none() {
             return;
         }
-        server.life += 1;
+        server.incarnation += 1;
         server.paused = false;
-        server.frozen.clear();
+        server.deferred.clear();
         server.inbox.clear();
-        server.turn_at = None;
-        server.turns_planned.clear();
-        self.net_ended(at, machine_goes_on);
-        self.streams_ended(at, machine_goes_on);
+        server.next_iteration = None;
+        server.scheduled_iterations.clear();
+        self.net_ended(at, machine_stays_up);
+        self.streams_ended(at, machine_stays_up);
     }
 
     /// Quarantines the data directory and gives the server a new, empty one.
-    pub fn set_aside(&mut self, at: usize, why: &str) {
-        self.counts.one("directories set aside");
-        self.say(|| format!("{} quarantines its data directory: {why}", server_id(at)));
-        self.oracle.begins_anew(at);
-        self.holds_nothing(at);
+    pub fn quarantine(&mut self, at: usize, reason: &str) {
+        self.coverage.increment("directories set aside");
+        self.log_trace(|| format!("{} quarantines its data directory: {reason}", server_id(at)));
+        self.oracle.forget_server(at);
+        self.reset_durability_model(at);
         let server = &mut self.servers[at];
-        server.disk.renew();
+        server.disk.replace_with_empty();
         server.directory = DirectoryId(server.rng.draw() | 1);
         server.boot = Boot(0);
         server.reached = Lsn(0);
@@ -318,22 +320,22 @@ impl World {
     }
 
     /// Restarts the server with a new data directory after the node has declared its own untrustworthy.
-    fn renounce(&mut self, at: usize, why: &str) {
-        self.counts.one("directories renounced");
+    fn renounce(&mut self, at: usize, reason: &str) {
+        self.coverage.increment("directories renounced");
         self.end_process(at, true);
-        self.set_aside(at, why);
-        self.later(Span::from_ms(200), Happening::Start { server: at });
+        self.quarantine(at, reason);
+        self.schedule_after(Span::from_ms(200), SimEvent::Start { server: at });
     }
 
     /// Kills the process. Its writes remain in the page cache.
     pub fn kill(&mut self, at: usize) {
         if let Some(process) = &mut self.servers[at].process {
-            self.counts.one("kills");
+            self.coverage.increment("kills");
             // Killed in the middle of a write.
             if process.writing && self.rng.chance(50) {
                 let _ = process.log.flush();
             }
-            self.say(|| format!("{} is killed", server_id(at)));
+            self.log_trace(|| format!("{} is killed", server_id(at)));
             self.end_process(at, true);
         }
         self.servers[at].disk.disk.kill();
@@ -341,25 +343,25 @@ impl World {
 
     /// Cuts the machine's power.
     pub fn power_cut(&mut self, at: usize) {
-        self.counts.one("power cuts");
+        self.coverage.increment("power cuts");
         if let Some(process) = &mut self.servers[at].process
             && process.writing
             && self.rng.chance(50)
         {
             let _ = process.log.flush();
         }
-        self.say(|| format!("{} loses power", server_id(at)));
+        self.log_trace(|| format!("{} loses power", server_id(at)));
         self.end_process(at, false);
         self.servers[at].powered = false;
         let mut rng = self.rng.child();
         self.servers[at].disk.disk.power_cut(&mut rng);
-        self.servers[at].held.lossy = true;
+        self.servers[at].durability.lossy = true;
         self.restore_backup(at);
     }
 
     pub fn pause(&mut self, at: usize) {
         if self.servers[at].process.is_some() && !self.servers[at].paused {
-            self.say(|| format!("{} is stopped (SIGSTOP)", server_id(at)));
+            self.log_trace(|| format!("{} is stopped (SIGSTOP)", server_id(at)));
             self.servers[at].paused = true;
         }
     }
@@ -368,13 +370,13 @@ impl World {
         if !self.servers[at].paused {
             return;
         }
-        self.say(|| format!("{} resumes (SIGCONT)", server_id(at)));
+        self.log_trace(|| format!("{} resumes (SIGCONT)", server_id(at)));
         self.servers[at].paused = false;
         self.wake_server(at);
-        for happening in std::mem::take(&mut self.servers[at].frozen) {
+        for event in std::mem::take(&mut self.servers[at].deferred) {
             // Let the server read its sockets before it checks idle timeouts.
-            let late = matches!(happening, Happening::Silence { .. });
-            self.later(Span(if late { 1_000 } else { 0 }), happening);
+            let late = matches!(event, SimEvent::IdleCheck { .. });
+            self.schedule_after(Span(if late { 1_000 } else { 0 }), event);
         }
     }
 
@@ -382,45 +384,45 @@ impl World {
 
     /// Schedules an iteration of the server's poll loop.
     pub fn wake_server(&mut self, at: usize) {
-        let busy = self.plan.turn.draw(&mut self.servers[at].rng);
-        self.turn_at(at, self.now.after(busy));
+        let busy = self.plan.iteration.draw(&mut self.servers[at].rng);
+        self.schedule_iteration(at, self.now.after(busy));
     }
 
-    fn turn_at(&mut self, at: usize, when: Tick) {
+    fn schedule_iteration(&mut self, at: usize, when: Tick) {
         let server = &mut self.servers[at];
-        if server.process.is_none() || server.turn_at.is_some_and(|planned| planned <= when) {
+        if server.process.is_none() || server.next_iteration.is_some_and(|planned| planned <= when) {
             return;
         }
-        server.turn_at = Some(when);
+        server.next_iteration = Some(when);
         // The early swarm scheduled duplicate iterations, and its seeds depend on that.
-        if self.plan.faults_apart {
-            if server.turns_planned.contains(&when) {
+        if self.plan.independent_faults {
+            if server.scheduled_iterations.contains(&when) {
                 return;
             }
-            server.turns_planned.push(when);
+            server.scheduled_iterations.push(when);
         }
-        let life = server.life;
-        self.at(when, Happening::Turn { server: at, life });
+        let incarnation = server.incarnation;
+        self.schedule_at(when, SimEvent::Iteration { server: at, incarnation });
     }
 
-    pub fn turn(&mut self, at: usize, life: u64) {
+    pub fn run_iteration(&mut self, at: usize, incarnation: u64) {
         let server = &mut self.servers[at];
-        if server.life == life {
-            server.turns_planned.retain(|&planned| planned > self.now);
+        if server.incarnation == incarnation {
+            server.scheduled_iterations.retain(|&planned| planned > self.now);
         }
-        if server.life != life || server.turn_at.is_none_or(|planned| planned > self.now) {
+        if server.incarnation != incarnation || server.next_iteration.is_none_or(|planned| planned > self.now) {
             return;
         }
-        server.turn_at = None;
-        let (since, turns) = &mut server.turns;
+        server.next_iteration = None;
+        let (since, iterations) = &mut server.iterations;
         if self.now.since(*since) > Span::from_ms(100) {
-            (*since, *turns) = (self.now, 0);
+            (*since, *iterations) = (self.now, 0);
         }
-        *turns += 1;
-        if *turns > TURNS_MAX {
-            return self.fail(format!("{} is in a busy loop: {TURNS_MAX} iterations in 100 ms", server_id(at)));
+        *iterations += 1;
+        if *iterations > ITERATIONS_MAX {
+            return self.fail(format!("{} is in a busy loop: {ITERATIONS_MAX} iterations in 100 ms", server_id(at)));
         }
-        self.servers[at].applied_before_turn = self.applied(at);
+        self.servers[at].applied_before_iteration = self.applied(at);
         for _ in 0..self.servers[at].inbox.len() {
             let Some(arrival) = self.servers[at].inbox.pop_front() else {
                 break;
@@ -441,31 +443,31 @@ impl World {
             self.step(at, Input::Timer);
         }
         self.drain(at);
-        self.serve_agents(at);
+        self.drive_proxy_sessions(at);
         self.pump(at);
         self.drain(at);
-        self.serve_agents(at);
+        self.drive_proxy_sessions(at);
         self.observe(at);
         let Some(process) = &self.servers[at].process else {
             return;
         };
-        let deadline = [process.node.deadline(), process.agents.deadline()].into_iter().flatten().min();
+        let deadline = [process.node.deadline(), process.proxy_sessions.deadline()].into_iter().flatten().min();
         if let Some(deadline) = deadline {
-            let soonest = self.now.after(self.plan.turn.draw(&mut self.rng));
+            let soonest = self.now.after(self.plan.iteration.draw(&mut self.rng));
             // Rounded up, like a poll timeout.
             let when =
                 if deadline <= now.tick { soonest } else { self.servers[at].clock.world_time(deadline).max(soonest) };
-            self.turn_at(at, when);
+            self.schedule_iteration(at, when);
         }
         if held_back {
-            self.turn_at(at, self.now.after(Span::from_ms(1)));
+            self.schedule_iteration(at, self.now.after(Span::from_ms(1)));
         }
     }
 
     pub fn step(&mut self, at: usize, input: Input) {
         let now = self.servers[at].now(self.now);
         self.trace_input(at, &input);
-        let result = self.quorums.hears(at, &input);
+        let result = self.quorums.on_input(at, &input);
         self.check(result);
         let Some(process) = &mut self.servers[at].process else {
             return;
@@ -477,12 +479,12 @@ impl World {
     }
 
     /// Passes an encoded client operation to the node.
-    pub fn take_act(&mut self, at: usize, conn: u64, bytes: &[u8]) {
+    pub fn submit_encoded_operation(&mut self, at: usize, conn: u64, bytes: &[u8]) {
         let now = self.servers[at].now(self.now);
-        self.say(|| format!("{} < operation from {conn}: {:?}", server_id(at), decode_act(bytes)));
+        self.log_trace(|| format!("{} < operation from {conn}: {:?}", server_id(at), decode_operation(bytes)));
         let Some(process) = &mut self.servers[at].process else { return };
-        match decode_act(bytes) {
-            Ok(act) => process.node.act(now, ConnId(conn), act, bytes),
+        match decode_operation(bytes) {
+            Ok(operation) => process.node.submit_operation(now, ConnId(conn), operation, bytes),
             Err(error) => {
                 return self.fail(format!("cannot decode an operation that the protocol layer accepted: {error}"));
             }
@@ -501,7 +503,7 @@ impl World {
     }
 
     fn trace_input(&self, at: usize, input: &Input) {
-        self.say(|| {
+        self.log_trace(|| {
             let mut text = format!("{input:?}");
             text.truncate(text.char_indices().nth(220).map_or(text.len(), |(end, _)| end));
             format!("{} < {text}", server_id(at))
@@ -509,7 +511,7 @@ impl World {
     }
 
     fn effect(&mut self, at: usize, effect: Effect) {
-        self.say(|| {
+        self.log_trace(|| {
             let mut text = format!("{effect:?}");
             text.truncate(text.char_indices().nth(220).map_or(text.len(), |(end, _)| end));
             format!("{} > {text}", server_id(at))
@@ -520,38 +522,38 @@ impl World {
             Effect::Read(request) => self.reader_job(at, ReaderJob::Read(request)),
             Effect::Peer(to, message) => {
                 self.watch_votes(at, to, &message);
-                let result = self.oracle.sends(at, to, &message);
+                let result = self.oracle.on_send(at, to, &message);
                 self.check(result);
                 if let Some(process) = &self.servers[at].process {
-                    let result = self.quorums.says(at, to, &message, process.node.cluster());
+                    let result = self.quorums.on_send(at, to, &message, process.node.cluster());
                     self.check(result);
                 }
-                if !self.loses(at, to, &message) {
+                if !self.drops_message(at, to, &message) {
                     self.send_to_peer(at, to, &message);
                 }
             }
             Effect::Datagram(datagram) => {
-                self.servers[at].held.says(&datagram);
+                self.servers[at].durability.on_datagram(&datagram);
                 let Some(process) = &mut self.servers[at].process else {
                     return;
                 };
                 process.datagrams += 1;
-                let sealed = Sealed { sender: process.node.sender(), sequence: process.datagrams, datagram };
-                let bytes = seal(&sealed, self.plan.config.secrets.first());
+                let sealed = DatagramEnvelope { sender: process.node.sender(), sequence: process.datagrams, datagram };
+                let bytes = encode_datagram(&sealed, self.plan.config.secrets.first());
                 self.multicast(at, &bytes);
             }
             Effect::Reply(conn, response) => {
                 let now = self.servers[at].now(self.now).tick;
                 let Some(process) = &mut self.servers[at].process else { return };
-                let Some(response) = process.agents.hear(now, conn, response) else { return };
+                let Some(response) = process.proxy_sessions.on_response(now, conn, response) else { return };
                 self.answer_workload(conn, &response);
                 match &response {
-                    Answer::Redirect { .. } => self.counts.one("redirects"),
-                    Answer::Resend { .. } => self.counts.one("resends asked for"),
+                    Response::Redirect { .. } => self.coverage.increment("redirects"),
+                    Response::Resend { .. } => self.coverage.increment("resends asked for"),
                     _ => {}
                 }
                 if let Some(conn) = self.conns.get_mut(&conn.0) {
-                    conn.conversation.answer(&response, &mut conn.output);
+                    conn.conversation.write_response(&response, &mut conn.output);
                     let id = conn.id;
                     self.flush(id);
                 }
@@ -571,15 +573,15 @@ impl World {
                 }
             }
             Effect::Event(event) => {
-                self.say(|| format!("{} logs ({:?}): {}", server_id(at), event.level, event.text));
+                self.log_trace(|| format!("{} logs ({:?}): {}", server_id(at), event.level, event.text));
                 // Errors are expected while a disk is corrupt, but servers must never disagree.
-                let spoilt = self.servers.iter().any(|server| server.damaged);
-                let odds = event.text.contains("differ") || event.text.contains("also claims");
-                if event.level == Level::Error && (odds || !spoilt) {
+                let any_corrupt = self.servers.iter().any(|server| server.corrupted);
+                let is_disagreement = event.text.contains("differ") || event.text.contains("also claims");
+                if event.level == LogLevel::Error && (is_disagreement || !any_corrupt) {
                     self.fail(format!("{} logged an error: {}", server_id(at), event.text));
                 }
-                if self.keep_events {
-                    self.events.push((self.now, at, event.text));
+                if self.keep_log_lines {
+                    self.log_lines.push((self.now, at, event.text));
                 }
             }
             Effect::Stopped => {
@@ -588,22 +590,25 @@ impl World {
                 if let Some(process) = &mut self.servers[at].process {
                     let _ = process.log.flush();
                     let _ = process.log.close();
-                    self.counts.one("orderly stops");
-                    self.say(|| format!("{} has stopped", server_id(at)));
+                    self.coverage.increment("orderly stops");
+                    self.log_trace(|| format!("{} has stopped", server_id(at)));
                     self.end_process(at, true);
                 }
             }
             Effect::Seed(rooms) => self.reader_job(at, ReaderJob::Seed(rooms)),
             Effect::Trim(index) => self.reader_job(at, ReaderJob::Trim(index)),
-            Effect::Keep(job) => self.keep_job(at, job),
+            Effect::Keep(job) => self.maintenance_job(at, job),
             Effect::Hash(job, work) => match self.authorization.as_mut().map(|it| it.hash_delay()) {
                 Some(delay) => {
-                    let life = self.servers[at].life;
-                    self.later(delay, Happening::Hashed { server: at, life, job, result: hashed(work) });
+                    let incarnation = self.servers[at].incarnation;
+                    self.schedule_after(
+                        delay,
+                        SimEvent::Hashed { server: at, incarnation, job, result: fake_hash(work) },
+                    );
                 }
-                None => self.step(at, Input::Hashed(job, hashed(work))),
+                None => self.step(at, Input::Hashed(job, fake_hash(work))),
             },
-            Effect::Renounce(why) => self.renounce(at, &why),
+            Effect::Renounce(reason) => self.renounce(at, &reason),
             Effect::Misconfigured(text) => self.fail(format!("{}: misconfigured: {text}", server_id(at))),
         }
     }
@@ -624,11 +629,11 @@ impl World {
             return;
         };
         let leads = process.node.cluster().role() == syncnet::cluster::ReplicaRole::Leader;
-        let in_flight = leads && self.people.iter().any(|person| person.core.unacknowledged() > 0);
+        let in_flight = leads && self.clients.iter().any(|client| client.core.unacknowledged() > 0);
         let reader = &mut process.reader;
-        let mut older = |from, to| read_entries(reader, from, to);
-        let result = self.oracle.observe(at, &process.node, in_flight, &mut self.counts, &mut older);
-        let counted = self.quorums.observe(at, process.node.cluster(), &mut self.counts);
+        let mut read_older = |from, to| read_entries(reader, from, to);
+        let result = self.oracle.observe(at, &process.node, in_flight, &mut self.coverage, &mut read_older);
+        let counted = self.quorums.observe(at, process.node.cluster(), &mut self.coverage);
         let authorized = self.check_authorization();
         self.check(authorized.and(result).and(counted));
     }
@@ -645,11 +650,11 @@ impl World {
 }
 
 /// A cheap stand-in for password hashing.
-fn hashed(job: HashJob) -> Hashed {
+fn fake_hash(job: HashJob) -> HashResult {
     let is_right = job.check.is_none_or(|(password, wanted)| wanted == Some(password_hash(&password)));
-    Hashed { is_right, made: job.make.as_ref().filter(|_| is_right).map(password_hash) }
+    HashResult { is_right, made: job.make.as_ref().filter(|_| is_right).map(password_hash) }
 }
 
-pub fn password_hash(password: &Hidden) -> PasswordHash {
+pub fn password_hash(password: &SecretString) -> PasswordHash {
     PasswordHash(format!("hash of {}", password.0).into())
 }

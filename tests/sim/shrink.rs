@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::faults::Struck;
+use super::faults::InjectedFault;
 use super::run::{Case, Failure};
 
 /// The maximum number of runs spent on one failure.
@@ -19,10 +19,10 @@ pub struct Shrunk {
 }
 
 impl Shrunk {
-    fn kept(&self) -> Vec<&Struck> {
+    fn kept(&self) -> Vec<&InjectedFault> {
         let only = self.failure.case.only.as_ref();
-        let strikes = |fault: &&Struck| only.is_none_or(|only| only.contains(&fault.number));
-        self.failure.struck.iter().filter(strikes).collect()
+        let is_injected = |fault: &&InjectedFault| only.is_none_or(|only| only.contains(&fault.number));
+        self.failure.injected.iter().filter(is_injected).collect()
     }
 
     /// Lists the remaining faults and the replay command.
@@ -42,7 +42,7 @@ impl Shrunk {
 /// Returns the smallest set of faults found that makes the case fail, or `None` if the case passes.
 pub fn shrink(case: &Case) -> Option<Shrunk> {
     let mut failure = case.run().failure?;
-    let mut kept: Vec<usize> = struck(&failure);
+    let mut kept: Vec<usize> = injected_faults(&failure);
     let (before, mut runs) = (kept.len(), 1);
     let mut parts = 2;
     while !kept.is_empty() && runs < RUNS_MAX {
@@ -60,7 +60,7 @@ pub fn shrink(case: &Case) -> Option<Shrunk> {
         }
         match shorter {
             Some(fails) => {
-                kept = struck(&fails);
+                kept = injected_faults(&fails);
                 failure = fails;
                 parts = parts.saturating_sub(1).max(2);
             }
@@ -73,8 +73,8 @@ pub fn shrink(case: &Case) -> Option<Shrunk> {
 }
 
 /// Returns the numbers of the faults injected before the failure.
-fn struck(failure: &Failure) -> Vec<usize> {
+fn injected_faults(failure: &Failure) -> Vec<usize> {
     let only = failure.case.only.as_ref();
-    let numbers = failure.struck.iter().map(|fault| fault.number);
+    let numbers = failure.injected.iter().map(|fault| fault.number);
     numbers.filter(|number| only.is_none_or(|only| only.contains(number))).collect()
 }

@@ -2,8 +2,8 @@
 //! client's window allows, so slow readers cause backpressure.
 
 use syncnet::agent::calls::Input as ClientInput;
-use syncnet::doors::native::{Decoded, decode_answer};
-use syncnet::doors::{Next, Said};
+use syncnet::doors::native::{ResponseFrame, decode_response};
+use syncnet::doors::{ClientMessage, DecodeResult};
 use syncnet::limits;
 use syncnet::node::Input;
 use syncnet::types::{ConnId, Origin, Tick};
@@ -12,97 +12,98 @@ use syncnet::wire::frame::{Split, split};
 use super::people::Conn;
 use super::plan::server_id;
 use super::server::Arrival;
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 
 impl World {
     /// Starts a client's connection attempt.
-    pub fn connect(&mut self, person: usize, address: &str) {
+    pub fn connect(&mut self, client: usize, address: &str) {
         let server = (0..self.servers.len()).find(|&at| address == format!("{}:8000", server_id(at)));
         let Some(server) = server else {
             return self.fail(format!("a client connected to unknown address {address}"));
         };
-        self.conns_made += 1;
-        let id = self.conns_made;
-        let conn = Conn::new(id, person, self.people[person].incarnation, server);
+        self.conn_count += 1;
+        let id = self.conn_count;
+        let conn = Conn::new(id, client, self.clients[client].incarnation, server);
         self.conns.insert(id, conn);
-        self.people[person].conn = Some(id);
+        self.clients[client].conn = Some(id);
         let delay = self.plan.client.draw(&mut self.rng);
-        self.later(delay.times(2), Happening::Connected { conn: id });
+        self.schedule_after(delay.times(2), SimEvent::Connected { conn: id });
     }
 
-    pub fn connect_ends(&mut self, id: u64) {
+    pub fn finish_connect(&mut self, id: u64) {
         let Some(conn) = self.conns.get(&id) else { return };
-        let (person, server) = (conn.person, conn.server);
+        let (client, server) = (conn.client, conn.server);
         if !conn.client_open {
             self.conns.remove(&id);
             return;
         }
-        if self.net.clients_cut.contains(&(person, server)) || !self.servers[server].powered {
+        if self.net.clients_cut.contains(&(client, server)) || !self.servers[server].powered {
             // No response. The client times out.
             return;
         }
         if self.servers[server].process.is_none() {
             self.conns.remove(&id);
-            self.people[person].conn = None;
-            return self.tell_person(person, ClientInput::ConnectFailed("connection refused".into()));
+            self.clients[client].conn = None;
+            return self.step_client(client, ClientInput::ConnectFailed("connection refused".into()));
         }
-        let life = self.servers[server].life;
+        let incarnation = self.servers[server].incarnation;
         if let Some(conn) = self.conns.get_mut(&id) {
             conn.server_open = true;
-            conn.life = life;
+            conn.server_incarnation = incarnation;
         }
-        self.tell_person(person, ClientInput::Connected);
+        self.step_client(client, ClientInput::Connected);
     }
 
     /// Sends bytes on a connection, or closes the stream if `bytes` is `None`.
     pub fn put_on_stream(&mut self, id: u64, to_server: bool, bytes: Option<Vec<u8>>) {
-        self.net.numbers += 1;
-        self.deliver_stream(id, to_server, bytes, self.net.numbers);
+        self.net.sequence += 1;
+        self.deliver_stream(id, to_server, bytes, self.net.sequence);
     }
 
     fn deliver_stream(&mut self, id: u64, to_server: bool, bytes: Option<Vec<u8>>, number: u64) {
         let delay = self.plan.client.draw(&mut self.rng);
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        if self.net.clients_cut.contains(&(conn.person, conn.server)) {
+        if self.net.clients_cut.contains(&(conn.client, conn.server)) {
             conn.stalled.insert(number, (to_server, bytes, false));
             return;
         }
         let last = &mut conn.last[usize::from(to_server)];
         let at = self.now.after(delay).max(Tick(last.0 + 1));
         *last = at;
-        self.at(at, Happening::Stream { conn: id, to_server, bytes, number });
+        self.schedule_at(at, SimEvent::Stream { conn: id, to_server, bytes, number });
     }
 
     /// Heals the partition between a client and a server.
-    pub fn uncut_client(&mut self, person: usize, server: usize) {
-        self.net.clients_cut.remove(&(person, server));
-        let of = |conn: &&mut Conn| conn.person == person && conn.server == server;
+    pub fn uncut_client(&mut self, client: usize, server: usize) {
+        self.net.clients_cut.remove(&(client, server));
+        let is_affected = |conn: &&mut Conn| conn.client == client && conn.server == server;
         let mut waiting = Vec::new();
-        for conn in self.conns.values_mut().filter(of) {
+        for conn in self.conns.values_mut().filter(is_affected) {
             let stalled = std::mem::take(&mut conn.stalled);
             waiting.extend(stalled.into_iter().map(|(number, what)| (conn.id, number, what)));
         }
         // Reschedule data still in transit first, then deliver the data whose delay has elapsed. That data arrives
         // before the rest, and replies to it queue after what was sent earlier.
-        let (there, sent): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|(.., (.., was_there))| *was_there);
+        let (arrived, sent): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|(.., (.., had_arrived))| *had_arrived);
         for (id, number, (to_server, bytes, _)) in sent {
             self.deliver_stream(id, to_server, bytes, number);
         }
-        for (id, number, (to_server, bytes, _)) in there {
+        for (id, number, (to_server, bytes, _)) in arrived {
             self.stream_arrives(id, to_server, bytes, number);
         }
     }
 
     pub fn stream_arrives(&mut self, id: u64, to_server: bool, bytes: Option<Vec<u8>>, number: u64) {
         let Some(conn) = self.conns.get_mut(&id) else { return };
-        if self.net.clients_cut.contains(&(conn.person, conn.server)) {
+        if self.net.clients_cut.contains(&(conn.client, conn.server)) {
             conn.stalled.insert(number, (to_server, bytes, true));
             return;
         }
         let server = conn.server;
         if to_server {
-            let there = self.servers[server].process.is_some() && self.servers[server].life == conn.life;
-            if there && conn.server_open {
+            let is_same_process =
+                self.servers[server].process.is_some() && self.servers[server].incarnation == conn.server_incarnation;
+            if is_same_process && conn.server_open {
                 self.arrive(server, Arrival::Stream { conn: id, bytes });
             } else if !conn.client_open {
                 self.conns.remove(&id);
@@ -111,7 +112,7 @@ impl World {
             }
             return;
         }
-        let person = conn.person;
+        let client = conn.client;
         if !conn.client_open {
             return;
         }
@@ -121,8 +122,8 @@ impl World {
             if !server_open {
                 self.conns.remove(&id);
             }
-            self.people[person].conn = None;
-            return self.tell_person(person, ClientInput::Lost("connection reset".into()));
+            self.clients[client].conn = None;
+            return self.step_client(client, ClientInput::Lost("connection reset".into()));
         };
         conn.in_flight = conn.in_flight.saturating_sub(bytes.len());
         conn.client_input.extend_from_slice(&bytes);
@@ -139,13 +140,13 @@ impl World {
         }
         for body in frames {
             let Some(conn) = self.conns.get_mut(&id) else { return };
-            match decode_answer(conn.version, &body) {
+            match decode_response(conn.version, &body) {
                 Ok(decoded) => {
-                    if let Decoded::Welcome(version, _) = decoded {
+                    if let ResponseFrame::Welcome(version, _) = decoded {
                         conn.version = version;
                     }
-                    if let Some(answer) = decoded.answer().filter(|_| self.people[person].conn == Some(id)) {
-                        self.tell_person(person, ClientInput::Answer(answer));
+                    if let Some(response) = decoded.into_response().filter(|_| self.clients[client].conn == Some(id)) {
+                        self.step_client(client, ClientInput::Answer(response));
                     }
                 }
                 Err(error) => self.fail(format!("cannot decode a response from {}: {error}", server_id(server))),
@@ -154,8 +155,8 @@ impl World {
     }
 
     /// Closes the client's end of its connection.
-    pub fn disconnect(&mut self, person: usize) {
-        let Some(id) = self.people[person].conn.take() else {
+    pub fn disconnect(&mut self, client: usize) {
+        let Some(id) = self.clients[client].conn.take() else {
             return;
         };
         if let Some(conn) = self.conns.get_mut(&id) {
@@ -165,9 +166,9 @@ impl World {
     }
 
     /// Resets a client's connection at both ends.
-    pub fn reset_stream(&mut self, person: usize) {
-        let Some(id) = self.people[person].conn else { return };
-        self.counts.one("client connections reset");
+    pub fn reset_stream(&mut self, client: usize) {
+        let Some(id) = self.clients[client].conn else { return };
+        self.coverage.increment("client connections reset");
         self.put_on_stream(id, false, None);
         self.put_on_stream(id, true, None);
     }
@@ -199,8 +200,8 @@ impl World {
 
     /// Passes buffered client requests to the node while it accepts them. Returns true if any had to wait.
     pub fn take_requests(&mut self, at: usize) -> bool {
-        let of = |conn: &&Conn| conn.server == at && conn.server_open && !conn.input.is_empty();
-        let waiting: Vec<u64> = self.conns.values().filter(of).map(|conn| conn.id).collect();
+        let is_affected = |conn: &&Conn| conn.server == at && conn.server_open && !conn.input.is_empty();
+        let waiting: Vec<u64> = self.conns.values().filter(is_affected).map(|conn| conn.id).collect();
         let mut held_back = false;
         for id in waiting {
             loop {
@@ -211,22 +212,29 @@ impl World {
                 }
                 let full = conn.output.len() > limits::OUTPUT_BYTES_MAX;
                 let (input, consumed) = match conn.conversation.next(&conn.input, 0, &mut conn.output) {
-                    Next::Incomplete | Next::Busy => break,
-                    Next::Invalid(text) => {
+                    DecodeResult::Incomplete | DecodeResult::Busy => break,
+                    DecodeResult::Invalid(text) => {
                         self.fail(format!("a client sent invalid data: {text}"));
                         return false;
                     }
-                    Next::Complete(Some(Said::Act(..)), _) if !accepts || full => {
+                    DecodeResult::Complete(Some(ClientMessage::Act(..)), _) if !accepts || full => {
                         held_back = true;
-                        self.counts.one("commands held back");
+                        self.coverage.increment("commands held back");
                         break;
                     }
-                    Next::Complete(Some(Said::Act(_, bytes)), consumed) => (Err(bytes.to_vec()), consumed),
-                    Next::Complete(Some(Said::Hello(codec)), consumed) => {
+                    DecodeResult::Complete(Some(ClientMessage::Act(_, bytes)), consumed) => {
+                        (Err(bytes.to_vec()), consumed)
+                    }
+                    DecodeResult::Complete(Some(ClientMessage::Hello(codec)), consumed) => {
                         (Ok(Input::ClientCame(ConnId(id), codec, Origin(0))), consumed)
                     }
-                    Next::Complete(Some(Said::Ask(ask)), consumed) => (Ok(Input::Client(ConnId(id), ask)), consumed),
-                    Next::Complete(other @ (None | Some(Said::Post(_) | Said::Figures)), _) => {
+                    DecodeResult::Complete(Some(ClientMessage::Ask(request)), consumed) => {
+                        (Ok(Input::Client(ConnId(id), request)), consumed)
+                    }
+                    DecodeResult::Complete(
+                        other @ (None | Some(ClientMessage::Post(_) | ClientMessage::Metrics)),
+                        _,
+                    ) => {
                         let text = format!("unexpected client request: {other:?}");
                         self.fail(text);
                         return false;
@@ -235,7 +243,7 @@ impl World {
                 conn.input.drain(..consumed);
                 match input {
                     Ok(input) => self.step(at, input),
-                    Err(bytes) => self.take_act(at, id, &bytes),
+                    Err(bytes) => self.submit_encoded_operation(at, id, &bytes),
                 }
             }
         }
@@ -255,30 +263,30 @@ impl World {
                 let Some(conn) = self.conns.get_mut(&id).filter(|conn| conn.server_open && !conn.closing) else {
                     break;
                 };
-                let reader = conn.person;
-                let reader = self.reader(reader);
+                let reader = conn.client;
+                let reader = self.actual_recipient(reader);
                 let may_read = self.check_reader(at, reader);
                 let Some(process) = &mut self.servers[at].process else {
                     return;
                 };
                 let Some(conn) = self.conns.get_mut(&id) else { break };
-                let room = self.plan.people.window.saturating_sub(conn.in_flight);
-                if room == 0 || !conn.output.is_empty() {
+                let space = self.plan.workload.window.saturating_sub(conn.in_flight);
+                if space == 0 || !conn.output.is_empty() {
                     // Continue once the client has read some data.
                     process.ready.insert(id);
                     break;
                 }
-                let Some(slice) = process.node.pump(ConnId(id)) else {
+                let Some(slice) = process.node.next_delivery(ConnId(id)) else {
                     break;
                 };
                 if let Err(text) = may_read {
                     return self.fail(text);
                 }
-                let take = slice.len().min(room);
+                let take = slice.len().min(space);
                 conn.output.extend_from_slice(&slice[..take]);
-                let rest = process.node.taken(ConnId(id), take);
+                let rest = process.node.consume_delivery(ConnId(id), take);
                 if !rest.is_empty() {
-                    self.counts.one("items cut in two");
+                    self.coverage.increment("items cut in two");
                 }
                 conn.output.extend_from_slice(rest);
             }
@@ -290,8 +298,8 @@ impl World {
         let Some(conn) = self.conns.get_mut(&id).filter(|conn| conn.server_open) else {
             return;
         };
-        let room = self.plan.people.window.saturating_sub(conn.in_flight);
-        let take = conn.output.len().min(room);
+        let space = self.plan.workload.window.saturating_sub(conn.in_flight);
+        let take = conn.output.len().min(space);
         if take > 0 {
             let bytes: Vec<u8> = conn.output.drain(..take).collect();
             conn.in_flight += bytes.len();
@@ -309,18 +317,18 @@ impl World {
     }
 
     /// Closes the connections of a process that ended. Clients are notified only if the machine stays up.
-    pub fn streams_ended(&mut self, at: usize, machine_goes_on: bool) {
-        let of = |conn: &&mut Conn| conn.server == at && conn.server_open;
-        let mut told = Vec::new();
-        for conn in self.conns.values_mut().filter(of) {
+    pub fn streams_ended(&mut self, at: usize, machine_stays_up: bool) {
+        let is_affected = |conn: &&mut Conn| conn.server == at && conn.server_open;
+        let mut closed = Vec::new();
+        for conn in self.conns.values_mut().filter(is_affected) {
             conn.server_open = false;
             conn.input.clear();
-            told.push((conn.id, conn.client_open));
+            closed.push((conn.id, conn.client_open));
         }
-        for (id, client_open) in told {
+        for (id, client_open) in closed {
             if !client_open {
                 self.conns.remove(&id);
-            } else if machine_goes_on {
+            } else if machine_stays_up {
                 self.put_on_stream(id, false, None);
             }
         }

@@ -2,8 +2,8 @@
 //! reader runs one job at a time. They do the same work as the real threads, with random durations.
 
 use syncnet::cluster::message::Record;
-use syncnet::keep::keeper::KeeperStep;
-use syncnet::keep::{KeepJob, Kept};
+use syncnet::keep::keeper::MaintenanceStep;
+use syncnet::keep::{MaintenanceJob, MaintenanceReport};
 use syncnet::limits;
 use syncnet::log::Append;
 use syncnet::log::disk::is_full;
@@ -12,9 +12,9 @@ use syncnet::node::Input;
 use syncnet::types::{Span, Tick};
 
 use super::plan::server_id;
-use super::sabotage::{altered, misled};
+use super::sabotage::{tamper_with_job, tamper_with_read};
 use super::server::Arrival;
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 
 /// The log writer's next step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,14 +45,14 @@ impl World {
         if server.process.is_none() {
             return;
         }
-        server.held.wants(&append);
-        self.takes_office(at, &append);
+        server.durability.on_append(&append);
+        self.check_new_leader_trigger(at, &append);
         if self.servers[at].process.is_none() {
             return;
         }
         let fills = append.records.iter().filter(|record| matches!(record, Record::Fill { .. }));
-        self.counts.add("repairs", fills.count() as u64);
-        self.quorums.writes(at, &append);
+        self.coverage.add("repairs", fills.count() as u64);
+        self.quorums.on_write(at, &append);
         self.watch_admission(at, &append);
         let Some(process) = &mut self.servers[at].process else {
             return;
@@ -60,7 +60,7 @@ impl World {
         process.appends.push_back(append);
         let waiting = process.appends.len();
         let bytes: usize = process.appends.iter().map(append_bytes).sum();
-        self.counts.highest("most appends waiting", waiting as u64);
+        self.coverage.record_max("most appends waiting", waiting as u64);
         if bytes > limits::INFLIGHT_BYTES_MAX + limits::UNCOMMITTED_BYTES_MAX + limits::APPEND_BYTES_MAX {
             self.fail(format!("{} has too many pending appends: {bytes} bytes", server_id(at)));
         }
@@ -81,15 +81,15 @@ impl World {
         }
         process.writing = true;
         let delay = self.plan.write.draw(&mut server.rng);
-        let life = server.life;
+        let incarnation = server.incarnation;
         let delay = self.disk_delay(at, delay);
         let step = DiskStep::Write;
-        self.later(delay, Happening::Disk { server: at, life, step });
+        self.schedule_after(delay, SimEvent::Disk { server: at, incarnation, step });
     }
 
-    pub fn disk_step(&mut self, at: usize, life: u64, step: DiskStep) {
+    pub fn disk_step(&mut self, at: usize, incarnation: u64, step: DiskStep) {
         let server = &mut self.servers[at];
-        if server.life != life {
+        if server.incarnation != incarnation {
             return;
         }
         let Some(process) = &mut server.process else { return };
@@ -112,9 +112,9 @@ impl World {
                 next = Some((delay, DiskStep::Sync));
                 match outcome.and_then(|()| process.log.flush()) {
                     Err(error) if is_full(&error) => {
-                        self.counts.one("writes that waited for space");
+                        self.coverage.increment("writes that waited for space");
                         waits = true;
-                        next = Some((limits::DISK_FULL_REST, DiskStep::Write));
+                        next = Some((limits::DISK_FULL_RETRY_DELAY, DiskStep::Write));
                         // Earlier appends can still be acknowledged.
                         process.log.flush().and_then(|()| process.log.sync()).map_or_else(
                             |error| if is_full(&error) { Ok(()) } else { Err(error) },
@@ -160,35 +160,35 @@ impl World {
                 next = Some((rest, DiskStep::Prewrite));
                 // The prewriter retries. If the segment is needed first, the writer waits or fails.
                 if failed {
-                    self.counts.one("segments that couldn't be made ahead");
+                    self.coverage.increment("segments that couldn't be made ahead");
                 }
                 // The maintenance worker checks free space at the same interval. The node gets the result on its next
                 // wakeup.
-                let looked = process.keeper.look_at_space();
-                while let Some(kept) = process.keeper.answer() {
+                let checked = process.maintenance.check_space();
+                while let Some(kept) = process.maintenance.next_report() {
                     server.inbox.push_back(Arrival::Input(Input::Kept(kept)));
                 }
-                looked
+                checked
             }
         };
         self.check_syncs(at, outcome.is_ok(), step != DiskStep::Prewrite);
         if let Err(error) = outcome {
-            self.say(|| format!("the disk of {} failed: {error}", server_id(at)));
-            self.counts.one("failed disks");
+            self.log_trace(|| format!("the disk of {} failed: {error}", server_id(at)));
+            self.coverage.increment("failed disks");
             self.end_process(at, true);
-            self.forget_unwritten(at);
+            self.maybe_drop_dirty_pages(at);
             let after = Span(self.rng.between(100_000, 1_500_000));
-            return self.later(after, Happening::Start { server: at });
+            return self.schedule_after(after, SimEvent::Start { server: at });
         }
         if step == DiskStep::Write || synced.is_some() {
             self.check_written(at, synced);
         }
-        if self.springs(at, step) {
+        if self.fire_trigger(at, step) {
             return;
         }
         if let Some((delay, step)) = next {
             let delay = if step == DiskStep::Sync { self.disk_delay(at, delay) } else { delay };
-            self.later(delay, Happening::Disk { server: at, life, step });
+            self.schedule_after(delay, SimEvent::Disk { server: at, incarnation, step });
         }
         if step == DiskStep::Sync {
             self.begin_write(at);
@@ -199,96 +199,98 @@ impl World {
     }
 
     /// Queues a job for the maintenance worker and wakes it.
-    pub fn keep_job(&mut self, at: usize, job: KeepJob) {
+    pub fn maintenance_job(&mut self, at: usize, job: MaintenanceJob) {
         let Some(process) = &mut self.servers[at].process else {
             return;
         };
-        process.keeper.take(misled(self.sabotage, job));
-        self.keep_soon(at);
+        process.maintenance.submit(tamper_with_job(self.sabotage, job));
+        self.wake_maintenance(at);
     }
 
     /// Requests a checkpoint of everything that the server has applied.
-    pub fn make_checkpoint(&mut self, at: usize) {
+    pub fn request_checkpoint(&mut self, at: usize) {
         let Some(process) = &self.servers[at].process else {
             return;
         };
         let state = process.node.state();
         let (index, digest) = (state.applied(), state.digest());
-        self.servers[at].unmade = Some((index, None));
-        self.keep_job(at, KeepJob::Make { index, digest });
+        self.servers[at].pending_checkpoint = Some((index, None));
+        self.maintenance_job(at, MaintenanceJob::Make { index, digest });
     }
 
-    fn keep_soon(&mut self, at: usize) {
+    fn wake_maintenance(&mut self, at: usize) {
         let server = &mut self.servers[at];
         let delay = self.plan.read.draw(&mut server.rng);
         let when = self.now.after(delay);
-        self.keep_at(at, when);
+        self.schedule_maintenance(at, when);
     }
 
     /// Schedules the maintenance worker's next step, unless an earlier one is scheduled.
-    pub fn keep_at(&mut self, at: usize, when: Tick) {
+    pub fn schedule_maintenance(&mut self, at: usize, when: Tick) {
         let server = &mut self.servers[at];
-        let life = server.life;
+        let incarnation = server.incarnation;
         let Some(process) = &mut server.process else { return };
-        if process.keep_at.is_none_or(|planned| planned > when) {
-            process.keep_at = Some(when);
-            self.at(when, Happening::Keep { server: at, life });
+        if process.next_maintenance.is_none_or(|planned| planned > when) {
+            process.next_maintenance = Some(when);
+            self.schedule_at(when, SimEvent::Maintenance { server: at, incarnation });
         }
     }
 
-    pub fn keep_step(&mut self, at: usize, life: u64) {
+    pub fn maintenance_step(&mut self, at: usize, incarnation: u64) {
         let server = &mut self.servers[at];
-        if server.life != life {
+        if server.incarnation != incarnation {
             return;
         }
         let Some(process) = &mut server.process else { return };
-        if process.keep_at.is_none_or(|planned| planned > self.now) {
+        if process.next_maintenance.is_none_or(|planned| planned > self.now) {
             return;
         }
-        process.keep_at = None;
-        let step = process.keeper.step();
-        let (mut told, mut firsts, mut made) = (false, Vec::new(), Vec::new());
-        while let Some(kept) = process.keeper.answer() {
+        process.next_maintenance = None;
+        let step = process.maintenance.step();
+        let (mut reported, mut firsts, mut created) = (false, Vec::new(), Vec::new());
+        while let Some(kept) = process.maintenance.next_report() {
             match &kept {
-                Kept::Made { id } => {
-                    self.counts.one("checkpoints made");
-                    made.push(*id);
+                MaintenanceReport::Made { id } => {
+                    self.coverage.increment("checkpoints made");
+                    created.push(*id);
                     // A later checkpoint requested by the node also satisfies the request.
-                    server.unmade.take_if(|(asked, _)| *asked <= id.at.index);
+                    server.pending_checkpoint.take_if(|(requested, _)| *requested <= id.at.index);
                 }
-                Kept::Unmade { index, why } => {
-                    if let Some((_, told)) = server.unmade.as_mut().filter(|(asked, _)| asked <= index) {
-                        *told = Some(why.clone());
+                MaintenanceReport::Unmade { index, why } => {
+                    if let Some((_, reported)) =
+                        server.pending_checkpoint.as_mut().filter(|(requested, _)| requested <= index)
+                    {
+                        *reported = Some(why.clone());
                     }
                 }
-                Kept::Installed { .. } => self.counts.one("checkpoint transfers"),
-                Kept::Holdings(holdings) => {
+                MaintenanceReport::Installed { .. } => self.coverage.increment("checkpoint transfers"),
+                MaintenanceReport::Holdings(holdings) => {
                     let gone = holdings.first > server.first_kept;
-                    self.counts.add("segments deleted", u64::from(gone));
+                    self.coverage.add("segments deleted", u64::from(gone));
                     firsts.extend(gone.then_some(holdings.first));
                     server.first_kept = holdings.first;
                 }
-                Kept::Damaged { .. } => self.counts.one("damage found by housekeeping"),
+                MaintenanceReport::Damaged { .. } => self.coverage.increment("damage found by housekeeping"),
                 _ => {}
             }
-            told = true;
+            reported = true;
             server.inbox.push_back(Arrival::Input(Input::Kept(kept)));
         }
         self.check_syncs(at, step.is_ok(), true);
-        made.iter().for_each(|id| self.check_made(at, id));
-        firsts.into_iter().for_each(|first| self.check_kept(at, first));
+        created.iter().for_each(|id| self.check_checkpoint(at, id));
+        firsts.into_iter().for_each(|first| self.check_retention(at, first));
         match step {
-            Ok(KeeperStep::More) => self.keep_soon(at),
-            Ok(KeeperStep::Rest(span)) => self.keep_at(at, self.now.after(span)),
+            Ok(MaintenanceStep::More) => self.wake_maintenance(at),
+            Ok(MaintenanceStep::Rest(span)) => self.schedule_maintenance(at, self.now.after(span)),
             Err(error) => {
-                self.say(|| format!("the disk of {} failed: {error}", server_id(at)));
-                self.counts.one("failed disks");
+                self.log_trace(|| format!("the disk of {} failed: {error}", server_id(at)));
+                self.coverage.increment("failed disks");
                 self.end_process(at, true);
                 let after = Span(self.rng.between(100_000, 1_500_000));
-                return self.later(after, Happening::Start { server: at });
+                return self.schedule_after(after, SimEvent::Start { server: at });
             }
         }
-        if told {
+        if reported {
             self.wake_server(at);
         }
     }
@@ -311,16 +313,16 @@ impl World {
             return;
         }
         process.reading = true;
-        let is_index = !process.jobs.is_question();
+        let is_index = !process.jobs.is_read();
         let delay = if is_index { Span(1) } else { self.plan.read.draw(&mut server.rng) };
-        let life = server.life;
+        let incarnation = server.incarnation;
         let delay = if is_index { delay } else { self.disk_delay(at, delay) };
-        self.later(delay, Happening::Read { server: at, life });
+        self.schedule_after(delay, SimEvent::Read { server: at, incarnation });
     }
 
-    pub fn read_step(&mut self, at: usize, life: u64) {
+    pub fn read_step(&mut self, at: usize, incarnation: u64) {
         let server = &mut self.servers[at];
-        if server.life != life {
+        if server.incarnation != incarnation {
             return;
         }
         let Some(process) = &mut server.process else { return };
@@ -330,14 +332,14 @@ impl World {
             Some(ReaderJob::Seed(rooms)) => process.reader.seed(rooms, &[]),
             Some(ReaderJob::Trim(index)) => {
                 process.reader.trim(index);
-                server.held.trimmed(index);
+                server.durability.on_trim(index);
             }
             Some(ReaderJob::Read(request)) => match process.reader.read(&request) {
-                Ok(answer) => {
-                    let shown = server.held.shows(&answer);
-                    let answer = altered(self.sabotage, answer);
-                    server.inbox.push_back(Arrival::Input(Input::Read(answer)));
-                    self.counts.one("reads from the log");
+                Ok(response) => {
+                    let shown = server.durability.check_read(&response);
+                    let response = tamper_with_read(self.sabotage, response);
+                    server.inbox.push_back(Arrival::Input(Input::Read(response)));
+                    self.coverage.increment("reads from the log");
                     self.wake_server(at);
                     self.check(shown.map_err(|text| format!("read on {}: {text}", server_id(at))));
                 }

@@ -5,47 +5,47 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use syncnet::log::disk::simulated::SimDisk;
-use syncnet::node::{Hashed, Input};
+use syncnet::node::{HashResult, Input};
 use syncnet::rng::Rng;
-use syncnet::talk::Answer;
+use syncnet::talk::Response;
 use syncnet::types::{ConnId, Lsn, Span, Term, Tick};
 
 use super::authorization::Authorization;
-use super::callers::Caller;
-use super::counts::Counts;
-use super::faults::{Healing, Struck};
+use super::callers::HttpClient;
+use super::counts::Coverage;
+use super::faults::{Healing, InjectedFault};
 use super::members::Operator;
-use super::net::{Bits, Net};
+use super::net::{LinkData, Net};
 use super::oracle::Oracle;
-use super::people::{Conn, Person};
-use super::plan::{Plan, shown};
-use super::quorums::Quorums;
-use super::recipes::{Recipes, Step};
+use super::people::{Conn, SimClient};
+use super::plan::{Plan, format_time};
+use super::quorums::QuorumChecker;
+use super::recipes::{FaultSequences, Step};
 use super::sabotage::Sabotage;
 use super::server::{Arrival, Server};
 use super::threads::DiskStep;
 
 /// A scheduled event.
 #[derive(Clone, Debug)]
-pub enum Happening {
+pub enum SimEvent {
     /// An iteration of a server's poll loop.
-    Turn { server: usize, life: u64 },
+    Iteration { server: usize, incarnation: u64 },
     /// A step of a server's log writer.
-    Disk { server: usize, life: u64, step: DiskStep },
+    Disk { server: usize, incarnation: u64, step: DiskStep },
     /// A server's log reader completes its next job.
-    Read { server: usize, life: u64 },
+    Read { server: usize, incarnation: u64 },
     /// A step of a server's maintenance worker.
-    Keep { server: usize, life: u64 },
+    Maintenance { server: usize, incarnation: u64 },
     /// A delayed password hash is ready.
-    Hashed { server: usize, life: u64, job: u64, result: Hashed },
+    Hashed { server: usize, incarnation: u64, job: u64, result: HashResult },
     /// A server starts.
     Start { server: usize },
     /// Data arrives on a peer link.
-    Bits { from: usize, to: usize, epoch: u64, bits: Bits, number: u64 },
+    LinkData { from: usize, to: usize, epoch: u64, data: LinkData, number: u64 },
     /// A server dials a peer.
     Dial { from: usize, to: usize },
     /// A check of a link's idle timeout.
-    Silence { at: usize, of: usize, epoch: u64 },
+    IdleCheck { at: usize, of: usize, epoch: u64 },
     /// A datagram arrives.
     Datagram { from: usize, to: usize, bytes: Vec<u8> },
     /// Bytes arrive on a client connection, in either direction. `None` is the end of the stream.
@@ -53,57 +53,57 @@ pub enum Happening {
     /// A client's connection attempt completes.
     Connected { conn: u64 },
     /// A client core's timer fires.
-    Wake { person: usize, incarnation: u64 },
+    Wake { client: usize, incarnation: u64 },
     /// An HTTP client sends or retries a request.
-    Call { caller: usize, turn: u64 },
+    HttpRequest { client: usize, generation: u64 },
     /// A response reaches the HTTP client waiting on this connection.
-    Told { asker: ConnId, answer: Answer },
+    HttpResponse { requester: ConnId, answer: Response },
     /// The operator's next action.
-    Operate,
+    OperatorAction,
     /// A leadership transfer is requested.
-    Steer { rng: Rng },
+    TransferLeadership { rng: Rng },
     /// A rejected client tries to log in.
-    LogIn { person: usize, incarnation: u64 },
+    LogIn { client: usize, incarnation: u64 },
     /// A client's next action.
-    Act { person: usize },
+    ClientAction { client: usize },
     /// The next fault is injected.
     Fault,
     /// A triggered fault is armed.
-    Ambush(usize),
+    Trigger(usize),
     /// A server loses power, unless fault injection has ended.
     PowerCut { server: usize },
     /// A fault ends.
     Heal(Healing),
     /// The next step of a fault sequence.
-    Recipe(Step),
+    SequenceStep(Step),
 }
 
 /// The event queue, ordered by time and then by insertion. The heap holds only keys; the events stay in their slots.
 #[derive(Default)]
-struct Queue {
+struct EventQueue {
     order: BinaryHeap<Reverse<(Tick, u64, usize)>>,
-    places: Vec<Option<Happening>>,
+    slots: Vec<Option<SimEvent>>,
     free: Vec<usize>,
-    planned: u64,
+    scheduled: u64,
 }
 
-impl Queue {
-    fn put(&mut self, at: Tick, happening: Happening) {
-        self.planned += 1;
-        let place = self.free.pop().unwrap_or(self.places.len());
-        if place == self.places.len() {
-            self.places.push(None);
+impl EventQueue {
+    fn put(&mut self, at: Tick, event: SimEvent) {
+        self.scheduled += 1;
+        let slot = self.free.pop().unwrap_or(self.slots.len());
+        if slot == self.slots.len() {
+            self.slots.push(None);
         }
-        self.places[place] = Some(happening);
-        self.order.push(Reverse((at, self.planned, place)));
+        self.slots[slot] = Some(event);
+        self.order.push(Reverse((at, self.scheduled, slot)));
     }
 
     /// Removes the next event if it is due by `end`.
-    fn take_until(&mut self, end: Tick) -> Option<(Tick, Happening)> {
-        let &Reverse((at, _, place)) = self.order.peek().filter(|next| next.0.0 <= end)?;
+    fn take_until(&mut self, end: Tick) -> Option<(Tick, SimEvent)> {
+        let &Reverse((at, _, slot)) = self.order.peek().filter(|next| next.0.0 <= end)?;
         self.order.pop();
-        self.free.push(place);
-        self.places[place].take().map(|happening| (at, happening))
+        self.free.push(slot);
+        self.slots[slot].take().map(|event| (at, event))
     }
 }
 
@@ -111,44 +111,44 @@ impl Queue {
 pub struct World {
     pub plan: Plan,
     pub now: Tick,
-    queue: Queue,
+    queue: EventQueue,
     /// The RNG for the network and anything else without its own.
     pub rng: Rng,
     pub servers: Vec<Server>,
     pub net: Net,
-    pub people: Vec<Person>,
-    pub callers: Vec<Caller>,
+    pub clients: Vec<SimClient>,
+    pub http_clients: Vec<HttpClient>,
     pub operator: Operator,
     pub conns: BTreeMap<u64, Conn>,
-    pub conns_made: u64,
+    pub conn_count: u64,
     pub oracle: Oracle,
     /// Present in the authorization mix only.
     pub authorization: Option<Authorization>,
-    pub quorums: Quorums,
-    pub counts: Counts,
+    pub quorums: QuorumChecker,
+    pub coverage: Coverage,
     pub sabotage: Option<Sabotage>,
     /// For `Sabotage::RestoredDisks`: a copy of each server's disk, and the end of its log.
     pub backups: Vec<(SimDisk, Lsn)>,
     /// For `Sabotage::ForgedVotes`: the term of each server's last pre-vote.
-    pub asked_for: Vec<Term>,
+    pub pre_vote_terms: Vec<Term>,
     pub trace: bool,
     /// The servers' log lines, for scenarios.
-    pub events: Vec<(Tick, usize, String)>,
-    pub keep_events: bool,
+    pub log_lines: Vec<(Tick, usize, String)>,
+    pub keep_log_lines: bool,
     /// The time of the last requested leadership transfer.
-    pub steered_at: Option<Tick>,
+    pub last_transfer_at: Option<Tick>,
     /// Whether fault injection is active.
-    pub storm: bool,
-    /// The suspended clients. `frozen_people` holds their deferred events.
+    pub faults_active: bool,
+    /// The suspended clients. `deferred_client_events` holds their deferred events.
     pub hung: BTreeSet<usize>,
-    pub frozen_people: Vec<(usize, Happening)>,
+    pub deferred_client_events: Vec<(usize, SimEvent)>,
     /// Whether any server has run with a different configuration.
     pub other_configs: bool,
     /// The current fault's RNG, if the plan gives each fault its own.
     pub fault_rng: Rng,
-    pub recipes: Recipes,
+    pub fault_sequences: FaultSequences,
     /// All faults so far, including omitted ones.
-    pub struck: Vec<Struck>,
+    pub injected: Vec<InjectedFault>,
     /// If set, only the faults with these numbers are injected.
     pub only: Option<BTreeSet<usize>>,
     /// The first invariant violation.
@@ -163,32 +163,32 @@ impl World {
         let servers = (0..count).map(|at| Server::new(at, &mut rng)).collect();
         World {
             now: Tick::from_ms(1_000),
-            queue: Queue::default(),
+            queue: EventQueue::default(),
             servers,
             net: Net::new(count),
-            people: Vec::new(),
-            callers: Vec::new(),
+            clients: Vec::new(),
+            http_clients: Vec::new(),
             operator: Operator::default(),
             conns: BTreeMap::new(),
-            conns_made: 0,
+            conn_count: 0,
             oracle: Oracle::new(count),
             authorization: None,
-            quorums: Quorums::new(count),
-            counts: Counts::default(),
+            quorums: QuorumChecker::new(count),
+            coverage: Coverage::default(),
             sabotage: None,
             backups: Vec::new(),
-            asked_for: vec![Term(0); count],
+            pre_vote_terms: vec![Term(0); count],
             trace: false,
-            events: Vec::new(),
-            keep_events: false,
-            steered_at: None,
-            storm: false,
+            log_lines: Vec::new(),
+            keep_log_lines: false,
+            last_transfer_at: None,
+            faults_active: false,
             hung: BTreeSet::new(),
-            frozen_people: Vec::new(),
+            deferred_client_events: Vec::new(),
             other_configs: false,
             fault_rng: Rng::new(0),
-            recipes: Recipes::new(plan.seed),
-            struck: Vec::new(),
+            fault_sequences: FaultSequences::new(plan.seed),
+            injected: Vec::new(),
             only: None,
             failure: None,
             rng,
@@ -197,23 +197,23 @@ impl World {
     }
 
     /// Schedules an event after a delay.
-    pub fn later(&mut self, after: Span, happening: Happening) {
-        self.at(self.now.after(after), happening);
+    pub fn schedule_after(&mut self, after: Span, event: SimEvent) {
+        self.schedule_at(self.now.after(after), event);
     }
 
     /// Schedules an event at a given time.
-    pub fn at(&mut self, at: Tick, happening: Happening) {
-        self.queue.put(at.max(self.now), happening);
+    pub fn schedule_at(&mut self, at: Tick, event: SimEvent) {
+        self.queue.put(at.max(self.now), event);
     }
 
     /// Runs until `end`. Returns false if an invariant was violated.
     pub fn run_until(&mut self, end: Tick) -> bool {
         while self.failure.is_none() {
-            let Some((at, happening)) = self.queue.take_until(end) else {
+            let Some((at, event)) = self.queue.take_until(end) else {
                 break;
             };
             self.now = at;
-            self.happen(happening);
+            self.dispatch(event);
         }
         self.now = self.now.max(end);
         self.failure.is_none()
@@ -224,55 +224,57 @@ impl World {
         self.run_until(self.now.after(span))
     }
 
-    pub fn happen(&mut self, happening: Happening) {
+    pub fn dispatch(&mut self, event: SimEvent) {
         // Defer the events of a paused process until it resumes.
-        if let Some(server) = self.stopped_process(&happening) {
-            self.servers[server].frozen.push(happening);
+        if let Some(server) = self.paused_server(&event) {
+            self.servers[server].deferred.push(event);
             return;
         }
-        if let Some(person) = self.hung_person(&happening) {
-            self.frozen_people.push((person, happening));
+        if let Some(client) = self.hung_client(&event) {
+            self.deferred_client_events.push((client, event));
             return;
         }
-        match happening {
-            Happening::Turn { server, life } => self.turn(server, life),
-            Happening::Disk { server, life, step } => self.disk_step(server, life, step),
-            Happening::Read { server, life } => self.read_step(server, life),
-            Happening::Keep { server, life } => self.keep_step(server, life),
-            Happening::Hashed { server, life, job, result } if self.servers[server].life == life => {
+        match event {
+            SimEvent::Iteration { server, incarnation: life } => self.run_iteration(server, life),
+            SimEvent::Disk { server, incarnation: life, step } => self.disk_step(server, life, step),
+            SimEvent::Read { server, incarnation: life } => self.read_step(server, life),
+            SimEvent::Maintenance { server, incarnation: life } => self.maintenance_step(server, life),
+            SimEvent::Hashed { server, incarnation: life, job, result } if self.servers[server].incarnation == life => {
                 self.arrive(server, Arrival::Input(Input::Hashed(job, result)));
             }
-            Happening::Hashed { .. } => {}
-            Happening::Start { server } => self.start(server),
-            Happening::Bits { from, to, epoch, bits, number } => self.bits_arrive(from, to, epoch, bits, number),
-            Happening::Dial { from, to } => self.dial(from, to),
-            Happening::Silence { at, of, epoch } => self.check_silence(at, of, epoch),
-            Happening::Datagram { from, to, bytes } => self.datagram_arrives(from, to, bytes),
-            Happening::Stream { conn, to_server, bytes, number } => self.stream_arrives(conn, to_server, bytes, number),
-            Happening::Connected { conn } => self.connect_ends(conn),
-            Happening::Wake { person, incarnation } => self.wake_person(person, incarnation),
-            Happening::Act { person } => self.act(person),
-            Happening::Operate => self.operate(),
-            Happening::LogIn { person, incarnation } => self.log_in(person, incarnation),
-            Happening::Call { caller, turn } => self.call(caller, turn),
-            Happening::Steer { rng } => self.steer(rng),
-            Happening::Told { asker, answer } => self.caller_hears(asker, &answer),
-            Happening::Fault => self.next_fault(),
-            Happening::Ambush(number) => self.next_ambush(number),
-            Happening::PowerCut { server } if self.storm => self.power_cut(server),
-            Happening::PowerCut { .. } => {}
-            Happening::Heal(healing) => self.heal(&healing),
-            Happening::Recipe(step) => self.recipe_step(step),
+            SimEvent::Hashed { .. } => {}
+            SimEvent::Start { server } => self.start(server),
+            SimEvent::LinkData { from, to, epoch, data, number } => {
+                self.link_data_arrives(from, to, epoch, data, number)
+            }
+            SimEvent::Dial { from, to } => self.dial(from, to),
+            SimEvent::IdleCheck { at, of, epoch } => self.check_idle_timeout(at, of, epoch),
+            SimEvent::Datagram { from, to, bytes } => self.datagram_arrives(from, to, bytes),
+            SimEvent::Stream { conn, to_server, bytes, number } => self.stream_arrives(conn, to_server, bytes, number),
+            SimEvent::Connected { conn } => self.finish_connect(conn),
+            SimEvent::Wake { client, incarnation } => self.wake_client(client, incarnation),
+            SimEvent::ClientAction { client } => self.next_client_action(client),
+            SimEvent::OperatorAction => self.next_operator_action(),
+            SimEvent::LogIn { client, incarnation } => self.log_in(client, incarnation),
+            SimEvent::HttpRequest { client: caller, generation } => self.send_http_request(caller, generation),
+            SimEvent::TransferLeadership { rng } => self.request_leadership_transfer(rng),
+            SimEvent::HttpResponse { requester, answer: response } => self.on_http_response(requester, &response),
+            SimEvent::Fault => self.next_fault(),
+            SimEvent::Trigger(number) => self.next_trigger(number),
+            SimEvent::PowerCut { server } if self.faults_active => self.power_cut(server),
+            SimEvent::PowerCut { .. } => {}
+            SimEvent::Heal(healing) => self.heal(&healing),
+            SimEvent::SequenceStep(step) => self.run_sequence_step(step),
         }
     }
 
-    fn stopped_process(&self, happening: &Happening) -> Option<usize> {
-        let server = match *happening {
-            Happening::Turn { server, .. }
-            | Happening::Disk { server, .. }
-            | Happening::Read { server, .. }
-            | Happening::Keep { server, .. } => server,
-            Happening::Silence { at, .. } => at,
+    fn paused_server(&self, event: &SimEvent) -> Option<usize> {
+        let server = match *event {
+            SimEvent::Iteration { server, .. }
+            | SimEvent::Disk { server, .. }
+            | SimEvent::Read { server, .. }
+            | SimEvent::Maintenance { server, .. } => server,
+            SimEvent::IdleCheck { at, .. } => at,
             _ => return None,
         };
         self.servers[server].paused.then_some(server)
@@ -281,8 +283,8 @@ impl World {
     /// Records an invariant violation. Only the first is kept.
     pub fn fail(&mut self, text: String) {
         if self.failure.is_none() {
-            self.say(|| format!("FAILED: {text}"));
-            self.failure = Some(format!("at {}: {text}", shown(self.now).trim()));
+            self.log_trace(|| format!("FAILED: {text}"));
+            self.failure = Some(format!("at {}: {text}", format_time(self.now).trim()));
         }
     }
 
@@ -294,9 +296,9 @@ impl World {
     }
 
     /// Prints a trace line if tracing is enabled.
-    pub fn say(&self, line: impl FnOnce() -> String) {
+    pub fn log_trace(&self, line: impl FnOnce() -> String) {
         if self.trace {
-            println!("{} {}", shown(self.now), line());
+            println!("{} {}", format_time(self.now), line());
         }
     }
 }

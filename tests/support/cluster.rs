@@ -16,11 +16,11 @@ use syncnet::talk::KeySecret;
 use syncnet::wire::auth::operator_key;
 use tempfile::TempDir;
 
-use super::run::{Ran, Running, end_of, run, spawn};
-use super::{PATIENCE, wait_until};
+use super::run::{RunOutput, Running, last_lines, run, spawn};
+use super::{TIMEOUT, wait_until};
 
 /// Ports already assigned to tests in this process. They look free whenever their server is down.
-static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+static ASSIGNED_PORTS: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
 
 /// Port range for tests, below the ephemeral range. Any client could take an ephemeral port before the server binds it,
 /// or while the server restarts.
@@ -34,7 +34,7 @@ fn port(is_free: impl Fn(u16) -> bool) -> u16 {
     loop {
         let random = RandomState::new().hash_one(0_u8);
         let port = PORTS.start + (random % u64::from(PORTS.end - PORTS.start)) as u16;
-        if GIVEN.lock().unwrap_or_else(|e| e.into_inner()).insert(port) && is_free(port) {
+        if ASSIGNED_PORTS.lock().unwrap_or_else(|e| e.into_inner()).insert(port) && is_free(port) {
             return port;
         }
     }
@@ -72,7 +72,7 @@ pub struct Host {
 
 impl Host {
     /// Returns the loopback host.
-    pub fn here() -> Host {
+    pub fn localhost() -> Host {
         Host { address: "127.0.0.1".to_string(), namespace: None }
     }
 
@@ -90,7 +90,7 @@ impl Host {
 /// A cluster in a temporary directory. Dropping it kills its processes.
 pub struct Cluster {
     dir: TempDir,
-    descriptors: Option<u32>,
+    descriptor_limit: Option<u32>,
     /// Where clients run.
     clients: Host,
     /// In ring order. The last one is the preferred leader.
@@ -105,7 +105,7 @@ pub struct Cluster {
 }
 
 /// Returns the directory of the binaries built with this test.
-pub fn today() -> PathBuf {
+pub fn current_build() -> PathBuf {
     let program = Path::new(env!("CARGO_BIN_EXE_syncnetd"));
     program.parent().expect("a file has a directory").to_path_buf()
 }
@@ -118,23 +118,23 @@ pub struct Options {
     pub unicast: bool,
     pub secret: bool,
     /// One server instead of three.
-    pub alone: bool,
+    pub single_server: bool,
     /// File descriptor limit for each server.
-    pub descriptors: Option<u32>,
+    pub descriptor_limit: Option<u32>,
     /// Use timeouts long enough that a busy machine causes no false failure detection.
-    pub calm: bool,
+    pub slow_timing: bool,
 }
 
 impl Cluster {
     /// Writes the configuration for three servers (or one) without starting them.
     pub fn configured(options: Options) -> Cluster {
-        let hosts = vec![Host::here(); if options.alone { 1 } else { 3 }];
-        Cluster::configured_on(options, &hosts, Host::here(), &std::env::temp_dir())
+        let hosts = vec![Host::localhost(); if options.single_server { 1 } else { 3 }];
+        Cluster::configured_on(options, &hosts, Host::localhost(), &std::env::temp_dir())
     }
 
-    /// Writes the configuration for one server per host into a new directory in `below`, without starting them.
-    pub fn configured_on(options: Options, hosts: &[Host], clients: Host, below: &Path) -> Cluster {
-        let dir = TempDir::with_prefix_in("syncnet-test-", below).expect("a temporary directory");
+    /// Writes the configuration for one server per host into a new directory in `parent`, without starting them.
+    pub fn configured_on(options: Options, hosts: &[Host], clients: Host, parent: &Path) -> Cluster {
+        let dir = TempDir::with_prefix_in("syncnet-test-", parent).expect("a temporary directory");
         let mut toml = "[cluster]\nname = \"test\"\n".to_string();
         if options.secret {
             use std::os::unix::fs::PermissionsExt;
@@ -146,7 +146,7 @@ impl Cluster {
         // These lines may open further tables.
         toml += options.cluster;
         toml.push('\n');
-        if options.calm {
+        if options.slow_timing {
             toml += "[timing]\nheartbeat_interval = \"200ms\"\nfailure_timeout = \"20s\"\nelection_timeout = \"5s\"\n\
                      connect_timeout = \"600s\"\n";
         }
@@ -181,21 +181,30 @@ impl Cluster {
         let secret = options.secret.then(|| Secret(hex::decode(SECRET).expect("valid hex")));
         let token =
             options.cluster.contains("auth = ").then(|| KeySecret(operator_key("test", secret.as_ref())).token());
-        let descriptors = options.descriptors;
-        Cluster { dir, descriptors, clients, servers, multicast, disks: None, programs: today(), token }
+        let descriptors = options.descriptor_limit;
+        Cluster {
+            dir,
+            descriptor_limit: descriptors,
+            clients,
+            servers,
+            multicast,
+            disks: None,
+            programs: current_build(),
+            token,
+        }
     }
 
     /// Starts all servers and waits until the cluster is healthy.
     pub fn start(options: Options) -> Cluster {
         let mut cluster = Cluster::configured(options);
         cluster.launch_all();
-        cluster.await_leader(if options.alone { "server1" } else { "server3" });
+        cluster.await_leader(if options.single_server { "server1" } else { "server3" });
         cluster
     }
 
     /// Returns a path in the cluster's directory.
-    pub fn path(&self, below: &str) -> PathBuf {
-        self.dir.path().join(below)
+    pub fn path(&self, relative: &str) -> PathBuf {
+        self.dir.path().join(relative)
     }
 
     fn index(&self, id: &str) -> usize {
@@ -214,7 +223,7 @@ impl Cluster {
     pub fn server_command(&self, id: &str) -> Command {
         let host = &self.servers[self.index(id)].host;
         let program = self.programs.join("syncnetd");
-        let mut command = match self.descriptors {
+        let mut command = match self.descriptor_limit {
             None => host.command(&program),
             Some(descriptors) => {
                 let mut command = host.command(Path::new("sh"));
@@ -286,8 +295,8 @@ impl Cluster {
 
     /// Returns the number of file descriptors that a server has open.
     pub fn descriptors(&self, id: &str) -> usize {
-        let folder = format!("/proc/{}/fd", self.process(id).as_raw_nonzero());
-        fs::read_dir(folder).expect("a running process").count()
+        let directory = format!("/proc/{}/fd", self.process(id).as_raw_nonzero());
+        fs::read_dir(directory).expect("a running process").count()
     }
 
     pub fn log(&self, id: &str) -> String {
@@ -306,7 +315,7 @@ impl Cluster {
     }
 
     /// Returns the exit status of a server that exited on its own, or `None` if it is running or was already reaped.
-    pub fn ended(&mut self, id: &str) -> Option<ExitStatus> {
+    pub fn exit_status(&mut self, id: &str) -> Option<ExitStatus> {
         let at = self.index(id);
         let status = self.servers[at].child.as_mut()?.try_wait().expect("a valid child process");
         if status.is_some() {
@@ -327,12 +336,12 @@ impl Cluster {
     /// Sends SIGTERM and waits for the server to exit. Returns its status and the time it took.
     pub fn stop(&mut self, id: &str) -> (ExitStatus, Duration) {
         self.signal(id, Signal::TERM);
-        let asked = Instant::now();
+        let start = Instant::now();
         let at = self.index(id);
         let mut child = self.servers[at].child.take().expect("a running server");
-        while asked.elapsed() < PATIENCE {
+        while start.elapsed() < TIMEOUT {
             if let Some(status) = child.try_wait().expect("a valid child process") {
-                return (status, asked.elapsed());
+                return (status, start.elapsed());
             }
             std::thread::sleep(Duration::from_millis(5));
         }
@@ -355,22 +364,22 @@ impl Cluster {
 
     /// Sends an HTTP request head, half-closes the connection and returns the whole response.
     #[track_caller]
-    pub fn ask(&self, id: &str, head: &str) -> String {
+    pub fn http_request(&self, id: &str, head: &str) -> String {
         let mut stream = TcpStream::connect(self.http(id)).expect("connect to the HTTP listener");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a nonzero timeout");
+        stream.set_read_timeout(Some(TIMEOUT)).expect("a nonzero timeout");
         stream.write_all(format!("{head}\r\n").as_bytes()).expect("write to the server");
         stream.shutdown(Shutdown::Write).expect("a connected socket");
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).expect("the server closes the connection");
-        answer
+        let mut response = String::new();
+        stream.read_to_string(&mut response).expect("the server closes the connection");
+        response
     }
 
     /// Sends a GET request that must succeed, and returns the body.
     #[track_caller]
     pub fn get(&self, id: &str, path: &str) -> String {
-        let answer = self.ask(id, &format!("GET {path} HTTP/1.0\r\n"));
-        let (head, body) = answer.split_once("\r\n\r\n").unwrap_or_default();
-        assert!(head.starts_with("HTTP/1.1 200 "), "{answer}");
+        let response = self.http_request(id, &format!("GET {path} HTTP/1.0\r\n"));
+        let (head, body) = response.split_once("\r\n\r\n").unwrap_or_default();
+        assert!(head.starts_with("HTTP/1.1 200 "), "{response}");
         body.to_string()
     }
 
@@ -397,7 +406,7 @@ impl Cluster {
 
     /// Runs `syncnet` to completion.
     #[track_caller]
-    pub fn syncnet(&self, args: &[&str], stdin: &str) -> Ran {
+    pub fn syncnet(&self, args: &[&str], stdin: &str) -> RunOutput {
         run(self.command("syncnet", args), stdin)
     }
 
@@ -409,15 +418,15 @@ impl Cluster {
 
     /// Reads all messages of a room from one server.
     #[track_caller]
-    pub fn messages(&self, id: &str, room: &str) -> Ran {
+    pub fn messages(&self, id: &str, room: &str) -> RunOutput {
         self.tail(id, room, 0, &[]).code(0)
     }
 
     /// Reads a room from one server, starting after sequence number `after`, with extra options.
-    pub fn tail(&self, id: &str, room: &str, after: u64, more: &[&str]) -> Ran {
+    pub fn tail(&self, id: &str, room: &str, after: u64, extra_args: &[&str]) -> RunOutput {
         let (server, after) = (self.address(id), after.to_string());
         let mut args = vec!["tail", "--json", "--only", "-s", &server, "--after", &after, "--no-follow"];
-        args.extend(more);
+        args.extend(extra_args);
         args.push(room);
         self.syncnet(&args, "")
     }
@@ -434,7 +443,7 @@ impl Cluster {
     }
 
     #[track_caller]
-    pub fn status(&self, args: &[&str]) -> Ran {
+    pub fn status(&self, args: &[&str]) -> RunOutput {
         let mut command = self.command("syncnetctl", &[&["status"], args].concat());
         command.envs(self.token.as_ref().map(|token| ("SYNCNET_TOKEN", token)));
         run(command, "")
@@ -451,14 +460,14 @@ impl Cluster {
 
     /// Waits until a different server is the leader.
     #[track_caller]
-    pub fn await_other_leader(&self, than: &str) {
-        wait_until(&format!("a server other than {than} is the leader"), || {
+    pub fn await_other_leader(&self, old_leader: &str) {
+        wait_until(&format!("a server other than {old_leader} is the leader"), || {
             let status = self.status(&["--json", "--timeout", "1"]);
             let Some(report) = status.json().pop() else {
                 return false;
             };
             let rows = report["servers"].as_array().cloned().unwrap_or_default();
-            rows.iter().any(|row| row["role"] == "leader" && row["id"] != than)
+            rows.iter().any(|row| row["role"] == "leader" && row["id"] != old_leader)
         });
     }
 }
@@ -469,7 +478,7 @@ impl Drop for Cluster {
         if std::thread::panicking() {
             for server in &self.servers {
                 let log = fs::read_to_string(self.path(&format!("{}.log", server.id))).unwrap_or_default();
-                eprintln!("--- end of the log of {}\n{}", server.id, end_of(&log));
+                eprintln!("--- end of the log of {}\n{}", server.id, last_lines(&log));
             }
         }
     }

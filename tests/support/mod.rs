@@ -13,18 +13,18 @@ pub mod terminal;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-pub fn package() -> PathBuf {
+pub fn package_dir() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
 /// Timeout for every wait. It is generous because the machine may be busy; a passing test never reaches it.
-pub const PATIENCE: Duration = Duration::from_secs(90);
+pub const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// Polls until a condition holds, and panics after `PATIENCE`.
-pub fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !holds() {
-        assert!(Instant::now() < deadline, "timed out waiting until {what}");
+/// Polls until a condition holds, and panics after `TIMEOUT`.
+pub fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !condition() {
+        assert!(Instant::now() < deadline, "timed out waiting until {description}");
         std::thread::sleep(Duration::from_millis(30));
     }
 }

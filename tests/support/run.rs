@@ -7,10 +7,10 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Instant;
 
-use super::PATIENCE;
+use super::TIMEOUT;
 
 /// The result of a finished program.
-pub struct Ran {
+pub struct RunOutput {
     /// The command line.
     pub command: String,
     pub status: ExitStatus,
@@ -18,10 +18,10 @@ pub struct Ran {
     pub stderr: String,
 }
 
-impl Ran {
+impl RunOutput {
     /// Asserts the exit code.
     #[track_caller]
-    pub fn code(self, code: i32) -> Ran {
+    pub fn code(self, code: i32) -> RunOutput {
         assert_eq!(self.status.code(), Some(code), "{self:?}");
         self
     }
@@ -59,15 +59,20 @@ impl Ran {
     }
 }
 
-impl fmt::Debug for Ran {
+impl fmt::Debug for RunOutput {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Ran { command, status, .. } = self;
-        write!(f, "\n$ {command}\n{status}\n--- stdout\n{}\n--- stderr\n{}", end_of(&self.stdout), end_of(&self.stderr))
+        let RunOutput { command, status, .. } = self;
+        write!(
+            f,
+            "\n$ {command}\n{status}\n--- stdout\n{}\n--- stderr\n{}",
+            last_lines(&self.stdout),
+            last_lines(&self.stderr)
+        )
     }
 }
 
 /// Returns the last 25 lines of a text.
-pub fn end_of(text: &str) -> String {
+pub fn last_lines(text: &str) -> String {
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(25)..].join("\n")
 }
@@ -106,7 +111,7 @@ fn text(of: &Lines) -> String {
 }
 
 /// Clones a command.
-pub fn again(command: &Command) -> Command {
+pub fn clone_command(command: &Command) -> Command {
     let mut copy = Command::new(command.get_program());
     copy.args(command.get_args()).env_clear();
     copy.envs(command.get_envs().filter_map(|(key, value)| Some((key, value?))));
@@ -119,26 +124,26 @@ pub fn again(command: &Command) -> Command {
 /// Starts a program and keeps its standard input open.
 #[track_caller]
 pub fn spawn(mut command: Command) -> Running {
-    let shown = format!("{command:?}");
+    let command_line = format!("{command:?}");
     let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
-    let mut child = child.unwrap_or_else(|error| panic!("{shown}: {error}"));
+    let mut child = child.unwrap_or_else(|error| panic!("{command_line}: {error}"));
     let stdin = child.stdin.take();
     let (stdout, out) = collect(child.stdout.take().expect("a piped stream"));
     let (stderr, err) = collect(child.stderr.take().expect("a piped stream"));
-    Running { command: shown, child, stdin, stdout, stderr, readers: vec![out, err] }
+    Running { command: command_line, child, stdin, stdout, stderr, readers: vec![out, err] }
 }
 
 /// Runs a program to completion with the given standard input.
 #[track_caller]
-pub fn run(command: Command, stdin: &str) -> Ran {
+pub fn run(command: Command, stdin: &str) -> RunOutput {
     let mut running = spawn(command);
-    running.say(stdin);
-    running.end()
+    running.write_stdin(stdin);
+    running.wait()
 }
 
 impl Running {
     /// Writes to standard input. Errors are ignored, because the exit status is more informative.
-    pub fn say(&mut self, text: &str) {
+    pub fn write_stdin(&mut self, text: &str) {
         if let Some(stdin) = &mut self.stdin {
             let _ = stdin.write_all(text.as_bytes());
         }
@@ -151,20 +156,20 @@ impl Running {
 
     /// Returns the arrival time of each output line.
     pub fn times(&self) -> Vec<Instant> {
-        self.stdout.lock().expect("an unpoisoned lock").iter().map(|(came, _)| *came).collect()
+        self.stdout.lock().expect("an unpoisoned lock").iter().map(|(arrived, _)| *arrived).collect()
     }
 
     /// Closes standard input and waits for the program to exit.
     #[track_caller]
-    pub fn end(mut self) -> Ran {
+    pub fn wait(mut self) -> RunOutput {
         self.finish()
     }
 
-    /// Like `end`, but does not consume the handle.
+    /// Like `wait`, but does not consume the handle.
     #[track_caller]
-    pub fn finish(&mut self) -> Ran {
+    pub fn finish(&mut self) -> RunOutput {
         self.stdin = None;
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let status = loop {
             match self.child.try_wait().expect("a valid child process") {
                 Some(status) => break Some(status),
@@ -172,17 +177,18 @@ impl Running {
                 None => std::thread::sleep(std::time::Duration::from_millis(5)),
             }
         };
-        let ended = status.is_some();
-        if !ended {
+        let exited = status.is_some();
+        if !exited {
             let _ = self.child.kill();
         }
         let status = status.unwrap_or_else(|| self.child.wait().expect("a valid child process"));
         for reader in self.readers.drain(..) {
             let _ = reader.join();
         }
-        let ran = Ran { command: self.command.clone(), status, stdout: text(&self.stdout), stderr: text(&self.stderr) };
-        assert!(ended, "the program did not exit: {ran:?}");
-        ran
+        let output =
+            RunOutput { command: self.command.clone(), status, stdout: text(&self.stdout), stderr: text(&self.stderr) };
+        assert!(exited, "the program did not exit: {output:?}");
+        output
     }
 }
 
@@ -192,7 +198,7 @@ impl Drop for Running {
         let _ = self.child.wait();
         if std::thread::panicking() {
             let (stdout, stderr) = (text(&self.stdout), text(&self.stderr));
-            eprintln!("\n$ {} (still running)\n{}\n{}", self.command, end_of(&stdout), end_of(&stderr));
+            eprintln!("\n$ {} (still running)\n{}\n{}", self.command, last_lines(&stdout), last_lines(&stderr));
         }
     }
 }

@@ -21,7 +21,7 @@ impl Screen {
     pub fn write(&mut self, text: &str) {
         for c in text.chars() {
             match self.sequence.take() {
-                Some(begun) => self.escape(begun, c),
+                Some(partial) => self.escape(partial, c),
                 None => self.character(c),
             }
         }
@@ -46,14 +46,14 @@ impl Screen {
             '\x08' => self.column = self.column.saturating_sub(1),
             c if c.is_control() => {}
             c => {
-                self.here()[0] = c;
+                self.rest_of_row()[0] = c;
                 self.column += 1;
             }
         }
     }
 
     /// Returns the row from the cursor onward, padded to at least one character.
-    fn here(&mut self) -> &mut [char] {
+    fn rest_of_row(&mut self) -> &mut [char] {
         if self.rows.len() <= self.row {
             self.rows.resize(self.row + 1, Vec::new());
         }
@@ -64,14 +64,14 @@ impl Screen {
         &mut row[self.column..]
     }
 
-    fn escape(&mut self, mut begun: String, c: char) {
-        begun.push(c);
-        let Some(parameters) = begun.strip_prefix('[') else {
+    fn escape(&mut self, mut partial: String, c: char) {
+        partial.push(c);
+        let Some(parameters) = partial.strip_prefix('[') else {
             // Not a CSI sequence: ignore both characters.
             return;
         };
         if parameters.is_empty() || !('@'..='~').contains(&c) {
-            self.sequence = Some(begun);
+            self.sequence = Some(partial);
             return;
         }
         let number: Option<usize> = parameters.trim_end_matches(c).parse().ok();
@@ -86,13 +86,13 @@ impl Screen {
                 self.row = self.rows.len().saturating_sub(usize::from(ROWS));
                 self.column = 0;
             }
-            'K' => self.here().fill(' '),
+            'K' => self.rest_of_row().fill(' '),
             'J' => {
                 if number == Some(2) {
                     self.row = self.rows.len().saturating_sub(usize::from(ROWS));
                     self.column = 0;
                 }
-                self.here().fill(' ');
+                self.rest_of_row().fill(' ');
                 self.rows.truncate(self.row + 1);
             }
             _ => {}

@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{Winsize, tcsetwinsize};
 
-use super::PATIENCE;
-use super::run::end_of;
+use super::TIMEOUT;
+use super::run::last_lines;
 use super::screen::{COLUMNS, ROWS, Screen};
 
 /// The prefix of the chat prompt.
@@ -21,24 +21,24 @@ const PROMPT: &str = ">";
 
 /// The program's output so far.
 #[derive(Default)]
-struct Seen {
+struct Captured {
     raw: Vec<u8>,
     /// Number of bytes of `raw` passed to the screen. The rest is an incomplete UTF-8 character.
     shown: usize,
     screen: Screen,
 }
 
-impl Seen {
-    fn more(&mut self, bytes: &[u8]) {
+impl Captured {
+    fn append(&mut self, bytes: &[u8]) {
         self.raw.extend_from_slice(bytes);
         let new = &self.raw[self.shown..];
-        let whole = match std::str::from_utf8(new) {
+        let complete = match std::str::from_utf8(new) {
             Ok(text) => text.len(),
             Err(error) if error.error_len().is_none() => error.valid_up_to(),
             Err(_) => new.len(),
         };
-        self.screen.write(&String::from_utf8_lossy(&new[..whole]));
-        self.shown += whole;
+        self.screen.write(&String::from_utf8_lossy(&new[..complete]));
+        self.shown += complete;
     }
 }
 
@@ -47,7 +47,7 @@ pub struct Terminal {
     command: String,
     child: Child,
     keyboard: File,
-    seen: Arc<Mutex<Seen>>,
+    captured: Arc<Mutex<Captured>>,
 }
 
 impl Terminal {
@@ -56,14 +56,14 @@ impl Terminal {
     pub fn start(program: &Command) -> Terminal {
         let shown = format!("{program:?}");
         let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
-        let ours = openpt(flags).expect("the system has pseudo-terminals");
-        grantpt(&ours).expect("a usable pseudo-terminal");
-        unlockpt(&ours).expect("a usable pseudo-terminal");
+        let master = openpt(flags).expect("the system has pseudo-terminals");
+        grantpt(&master).expect("a usable pseudo-terminal");
+        unlockpt(&master).expect("a usable pseudo-terminal");
         let size = Winsize { ws_row: ROWS, ws_col: COLUMNS, ws_xpixel: 0, ws_ypixel: 0 };
-        tcsetwinsize(&ours, size).expect("a usable pseudo-terminal");
-        let name = ptsname(&ours, Vec::new()).expect("a usable pseudo-terminal");
+        tcsetwinsize(&master, size).expect("a usable pseudo-terminal");
+        let name = ptsname(&master, Vec::new()).expect("a usable pseudo-terminal");
         use std::os::unix::fs::OpenOptionsExt;
-        let theirs = OpenOptions::new()
+        let slave = OpenOptions::new()
             .read(true)
             .write(true)
             .custom_flags(OpenptFlags::NOCTTY.bits().cast_signed())
@@ -82,35 +82,35 @@ impl Terminal {
         if let Some(dir) = program.get_current_dir() {
             command.current_dir(dir);
         }
-        let end = || theirs.try_clone().expect("a free file descriptor");
+        let end = || slave.try_clone().expect("a free file descriptor");
         command.stdin(end()).stdout(end()).stderr(end());
         let child = command.spawn().unwrap_or_else(|error| panic!("{shown}: {error}"));
-        let keyboard = File::from(ours);
+        let keyboard = File::from(master);
         let mut from = keyboard.try_clone().expect("a free file descriptor");
-        let seen = Arc::new(Mutex::new(Seen::default()));
-        let shared = Arc::clone(&seen);
+        let captured = Arc::new(Mutex::new(Captured::default()));
+        let shared = Arc::clone(&captured);
         // The thread exits when the program does.
         std::thread::spawn(move || {
             let mut bytes = [0; 4096];
             while let Ok(n @ 1..) = from.read(&mut bytes) {
-                shared.lock().expect("an unpoisoned lock").more(&bytes[..n]);
+                shared.lock().expect("an unpoisoned lock").append(&bytes[..n]);
             }
         });
-        Terminal { command: shown, child, keyboard, seen }
+        Terminal { command: shown, child, keyboard, captured }
     }
 
     /// Sends keystrokes.
-    pub fn keys(&mut self, keys: impl AsRef<[u8]>) {
-        self.keyboard.write_all(keys.as_ref()).expect("write to the terminal");
+    pub fn send_keys(&mut self, send_keys: impl AsRef<[u8]>) {
+        self.keyboard.write_all(send_keys.as_ref()).expect("write to the terminal");
     }
 
     /// Returns all output, including escape sequences.
     pub fn raw(&self) -> String {
-        String::from_utf8_lossy(&self.seen.lock().expect("an unpoisoned lock").raw).into_owned()
+        String::from_utf8_lossy(&self.captured.lock().expect("an unpoisoned lock").raw).into_owned()
     }
 
     pub fn rows(&self) -> Vec<String> {
-        self.seen.lock().expect("an unpoisoned lock").screen.rows()
+        self.captured.lock().expect("an unpoisoned lock").screen.rows()
     }
 
     /// Counts the rows that contain `text`.
@@ -119,61 +119,63 @@ impl Terminal {
     }
 
     fn cursor_row(&self) -> String {
-        self.seen.lock().expect("an unpoisoned lock").screen.cursor_row()
+        self.captured.lock().expect("an unpoisoned lock").screen.cursor_row()
     }
 
     /// Waits until a condition holds.
     #[track_caller]
-    pub fn until(&self, what: &str, holds: impl Fn(&Terminal) -> bool) {
-        let deadline = Instant::now() + PATIENCE;
-        while !holds(self) {
-            assert!(Instant::now() < deadline, "timed out waiting until {what}: {self:?}");
+    pub fn wait_until(&self, description: &str, condition: impl Fn(&Terminal) -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !condition(self) {
+            assert!(Instant::now() < deadline, "timed out waiting until {description}: {self:?}");
             std::thread::sleep(Duration::from_millis(10));
         }
     }
 
     /// Waits until a row contains `text`, and returns the last such row.
     #[track_caller]
-    pub fn sees(&self, text: &str) -> String {
-        self.until(&format!("{text:?} is shown"), |at| at.count(text) > 0);
+    pub fn expect_text(&self, text: &str) -> String {
+        self.wait_until(&format!("{text:?} is shown"), |terminal| terminal.count(text) > 0);
         let rows = self.rows();
         rows.into_iter().rfind(|row| row.contains(text)).unwrap_or_default()
     }
 
     /// Waits until the input line is exactly `text`.
     #[track_caller]
-    pub fn prompts(&self, text: &str) {
+    pub fn expect_prompt(&self, text: &str) {
         let row = format!("{PROMPT} {text}");
-        self.until(&format!("{row:?} is the prompt"), |at| at.cursor_row() == row.trim_end());
+        self.wait_until(&format!("{row:?} is the prompt"), |terminal| terminal.cursor_row() == row.trim_end());
     }
 
     /// Appends to the input line without pressing Enter, and waits for the echo.
     #[track_caller]
-    pub fn types(&mut self, text: &str) {
-        self.until("the prompt appears", |at| at.cursor_row().starts_with(PROMPT));
-        self.keys(text);
-        self.until(&format!("{text:?} appears at the prompt"), |at| at.cursor_row().ends_with(text.trim_end()));
+    pub fn type_text(&mut self, text: &str) {
+        self.wait_until("the prompt appears", |terminal| terminal.cursor_row().starts_with(PROMPT));
+        self.send_keys(text);
+        self.wait_until(&format!("{text:?} appears at the prompt"), |terminal| {
+            terminal.cursor_row().ends_with(text.trim_end())
+        });
     }
 
     /// Types a line at an empty prompt, and waits for the next prompt.
     #[track_caller]
-    pub fn enters(&mut self, line: &str) {
-        self.enters_last(line);
-        self.prompts("");
+    pub fn enter(&mut self, line: &str) {
+        self.enter_last(line);
+        self.expect_prompt("");
     }
 
     /// Types a line at an empty prompt, without waiting for another prompt.
     #[track_caller]
-    pub fn enters_last(&mut self, line: &str) {
-        self.prompts("");
-        self.types(line);
-        self.keys("\r");
+    pub fn enter_last(&mut self, line: &str) {
+        self.expect_prompt("");
+        self.type_text(line);
+        self.send_keys("\r");
     }
 
     /// Waits for the program to exit, and returns its exit code.
     #[track_caller]
-    pub fn ends(&mut self) -> Option<i32> {
-        let deadline = Instant::now() + PATIENCE;
+    pub fn wait_for_exit(&mut self) -> Option<i32> {
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             if let Some(status) = self.child.try_wait().expect("a valid child process") {
                 return status.code();
@@ -186,7 +188,7 @@ impl Terminal {
 
 impl std::fmt::Debug for Terminal {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "\n$ {}\n{}", self.command, end_of(&self.rows().join("\n")))
+        write!(f, "\n$ {}\n{}", self.command, last_lines(&self.rows().join("\n")))
     }
 }
 

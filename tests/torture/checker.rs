@@ -29,77 +29,82 @@ fn difference(expected: &[String], found: &[String]) -> Option<String> {
 
 /// Returns the violations in a room's history. `histories` returns each server's output of `syncnet tail --json`.
 pub fn check(load: &mut Load, histories: impl FnOnce() -> Vec<(String, Vec<String>)>) -> Vec<String> {
-    let said = load.finish();
+    let sent = load.finish();
     let histories = histories();
-    let mut complaints = Vec::new();
+    let mut violations = Vec::new();
     let Some((_, history)) = histories.first() else {
         return vec!["no server has a history".to_string()];
     };
     for (server, other) in &histories {
         if let Some(difference) = difference(history, other) {
-            complaints.push(format!("{} and {server} have {difference}", histories[0].0));
+            violations.push(format!("{} and {server} have {difference}", histories[0].0));
         }
     }
     for (reader, lines) in load.read(history.len()).iter().enumerate() {
         if let Some(difference) = difference(history, lines) {
-            complaints.push(format!("{} and reader {} have {difference}", histories[0].0, reader + 1));
+            violations.push(format!("{} and reader {} have {difference}", histories[0].0, reader + 1));
         }
     }
-    let writers: Vec<(&[String], &[String])> = said
+    let writers: Vec<(&[String], &[String])> = sent
         .iter()
-        .map(|said| (said.texts.as_slice(), said.acknowledged.as_slice()))
-        .chain(load.passers_by().iter().map(|texts| (texts.as_slice(), [].as_slice())))
+        .map(|sent| (sent.texts.as_slice(), sent.acknowledged.as_slice()))
+        .chain(load.one_off_writers().iter().map(|texts| (texts.as_slice(), [].as_slice())))
         .collect();
-    match judge(history, &writers) {
-        Ok(more) => complaints.extend(more),
-        Err(unreadable) => complaints.push(unreadable),
+    match check_history(history, &writers) {
+        Ok(more) => violations.extend(more),
+        Err(unreadable) => violations.push(unreadable),
     }
-    complaints
+    violations
 }
 
 /// Checks one history against the lines that the writers sent and the acknowledgments that they received.
-fn judge(history: &[String], writers: &[(&[String], &[String])]) -> Result<Vec<String>, String> {
-    let mut complaints = Vec::new();
+fn check_history(history: &[String], writers: &[(&[String], &[String])]) -> Result<Vec<String>, String> {
+    let mut violations = Vec::new();
     // Each writer's messages in room order, with their sequence numbers.
     let mut found: BTreeMap<String, Vec<(u64, String)>> = BTreeMap::new();
     for (at, line) in history.iter().enumerate() {
         let message = parse(line)?;
         let seq = number(&message, "seq");
         if seq != at as u64 + 1 {
-            complaints.push(format!("message {} of the room has number {seq}", at + 1));
+            violations.push(format!("message {} of the room has number {seq}", at + 1));
         }
         let text = message["text"].as_str().unwrap_or_default().to_string();
-        let who = text.split(' ').next().unwrap_or_default().to_string();
-        found.entry(who).or_default().push((seq, text));
+        let writer = text.split(' ').next().unwrap_or_default().to_string();
+        found.entry(writer).or_default().push((seq, text));
     }
     for (texts, acknowledged) in writers {
-        let who = texts.first().and_then(|text| text.split(' ').next()).unwrap_or_default();
-        let there = found.remove(who).unwrap_or_default();
-        let in_room: Vec<String> = there.iter().map(|(_, text)| text.clone()).collect();
+        let writer = texts.first().and_then(|text| text.split(' ').next()).unwrap_or_default();
+        let stored = found.remove(writer).unwrap_or_default();
+        let in_room: Vec<String> = stored.iter().map(|(_, text)| text.clone()).collect();
         if let Some(difference) = difference(texts, &in_room) {
-            complaints.push(format!("the input of {who} and the room have {difference}"));
+            violations.push(format!("the input of {writer} and the room have {difference}"));
         }
         for (at, line) in acknowledged.iter().enumerate() {
-            let answer = parse(line)?;
-            let (said, seq) = (number(&answer, "line"), number(&answer, "seq"));
-            if said != at as u64 + 1 {
-                complaints.push(format!("acknowledgment {} of {who} is for line {said}", at + 1));
+            let response = parse(line)?;
+            let (sent, seq) = (number(&response, "line"), number(&response, "seq"));
+            if sent != at as u64 + 1 {
+                violations.push(format!("acknowledgment {} of {writer} is for line {sent}", at + 1));
             }
-            let expected = there.get(at).map(|(seq, _)| *seq);
+            let expected = stored.get(at).map(|(seq, _)| *seq);
             if expected != Some(seq) {
-                complaints
-                    .push(format!("line {said} of {who} was acknowledged as {seq}, the room has it as {expected:?}"));
+                violations.push(format!(
+                    "line {sent} of {writer} was acknowledged as {seq}, the room has it as {expected:?}"
+                ));
             }
         }
         if !acknowledged.is_empty() && acknowledged.len() != texts.len() {
-            complaints.push(format!("{who} sent {} lines, but {} were acknowledged", texts.len(), acknowledged.len()));
+            violations.push(format!(
+                "{writer} sent {} lines, but {} were acknowledged",
+                texts.len(),
+                acknowledged.len()
+            ));
         }
     }
-    for (who, said) in found {
-        complaints.push(format!("unknown writer {who:?} posted {:?}", said[0].1));
+    for (writer, sent) in found {
+        violations.push(format!("unknown writer {writer:?} posted {:?}", sent[0].1));
     }
-    complaints.truncate(10);
-    Ok(complaints)
+    violations.truncate(10);
+    Ok(violations)
 }
 
 #[test]
@@ -108,21 +113,22 @@ fn the_checker_detects_lost_duplicated_reordered_and_misnumbered_messages() {
         let line = |(at, text): (usize, &&str)| format!("{{\"seq\":{},\"text\":\"{text}\"}}", at + 1);
         texts.iter().enumerate().map(line).collect()
     };
-    let said = ["a 1".to_string(), "a 2".to_string()];
+    let sent = ["a 1".to_string(), "a 2".to_string()];
     let acks = |seqs: [u64; 2]| {
         let ack = |(at, seq): (usize, u64)| format!("{{\"line\":{},\"seq\":{seq}}}", at + 1);
         seqs.into_iter().enumerate().map(ack).collect::<Vec<_>>()
     };
-    let complaints =
-        |history: &[&str], seqs: [u64; 2]| judge(&lines(history), &[(&said, &acks(seqs))]).expect("valid JSON").len();
-    assert_eq!(complaints(&["a 1", "a 2"], [1, 2]), 0);
-    assert!(complaints(&["a 1"], [1, 2]) > 0, "a lost message");
-    assert!(complaints(&["a 1", "a 2", "a 2"], [1, 2]) > 0, "a duplicate message");
-    assert!(complaints(&["a 2", "a 1"], [1, 2]) > 0, "wrong order");
-    assert!(complaints(&["a 1", "a 2"], [1, 3]) > 0, "wrong sequence number");
-    assert!(complaints(&["a 1", "a 2", "b 1"], [1, 2]) > 0, "an unknown writer");
+    let violations = |history: &[&str], seqs: [u64; 2]| {
+        check_history(&lines(history), &[(&sent, &acks(seqs))]).expect("valid JSON").len()
+    };
+    assert_eq!(violations(&["a 1", "a 2"], [1, 2]), 0);
+    assert!(violations(&["a 1"], [1, 2]) > 0, "a lost message");
+    assert!(violations(&["a 1", "a 2", "a 2"], [1, 2]) > 0, "a duplicate message");
+    assert!(violations(&["a 2", "a 1"], [1, 2]) > 0, "wrong order");
+    assert!(violations(&["a 1", "a 2"], [1, 3]) > 0, "wrong sequence number");
+    assert!(violations(&["a 1", "a 2", "b 1"], [1, 2]) > 0, "an unknown writer");
     let short = acks([1, 2])[..1].to_vec();
-    let told = judge(&lines(&["a 1", "a 2"]), &[(&said, &short)]).expect("valid JSON");
-    assert_eq!(told.len(), 1, "a missing acknowledgment: {told:?}");
-    assert!(difference(&said, &said[..1]).is_some());
+    let found_violations = check_history(&lines(&["a 1", "a 2"]), &[(&sent, &short)]).expect("valid JSON");
+    assert_eq!(found_violations.len(), 1, "a missing acknowledgment: {found_violations:?}");
+    assert!(difference(&sent, &sent[..1]).is_some());
 }

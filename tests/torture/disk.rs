@@ -4,10 +4,10 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use super::rig::{can, sh};
+use super::rig::{must_run, try_run};
 
 /// Disk size: enough for a trial's data, but quick to fill.
-const BYTES: u64 = 128 << 20;
+const DISK_BYTES: u64 = 128 << 20;
 
 /// A cluster's disks. They are mounted in the rig's directory, and the rig removes them.
 pub struct Disks {
@@ -22,29 +22,29 @@ impl Disks {
         fs::create_dir_all(dir).expect("a writable directory");
         let on_loop = |id: &String| -> Result<(), String> {
             let image = dir.join(format!("{id}.img"));
-            let at = dir.join(id);
-            fs::create_dir_all(&at).map_err(|error| error.to_string())?;
-            let made = File::create(&image).and_then(|file| file.set_len(BYTES));
-            made.map_err(|error| error.to_string())?;
-            let (image, at) = (image.to_string_lossy(), at.to_string_lossy());
+            let mount_point = dir.join(id);
+            fs::create_dir_all(&mount_point).map_err(|error| error.to_string())?;
+            let created = File::create(&image).and_then(|file| file.set_len(DISK_BYTES));
+            created.map_err(|error| error.to_string())?;
+            let (image, mount_point) = (image.to_string_lossy(), mount_point.to_string_lossy());
             // Reserve no blocks for root: the servers run as root here and must see a full disk.
-            can("mkfs.ext4", &["-q", "-m", "0", &image])?;
-            can("mount", &["-o", "loop", &image, &at])
+            try_run("mkfs.ext4", &["-q", "-m", "0", &image])?;
+            try_run("mount", &["-o", "loop", &image, &mount_point])
         };
         let frozen = servers.iter().try_for_each(on_loop).and_then(|()| {
-            let at = dir.join(&servers[0]);
-            can("fsfreeze", &["--freeze", &at.to_string_lossy()])?;
-            can("fsfreeze", &["--unfreeze", &at.to_string_lossy()])
+            let mount_point = dir.join(&servers[0]);
+            try_run("fsfreeze", &["--freeze", &mount_point.to_string_lossy()])?;
+            try_run("fsfreeze", &["--unfreeze", &mount_point.to_string_lossy()])
         });
         let can_freeze = frozen.is_ok();
         if let Err(error) = frozen {
-            say(&format!("using tmpfs, so slow disks cannot be simulated: {error}"));
+            print_uncaptured(&format!("using tmpfs, so slow disks cannot be simulated: {error}"));
             for id in servers {
-                let at = dir.join(id);
-                let _ = can("umount", &["--lazy", &at.to_string_lossy()]);
-                fs::create_dir_all(&at).expect("a writable directory");
-                let size = format!("size={BYTES}");
-                sh("mount", &["-t", "tmpfs", "-o", &size, "tmpfs", &at.to_string_lossy()], "");
+                let mount_point = dir.join(id);
+                let _ = try_run("umount", &["--lazy", &mount_point.to_string_lossy()]);
+                fs::create_dir_all(&mount_point).expect("a writable directory");
+                let size = format!("size={DISK_BYTES}");
+                must_run("mount", &["-t", "tmpfs", "-o", &size, "tmpfs", &mount_point.to_string_lossy()], "");
             }
         }
         let disks = Disks { dir: dir.to_path_buf(), can_freeze };
@@ -78,16 +78,16 @@ impl Disks {
 
     /// Blocks all writes and syncs until `thaw`.
     pub fn freeze(&self, id: &str) {
-        sh("fsfreeze", &["--freeze", &self.dir.join(id).to_string_lossy()], "");
+        must_run("fsfreeze", &["--freeze", &self.dir.join(id).to_string_lossy()], "");
     }
 
     /// Unfreezes the disk.
     pub fn thaw(&self, id: &str) {
-        sh("fsfreeze", &["--unfreeze", &self.dir.join(id).to_string_lossy()], "");
+        must_run("fsfreeze", &["--unfreeze", &self.dir.join(id).to_string_lossy()], "");
     }
 }
 
 /// Prints a line, bypassing the test harness's output capture.
-pub fn say(text: &str) {
+pub fn print_uncaptured(text: &str) {
     let _ = writeln!(std::io::stderr(), "{text}");
 }

@@ -11,13 +11,13 @@ use rustix::process::{Resource, Rlimit, Signal, prlimit};
 use syncnet::rng::Rng;
 
 use super::data;
-use super::relay::{Relay, Slowness};
-use super::rig::{Rules, move_to};
+use super::relay::{NetworkDelay, Relay};
+use super::rig::{Rules, enter_namespace};
 use super::trial::Trial;
 use crate::support::wait_until;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub enum Fault {
     KillLeader,
     KillFollowers,
     HangLeader,
@@ -25,17 +25,17 @@ pub enum Kind {
     RestartAll,
     RollingRestart,
     Split,
-    LeaderAlone,
+    LeaderIsolated,
     LeaderUnplugged,
-    LeaderUnheard,
-    LeaderDeaf,
+    LeaderCannotSend,
+    LeaderCannotReceive,
     PairCut,
     LeaderPortCut,
     DatagramsCut,
     TcpCut,
     Loss,
     SlowNetwork,
-    TornEnd,
+    TornWrite,
     FlippedBit,
     FullDisk,
     SlowDisk,
@@ -45,34 +45,34 @@ pub enum Kind {
 }
 
 /// All kinds with their display names. A star marks faults during which no majority can make progress.
-pub const ALL: [(Kind, &str); 24] = [
-    (Kind::KillLeader, "leader killed (SIGKILL)"),
-    (Kind::KillFollowers, "a minority of followers killed"),
-    (Kind::HangLeader, "leader hung (SIGSTOP)"),
-    (Kind::HangFollowers, "a minority of followers hung"),
-    (Kind::RestartAll, "* all killed at once and started"),
-    (Kind::RollingRestart, "all stopped and started, one by one"),
-    (Kind::Split, "partition, minority and majority"),
-    (Kind::LeaderAlone, "leader cut off from the servers"),
-    (Kind::LeaderUnplugged, "leader cut off from servers and clients"),
-    (Kind::LeaderUnheard, "one way: the leader cannot send"),
-    (Kind::LeaderDeaf, "one way: the leader cannot receive"),
-    (Kind::PairCut, "two servers cut, all others see both"),
-    (Kind::LeaderPortCut, "the leader's peer port cut"),
-    (Kind::DatagramsCut, "datagrams cut, TCP works"),
-    (Kind::TcpCut, "* TCP between servers cut, datagrams work"),
-    (Kind::Loss, "5 to 20% packet loss"),
-    (Kind::SlowNetwork, "packets delayed, duplicated, reordered"),
-    (Kind::TornEnd, "killed, with a torn write in the log"),
-    (Kind::FlippedBit, "killed, a bit of the log flipped"),
-    (Kind::FullDisk, "leader's disk full"),
-    (Kind::SlowDisk, "a minority of slow disks"),
-    (Kind::HungDisk, "leader's disk hangs"),
-    (Kind::Descriptors, "leader out of descriptors"),
-    (Kind::ClientKilled, "a sender killed, run again with its --id"),
+pub const ALL: [(Fault, &str); 24] = [
+    (Fault::KillLeader, "leader killed (SIGKILL)"),
+    (Fault::KillFollowers, "a minority of followers killed"),
+    (Fault::HangLeader, "leader hung (SIGSTOP)"),
+    (Fault::HangFollowers, "a minority of followers hung"),
+    (Fault::RestartAll, "* all killed at once and started"),
+    (Fault::RollingRestart, "all stopped and started, one by one"),
+    (Fault::Split, "partition, minority and majority"),
+    (Fault::LeaderIsolated, "leader cut off from the servers"),
+    (Fault::LeaderUnplugged, "leader cut off from servers and clients"),
+    (Fault::LeaderCannotSend, "one way: the leader cannot send"),
+    (Fault::LeaderCannotReceive, "one way: the leader cannot receive"),
+    (Fault::PairCut, "two servers cut, all others see both"),
+    (Fault::LeaderPortCut, "the leader's peer port cut"),
+    (Fault::DatagramsCut, "datagrams cut, TCP works"),
+    (Fault::TcpCut, "* TCP between servers cut, datagrams work"),
+    (Fault::Loss, "5 to 20% packet loss"),
+    (Fault::SlowNetwork, "packets delayed, duplicated, reordered"),
+    (Fault::TornWrite, "killed, with a torn write in the log"),
+    (Fault::FlippedBit, "killed, a bit of the log flipped"),
+    (Fault::FullDisk, "leader's disk full"),
+    (Fault::SlowDisk, "a minority of slow disks"),
+    (Fault::HungDisk, "leader's disk hangs"),
+    (Fault::Descriptors, "leader out of descriptors"),
+    (Fault::ClientKilled, "a sender killed, run again with its --id"),
 ];
 
-impl Kind {
+impl Fault {
     /// Returns the display name.
     pub fn name(self) -> &'static str {
         ALL.iter().find(|(kind, _)| *kind == self).map_or("", |(_, name)| name)
@@ -80,11 +80,11 @@ impl Kind {
 
     /// Checks whether the fault needs a disk that can be frozen.
     pub fn needs_freezing(self) -> bool {
-        matches!(self, Kind::SlowDisk | Kind::HungDisk)
+        matches!(self, Fault::SlowDisk | Fault::HungDisk)
     }
 
     /// Injects the fault into a healthy cluster, checks what must hold meanwhile, and reverts it.
-    pub fn happen(self, trial: &mut Trial, rng: &mut Rng) {
+    pub fn inject(self, trial: &mut Trial, rng: &mut Rng) {
         let all = trial.ids();
         let leader = trial.leader();
         let leader_at = all.iter().position(|id| *id == leader).expect("a server leads") + 1;
@@ -97,96 +97,97 @@ impl Kind {
         let followers: Vec<String> = all.iter().filter(|id| **id != leader).cloned().collect();
         let others = || (1..=all.len()).filter(|n| *n != leader_at);
         match self {
-            Kind::KillLeader => killed(trial, &[leader]),
-            Kind::KillFollowers => killed(trial, &minority(rng, &followers)),
-            Kind::HangLeader => hung(trial, &[leader]),
-            Kind::HangFollowers => hung(trial, &minority(rng, &followers)),
-            Kind::RestartAll => {
+            Fault::KillLeader => kill_and_restart(trial, &[leader]),
+            Fault::KillFollowers => kill_and_restart(trial, &minority(rng, &followers)),
+            Fault::HangLeader => pause_and_resume(trial, &[leader]),
+            Fault::HangFollowers => pause_and_resume(trial, &minority(rng, &followers)),
+            Fault::RestartAll => {
                 all.iter().for_each(|id| trial.cluster.kill(id));
                 trial.cluster.launch_all();
             }
-            Kind::RollingRestart => rolling_restart(trial, &all),
-            Kind::Split => {
-                let apart = minority(rng, &all);
+            Fault::RollingRestart => rolling_restart(trial, &all),
+            Fault::Split => {
+                let isolated = minority(rng, &all);
                 let mut rules = Rules::default();
-                for (a, id) in all.iter().enumerate().filter(|(_, id)| apart.contains(id)) {
-                    let majority = all.iter().enumerate().filter(|(_, other)| !apart.contains(other));
+                for (a, id) in all.iter().enumerate().filter(|(_, id)| isolated.contains(id)) {
+                    let majority = all.iter().enumerate().filter(|(_, other)| !isolated.contains(other));
                     for (b, _) in majority {
                         rules = rules.between(a + 1, b + 1);
                     }
-                    trial.note(id);
+                    trial.record_target(id);
                 }
-                works_with(trial, &rules);
+                assert_progress_with(trial, &rules);
             }
-            Kind::LeaderAlone => {
+            Fault::LeaderIsolated => {
                 let rules = others().fold(Rules::default(), |rules, n| rules.between(leader_at, n));
-                works_with(trial, &rules);
+                assert_progress_with(trial, &rules);
             }
-            Kind::LeaderUnplugged => {
+            Fault::LeaderUnplugged => {
                 let rules = others().fold(Rules::default(), |rules, n| rules.between(leader_at, n));
-                works_with(trial, &rules.without_clients(leader_at));
+                assert_progress_with(trial, &rules.without_clients(leader_at));
             }
-            Kind::LeaderUnheard => {
+            Fault::LeaderCannotSend => {
                 let rules = others().fold(Rules::default(), |rules, n| rules.one_way(leader_at, n));
-                works_with(trial, &rules);
+                assert_progress_with(trial, &rules);
             }
-            Kind::LeaderDeaf => {
+            Fault::LeaderCannotReceive => {
                 let rules = others().fold(Rules::default(), |rules, n| rules.one_way(n, leader_at));
-                works_with(trial, &rules);
+                assert_progress_with(trial, &rules);
             }
-            Kind::PairCut => {
+            Fault::PairCut => {
                 // The pair may include the leader.
                 let mut pair: Vec<usize> = (1..=all.len()).collect();
                 rng.shuffle(&mut pair);
                 pair.truncate(2);
-                pair.iter().for_each(|n| trial.note(&all[n - 1]));
-                works_with(trial, &Rules::default().between(pair[0], pair[1]));
+                pair.iter().for_each(|n| trial.record_target(&all[n - 1]));
+                assert_progress_with(trial, &Rules::default().between(pair[0], pair[1]));
             }
-            Kind::LeaderPortCut => {
+            Fault::LeaderPortCut => {
                 let port = trial.cluster.servers[leader_at - 1].peer_port;
-                works_with(trial, &Rules::default().tcp_port(port));
+                assert_progress_with(trial, &Rules::default().tcp_port(port));
             }
-            Kind::DatagramsCut => works_with(trial, &Rules::default().datagrams()),
-            Kind::TcpCut => {
+            Fault::DatagramsCut => assert_progress_with(trial, &Rules::default().datagrams()),
+            Fault::TcpCut => {
                 let ports = trial.cluster.servers.iter().map(|server| server.peer_port);
                 let rules = ports.fold(Rules::default(), Rules::tcp_port);
                 trial.rig.set(&rules);
                 thread::sleep(Duration::from_millis(rng.between(1500, 4000)));
                 heal(trial);
             }
-            Kind::Loss => works_with(trial, &Rules::default().loss(rng.between(5, 20))),
-            Kind::SlowNetwork => slow_network(trial, rng),
-            Kind::TornEnd => {
+            Fault::Loss => assert_progress_with(trial, &Rules::default().loss(rng.between(5, 20))),
+            Fault::SlowNetwork => slow_network(trial, rng),
+            Fault::TornWrite => {
                 let id = rng.pick(&all).expect("a server").clone();
-                changed_between_runs(trial, &id, data::tear);
+                restart_with_change(trial, &id, data::tear);
             }
-            Kind::FlippedBit => {
+            Fault::FlippedBit => {
                 let id = rng.pick(&all).expect("a server").clone();
                 trial.watch.forget(&id);
                 let draw = rng.draw();
-                changed_between_runs(trial, &id, |data| flip_somewhere(data, &mut Rng::new(draw)));
+                restart_with_change(trial, &id, |data| flip_random_bit(data, &mut Rng::new(draw)));
             }
-            Kind::FullDisk => full_disk(trial, &leader),
-            Kind::SlowDisk => slow_disks(trial, &minority(rng, &all), rng),
-            Kind::HungDisk => {
+            Fault::FullDisk => full_disk(trial, &leader),
+            Fault::SlowDisk => slow_disks(trial, &minority(rng, &all), rng),
+            Fault::HungDisk => {
                 trial.disks.freeze(&leader);
                 // Thaw even if the check panics: a process blocked on a frozen disk cannot be killed.
                 let id = leader.clone();
-                let worked =
-                    std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| trial.works("the leader's disk hangs")));
+                let worked = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
+                    trial.assert_progress("the leader's disk hangs")
+                }));
                 trial.disks.thaw(&id);
                 worked.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
             }
-            Kind::Descriptors => out_of_descriptors(trial, &leader, leader_at),
-            Kind::ClientKilled => trial.pass_by(),
+            Fault::Descriptors => out_of_descriptors(trial, &leader, leader_at),
+            Fault::ClientKilled => trial.send_interrupted(),
         }
     }
 }
 
 /// Checks that messages are acknowledged while these rules drop packets.
-fn works_with(trial: &mut Trial, rules: &Rules) {
+fn assert_progress_with(trial: &mut Trial, rules: &Rules) {
     trial.rig.set(rules);
-    trial.works("some packets are dropped");
+    trial.assert_progress("some packets are dropped");
     heal(trial);
 }
 
@@ -197,23 +198,23 @@ fn heal(trial: &Trial) {
     trial.rig.heal();
 }
 
-fn killed(trial: &mut Trial, ids: &[String]) {
+fn kill_and_restart(trial: &mut Trial, ids: &[String]) {
     for id in ids {
-        trial.note(id);
+        trial.record_target(id);
         trial.cluster.kill(id);
     }
-    trial.works("some servers are killed");
+    trial.assert_progress("some servers are killed");
     for id in ids {
         trial.cluster.launch(id);
     }
 }
 
-fn hung(trial: &mut Trial, ids: &[String]) {
+fn pause_and_resume(trial: &mut Trial, ids: &[String]) {
     for id in ids {
-        trial.note(id);
+        trial.record_target(id);
         trial.cluster.signal(id, Signal::STOP);
     }
-    trial.works("some servers are hung");
+    trial.assert_progress("some servers are hung");
     for id in ids {
         trial.cluster.signal(id, Signal::CONT);
     }
@@ -223,7 +224,7 @@ fn rolling_restart(trial: &mut Trial, all: &[String]) {
     for id in all {
         let (status, _) = trial.cluster.stop(id);
         assert_eq!(status.code(), Some(0), "{id} after SIGTERM");
-        trial.works("a server is restarting");
+        trial.assert_progress("a server is restarting");
         trial.cluster.launch(id);
         trial.await_healthy();
     }
@@ -231,28 +232,28 @@ fn rolling_restart(trial: &mut Trial, all: &[String]) {
 
 fn slow_network(trial: &mut Trial, rng: &mut Rng) {
     let least = rng.between(0, 10);
-    let slowness = Slowness {
-        least: Duration::from_millis(least),
-        most: Duration::from_millis(least + rng.between(5, 40)),
-        repeated: rng.between(5, 50),
+    let delay = NetworkDelay {
+        min: Duration::from_millis(least),
+        max: Duration::from_millis(least + rng.between(5, 40)),
+        duplicate_percent: rng.between(5, 50),
     };
-    let relay = Relay::start(&trial.rig, &trial.cluster, trial.unicast, slowness, rng);
-    trial.works("the network is slow");
-    let (pieces, datagrams) = relay.carried();
-    assert!(pieces > 0 && datagrams > 0, "{pieces} TCP chunks and {datagrams} datagrams went through the relay");
+    let relay = Relay::start(&trial.rig, &trial.cluster, trial.unicast, delay, rng);
+    trial.assert_progress("the network is slow");
+    let (chunks, datagrams) = relay.relayed();
+    assert!(chunks > 0 && datagrams > 0, "{chunks} TCP chunks and {datagrams} datagrams went through the relay");
 }
 
 /// Kills a server, modifies its data and restarts it.
-fn changed_between_runs(trial: &mut Trial, id: &str, change: impl FnOnce(&Path)) {
-    trial.note(id);
+fn restart_with_change(trial: &mut Trial, id: &str, change: impl FnOnce(&Path)) {
+    trial.record_target(id);
     trial.cluster.kill(id);
     change(&trial.disks.data(id));
     trial.cluster.launch(id);
-    trial.works("a server restarts with corrupt data");
+    trial.assert_progress("a server restarts with corrupt data");
 }
 
 /// Flips a random bit of a random record.
-fn flip_somewhere(data: &Path, rng: &mut Rng) {
+fn flip_random_bit(data: &Path, rng: &mut Rng) {
     let records: Vec<_> = data::segments(data).iter().flat_map(|segment| data::records(segment)).collect();
     let place = rng.pick(&records).expect("a log has records");
     let bytes = fs::metadata(&place.segment).map_or(0, |file| file.len()) as usize;
@@ -263,16 +264,16 @@ fn flip_somewhere(data: &Path, rng: &mut Rng) {
 fn full_disk(trial: &mut Trial, leader: &str) {
     trial.disks.fill(leader);
     // Write more than the log has preallocated.
-    trial.write_much();
-    trial.works("the leader's disk is full");
+    trial.write_bulk();
+    trial.assert_progress("the leader's disk is full");
     trial.disks.empty(leader);
-    let ended = trial.cluster.ended(leader);
+    let ended = trial.cluster.exit_status(leader);
     assert!(ended.is_none(), "{leader}, with a full disk: {ended:?}");
 }
 
 /// Freezes the disks for most of a two-second period.
 fn slow_disks(trial: &mut Trial, ids: &[String], rng: &mut Rng) {
-    ids.iter().for_each(|id| trial.note(id));
+    ids.iter().for_each(|id| trial.record_target(id));
     let mark = trial.load.mark();
     let until = Instant::now() + Duration::from_secs(2);
     while Instant::now() < until {
@@ -299,7 +300,7 @@ fn out_of_descriptors(trial: &mut Trial, leader: &str, at: usize) {
     let host = trial.rig.clients();
     let (done, wait) = channel::<()>();
     let crowd = thread::spawn(move || {
-        move_to(&host);
+        enter_namespace(&host);
         let connect = |_| TcpStream::connect(&address).ok();
         let crowd: Vec<TcpStream> = (0..100).filter_map(connect).collect();
         // Hold the connections until the fault is over.
@@ -313,7 +314,7 @@ fn out_of_descriptors(trial: &mut Trial, leader: &str, at: usize) {
     drop(done);
     let connected = crowd.join().expect("the connecting thread does not panic");
     assert!(connected > 0, "no connection to {leader} succeeded");
-    if let Some(status) = trial.cluster.ended(leader) {
+    if let Some(status) = trial.cluster.exit_status(leader) {
         panic!("{leader} exited when it ran out of descriptors: {status}");
     }
 }

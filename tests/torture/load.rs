@@ -17,7 +17,7 @@ pub const ROOM: &str = "ops";
 /// The arguments of a writer.
 const SEND: [&str; 5] = ["send", "--json", "--timeout", "0", ROOM];
 /// The interval between a writer's lines.
-const PACE: Duration = Duration::from_millis(20);
+const INTERVAL: Duration = Duration::from_millis(20);
 
 /// Posts numbered lines at a fixed interval.
 struct Writer {
@@ -45,7 +45,7 @@ impl Writer {
                     return;
                 }
                 shared.store(number, Ordering::Relaxed);
-                thread::sleep(PACE);
+                thread::sleep(INTERVAL);
             }
         });
         Writer { client, fed, stop, feeder: Some(feeder) }
@@ -59,7 +59,7 @@ impl Drop for Writer {
 }
 
 /// A writer's input and output.
-pub struct Said {
+pub struct WriterLog {
     /// The lines sent, in order.
     pub texts: Vec<String>,
     /// The acknowledgments as printed.
@@ -74,7 +74,7 @@ pub struct Load {
     writers: Vec<Writer>,
     readers: Vec<Running>,
     /// The lines of one-off writers.
-    passers_by: Vec<Vec<String>>,
+    one_off_writers: Vec<Vec<String>>,
 }
 
 impl Load {
@@ -84,7 +84,7 @@ impl Load {
         Load {
             writers: (1..=writers).map(|n| Writer::start(cluster, &format!("writer{n}"))).collect(),
             readers: (0..readers).map(read).collect(),
-            passers_by: Vec::new(),
+            one_off_writers: Vec::new(),
         }
     }
 
@@ -97,7 +97,7 @@ impl Load {
     pub fn await_progress(&self, since: &Mark, what: &str) {
         wait_until(&format!("messages are acknowledged again: {what}"), || {
             let mut pairs = self.writers.iter().zip(&since.0);
-            pairs.all(|(writer, said)| writer.client.times().len() as u64 >= said + 5)
+            pairs.all(|(writer, sent)| writer.client.times().len() as u64 >= sent + 5)
         });
     }
 
@@ -112,28 +112,28 @@ impl Load {
     }
 
     /// Sends lines with an idempotency key, kills the sender midway, and resends all lines.
-    pub fn pass_by(&mut self, cluster: &Cluster, key: &str, count: u64) {
+    pub fn send_interrupted(&mut self, cluster: &Cluster, key: &str, count: u64) {
         let texts: Vec<String> = (1..=count).map(|n| line_of(key, n)).collect();
         let (args, lines) = ([&SEND[..], &["--id", key]].concat(), texts.join("\n") + "\n");
         let mut killed = cluster.spawn_syncnet(&args);
-        killed.say(&lines);
+        killed.write_stdin(&lines);
         wait_until("the one-off writer has some acknowledgments", || !killed.times().is_empty());
         drop(killed);
-        let again = cluster.syncnet(&args, &lines).code(0);
-        assert_eq!(again.lines().len() as u64, count, "acknowledgments after resending");
-        self.passers_by.push(texts);
+        let resent = cluster.syncnet(&args, &lines).code(0);
+        assert_eq!(resent.lines().len() as u64, count, "acknowledgments after resending");
+        self.one_off_writers.push(texts);
     }
 
     /// Sends `count` lines, each padded with `bytes` bytes.
-    pub fn write(&mut self, cluster: &Cluster, who: &str, count: u64, bytes: usize) {
-        let texts: Vec<String> = (1..=count).map(|n| format!("{} {}", line_of(who, n), "x".repeat(bytes))).collect();
+    pub fn write(&mut self, cluster: &Cluster, writer: &str, count: u64, bytes: usize) {
+        let texts: Vec<String> = (1..=count).map(|n| format!("{} {}", line_of(writer, n), "x".repeat(bytes))).collect();
         cluster.syncnet(&SEND, &(texts.join("\n") + "\n")).code(0);
-        self.passers_by.push(texts);
+        self.one_off_writers.push(texts);
     }
 
     /// Stops the writers once all lines are acknowledged, and returns their input and output.
-    pub fn finish(&mut self) -> Vec<Said> {
-        let mut said = Vec::new();
+    pub fn finish(&mut self) -> Vec<WriterLog> {
+        let mut sent = Vec::new();
         for writer in &self.writers {
             writer.stop.store(true, Ordering::Relaxed);
         }
@@ -141,20 +141,20 @@ impl Load {
             if let Some(feeder) = writer.feeder.take() {
                 let _ = feeder.join();
             }
-            let name = format!("writer{}", said.len() + 1);
+            let name = format!("writer{}", sent.len() + 1);
             let ran = writer.client.finish().code(0);
             let fed = writer.fed.load(Ordering::Relaxed);
-            said.push(Said {
+            sent.push(WriterLog {
                 texts: (1..=fed).map(|n| line_of(&name, n)).collect(),
                 acknowledged: ran.lines().into_iter().map(str::to_string).collect(),
             });
         }
-        said
+        sent
     }
 
     /// Returns the lines of the one-off writers.
-    pub fn passers_by(&self) -> &[Vec<String>] {
-        &self.passers_by
+    pub fn one_off_writers(&self) -> &[Vec<String>] {
+        &self.one_off_writers
     }
 
     /// Waits until every reader has printed `count` lines, and returns their output.

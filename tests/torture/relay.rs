@@ -14,22 +14,22 @@ use std::time::{Duration, Instant};
 use socket2::{Domain, Protocol, Socket, Type};
 use syncnet::rng::Rng;
 
-use super::rig::{Rig, Rules, move_to};
+use super::rig::{Rig, Rules, enter_namespace};
 use crate::support::cluster::Cluster;
 
 /// The range of packet delays.
 #[derive(Clone, Copy)]
-pub struct Slowness {
-    pub least: Duration,
-    pub most: Duration,
+pub struct NetworkDelay {
+    pub min: Duration,
+    pub max: Duration,
     /// Percentage of datagrams that are duplicated.
-    pub repeated: u64,
+    pub duplicate_percent: u64,
 }
 
-impl Slowness {
+impl NetworkDelay {
     fn draw(self, rng: &mut Rng) -> Duration {
         let micros = |time: Duration| time.as_micros() as u64;
-        Duration::from_micros(rng.between(micros(self.least), micros(self.most)))
+        Duration::from_micros(rng.between(micros(self.min), micros(self.max)))
     }
 }
 
@@ -45,76 +45,76 @@ pub struct Relay<'a> {
 struct Shared {
     stop: AtomicBool,
     /// Number of TCP chunks relayed.
-    pieces: AtomicU64,
+    chunks: AtomicU64,
     datagrams: AtomicU64,
 }
 
 impl Shared {
-    fn stops(&self) -> bool {
+    fn is_stopping(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
 }
 
 /// How often waiting threads check the stop flag.
-const GLANCE: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl<'a> Relay<'a> {
     /// Puts a relay between the servers of a cluster.
-    pub fn start(rig: &'a Rig, cluster: &Cluster, unicast: bool, slowness: Slowness, rng: &mut Rng) -> Relay<'a> {
+    pub fn start(rig: &'a Rig, cluster: &Cluster, unicast: bool, delay: NetworkDelay, rng: &mut Rng) -> Relay<'a> {
         let mut relay = Relay { rig, shared: Arc::default(), threads: Vec::new() };
         let here = rig.clients().address;
-        let mut ways = Vec::new();
+        let mut redirects = Vec::new();
         for (server, host) in cluster.servers.iter().zip(rig.servers()) {
             let target = |port: u16| SocketAddr::new(host.address.parse().expect("an address"), port);
-            let (to, mut draws) = (target(server.peer_port), rng.child());
+            let (to, mut thread_rng) = (target(server.peer_port), rng.child());
             let port = relay.spawn(move |shared, port| {
                 let listener = TcpListener::bind(("0.0.0.0", 0)).expect("a port");
                 port.send(listener.local_addr().expect("a bound socket").port()).expect("a live receiver");
-                accept(&listener, to, slowness, &mut draws, &shared);
+                accept(&listener, to, delay, &mut thread_rng, &shared);
             });
-            ways.push(("tcp", host.address.clone(), server.peer_port, here.clone(), port));
+            redirects.push(("tcp", host.address.clone(), server.peer_port, here.clone(), port));
             if unicast {
-                let (to, mut draws) = (target(server.heartbeat_port), rng.child());
+                let (to, mut thread_rng) = (target(server.heartbeat_port), rng.child());
                 let port = relay.spawn(move |shared, port| {
                     let socket = UdpSocket::bind(("0.0.0.0", 0)).expect("a port");
                     port.send(socket.local_addr().expect("a bound socket").port()).expect("a live receiver");
-                    datagrams(&socket, &socket, to, slowness, &mut draws, &shared);
+                    datagrams(&socket, &socket, to, delay, &mut thread_rng, &shared);
                 });
-                ways.push(("udp", host.address.clone(), server.heartbeat_port, here.clone(), port));
+                redirects.push(("udp", host.address.clone(), server.heartbeat_port, here.clone(), port));
             }
         }
         if !unicast {
-            let (group, interface, mut draws) = (cluster.multicast, address(&here), rng.child());
+            let (group, interface, mut thread_rng) = (cluster.multicast, address(&here), rng.child());
             relay.spawn(move |shared, port| {
-                let from = member_of(group, interface);
+                let from = join_group(group, interface);
                 let to = UdpSocket::bind((interface, 0)).expect("a port");
                 // Otherwise the relay would receive its own datagrams.
                 to.set_multicast_loop_v4(false).expect("a socket option");
                 port.send(group.port()).expect("a live receiver");
-                datagrams(&from, &to, SocketAddr::V4(group), slowness, &mut draws, &shared);
+                datagrams(&from, &to, SocketAddr::V4(group), delay, &mut thread_rng, &shared);
             });
         }
         // Multicast is not redirected, so drop the originals.
         rig.set(&Rules::default().datagrams());
-        rig.redirect(&ways);
+        rig.redirect(&redirects);
         relay
     }
 
     /// Returns the number of TCP chunks and datagrams relayed so far.
-    pub fn carried(&self) -> (u64, u64) {
+    pub fn relayed(&self) -> (u64, u64) {
         let count = |of: &AtomicU64| of.load(Ordering::Relaxed);
-        (count(&self.shared.pieces), count(&self.shared.datagrams))
+        (count(&self.shared.chunks), count(&self.shared.datagrams))
     }
 
     /// Starts a thread on the clients' host, and returns the port that it reports.
     fn spawn(&mut self, run: impl FnOnce(Arc<Shared>, &Sender<u16>) + Send + 'static) -> u16 {
         let (shared, host) = (Arc::clone(&self.shared), self.rig.clients());
-        let (port, said) = channel();
+        let (port, port_receiver) = channel();
         self.threads.push(thread::spawn(move || {
-            move_to(&host);
+            enter_namespace(&host);
             run(shared, &port);
         }));
-        said.recv().expect("the relay starts")
+        port_receiver.recv().expect("the relay starts")
     }
 }
 
@@ -138,7 +138,7 @@ fn address(text: &str) -> Ipv4Addr {
 }
 
 /// Returns a socket that has joined a multicast group.
-fn member_of(group: SocketAddrV4, interface: Ipv4Addr) -> UdpSocket {
+fn join_group(group: SocketAddrV4, interface: Ipv4Addr) -> UdpSocket {
     let make = || -> std::io::Result<UdpSocket> {
         let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
         socket.set_reuse_address(true)?;
@@ -150,29 +150,29 @@ fn member_of(group: SocketAddrV4, interface: Ipv4Addr) -> UdpSocket {
 }
 
 /// Accepts and relays connections until stopped.
-fn accept(listener: &TcpListener, to: SocketAddr, slowness: Slowness, rng: &mut Rng, shared: &Arc<Shared>) {
+fn accept(listener: &TcpListener, to: SocketAddr, delay: NetworkDelay, rng: &mut Rng, shared: &Arc<Shared>) {
     listener.set_nonblocking(true).expect("a socket option");
     let mut open: Vec<TcpStream> = Vec::new();
     let mut pumps = Vec::new();
-    while !shared.stops() {
-        let Ok((near, _)) = listener.accept() else {
-            thread::sleep(GLANCE);
+    while !shared.is_stopping() {
+        let Ok((inbound, _)) = listener.accept() else {
+            thread::sleep(POLL_INTERVAL);
             continue;
         };
         // If the target does not respond, drop the connection, as a direct one would have failed too.
-        let Ok(far) = TcpStream::connect_timeout(&to, Duration::from_secs(1)) else {
+        let Ok(outbound) = TcpStream::connect_timeout(&to, Duration::from_secs(1)) else {
             continue;
         };
-        let _ = near.set_nonblocking(false);
-        for (from, to) in [(&near, &far), (&far, &near)] {
+        let _ = inbound.set_nonblocking(false);
+        for (from, to) in [(&inbound, &outbound), (&outbound, &inbound)] {
             let _ = from.set_nodelay(true);
             if let (Ok(from), Ok(to)) = (from.try_clone(), to.try_clone()) {
-                let draws = rng.child();
+                let thread_rng = rng.child();
                 let shared = Arc::clone(shared);
-                pumps.push(thread::spawn(move || pump(from, to, slowness, draws, &shared)));
+                pumps.push(thread::spawn(move || pump(from, to, delay, thread_rng, &shared)));
             }
         }
-        open.extend([near, far]);
+        open.extend([inbound, outbound]);
     }
     for stream in open {
         let _ = stream.shutdown(Shutdown::Both);
@@ -183,7 +183,7 @@ fn accept(listener: &TcpListener, to: SocketAddr, slowness: Slowness, rng: &mut 
 }
 
 /// Relays one direction of a connection, with delays but in order.
-fn pump(mut from: TcpStream, mut to: TcpStream, slowness: Slowness, mut rng: Rng, shared: &Shared) {
+fn pump(mut from: TcpStream, mut to: TcpStream, delay: NetworkDelay, mut rng: Rng, shared: &Shared) {
     let (later, due) = channel::<(Instant, Vec<u8>)>();
     let writer = thread::spawn(move || {
         for (at, bytes) in due {
@@ -196,8 +196,8 @@ fn pump(mut from: TcpStream, mut to: TcpStream, slowness: Slowness, mut rng: Rng
     });
     let mut bytes = vec![0; 64 << 10];
     while let Ok(n @ 1..) = from.read(&mut bytes) {
-        shared.pieces.fetch_add(1, Ordering::Relaxed);
-        let at = Instant::now() + slowness.draw(&mut rng);
+        shared.chunks.fetch_add(1, Ordering::Relaxed);
+        let at = Instant::now() + delay.draw(&mut rng);
         if later.send((at, bytes[..n].to_vec())).is_err() {
             break;
         }
@@ -212,13 +212,13 @@ fn datagrams(
     from: &UdpSocket,
     to: &UdpSocket,
     target: SocketAddr,
-    slowness: Slowness,
+    delay: NetworkDelay,
     rng: &mut Rng,
     shared: &Arc<Shared>,
 ) {
     let mut waiting: BinaryHeap<Reverse<(Instant, Vec<u8>)>> = BinaryHeap::new();
     let mut bytes = vec![0; 64 << 10];
-    while !shared.stops() {
+    while !shared.is_stopping() {
         let now = Instant::now();
         while waiting.peek().is_some_and(|Reverse((at, _))| *at <= now) {
             if let Some(Reverse((_, bytes))) = waiting.pop() {
@@ -226,13 +226,13 @@ fn datagrams(
                 let _ = to.send_to(&bytes, target);
             }
         }
-        let next = waiting.peek().map_or(GLANCE, |Reverse((at, _))| at.saturating_duration_since(now));
-        let wait = next.clamp(Duration::from_millis(1), GLANCE);
+        let next = waiting.peek().map_or(POLL_INTERVAL, |Reverse((at, _))| at.saturating_duration_since(now));
+        let wait = next.clamp(Duration::from_millis(1), POLL_INTERVAL);
         from.set_read_timeout(Some(wait)).expect("a socket option");
         if let Ok(n) = from.recv(&mut bytes) {
             shared.datagrams.fetch_add(1, Ordering::Relaxed);
-            for _ in 0..if rng.chance(slowness.repeated) { 2 } else { 1 } {
-                waiting.push(Reverse((Instant::now() + slowness.draw(rng), bytes[..n].to_vec())));
+            for _ in 0..if rng.chance(delay.duplicate_percent) { 2 } else { 1 } {
+                waiting.push(Reverse((Instant::now() + delay.draw(rng), bytes[..n].to_vec())));
             }
         }
     }

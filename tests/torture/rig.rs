@@ -95,29 +95,29 @@ fn run(program: &str, args: &[&str], stdin: &str) -> Result<Output, String> {
         return Ok(output);
     }
     // Later lines only echo the input.
-    let said = String::from_utf8_lossy(&output.stderr);
-    Err(format!("{shown}: {}", said.lines().next().unwrap_or_default()))
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    Err(format!("{shown}: {}", stderr.lines().next().unwrap_or_default()))
 }
 
 /// Runs a system program, and panics if it fails.
-pub fn sh(program: &str, args: &[&str], stdin: &str) {
+pub fn must_run(program: &str, args: &[&str], stdin: &str) {
     run(program, args, stdin).unwrap_or_else(|error| panic!("{error}"));
 }
 
 /// Runs a system program, and returns its error if it fails.
-pub fn can(program: &str, args: &[&str]) -> Result<(), String> {
+pub fn try_run(program: &str, args: &[&str]) -> Result<(), String> {
     run(program, args, "").map(|_| ())
 }
 
 /// Returns the reason why no rig can be created here, if there is one. The result is cached.
-pub fn missing() -> Option<&'static str> {
-    static MISSING: OnceLock<Option<String>> = OnceLock::new();
+pub fn skip_reason() -> Option<&'static str> {
+    static SKIP_REASON: OnceLock<Option<String>> = OnceLock::new();
     let find = || {
-        sweep();
+        remove_leftovers();
         let loses = |rig: Rig| rig.nft("hub", &Rules::default().loss(1).text()).map(|_| ());
-        Rig::make(2).and_then(loses).err()
+        Rig::try_new(2).and_then(loses).err()
     };
-    MISSING.get_or_init(find).as_deref()
+    SKIP_REASON.get_or_init(find).as_deref()
 }
 
 /// A network with servers 1 to N and the clients. Dropping it removes it.
@@ -129,10 +129,10 @@ pub struct Rig {
 impl Rig {
     /// Creates the namespaces, links and bridge.
     pub fn new(servers: usize) -> Rig {
-        Rig::make(servers).unwrap_or_else(|error| panic!("{error}"))
+        Rig::try_new(servers).unwrap_or_else(|error| panic!("{error}"))
     }
 
-    fn make(servers: usize) -> Result<Rig, String> {
+    fn try_new(servers: usize) -> Result<Rig, String> {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let number = COUNT.fetch_add(1, Ordering::Relaxed);
         let rig = Rig { name: format!("{PREFIX}{}-{number}", std::process::id()), servers };
@@ -211,13 +211,13 @@ impl Rig {
     ///
     /// Packets are rewritten statelessly in both directions. Kernel NAT uses connection tracking, and would skip
     /// existing connections.
-    pub fn redirect(&self, ways: &[(&str, String, u16, String, u16)]) {
+    pub fn redirect(&self, redirects: &[(&str, String, u16, String, u16)]) {
         let mut ruleset = "add table ip relay\ndelete table ip relay\n".to_string();
-        if !ways.is_empty() {
+        if !redirects.is_empty() {
             ruleset += "add table ip relay\nadd chain ip relay there { type route hook output priority 0; }\n\
                         add chain ip relay back { type filter hook prerouting priority 0; }\n";
         }
-        for (protocol, address, port, to, to_port) in ways {
+        for (protocol, address, port, to, to_port) in redirects {
             let _ = writeln!(
                 ruleset,
                 "add rule ip relay there ip daddr {address} {protocol} dport {port} {protocol} dport set {to_port} ip daddr set {to}\n\
@@ -246,7 +246,7 @@ impl Rig {
 }
 
 /// Moves the calling thread into a host's namespace, where its new sockets are then created.
-pub fn move_to(host: &Host) {
+pub fn enter_namespace(host: &Host) {
     let Some(namespace) = &host.namespace else { return };
     let path = Path::new("/run/netns").join(namespace);
     let file = open(&path, OFlags::RDONLY | OFlags::CLOEXEC, Mode::empty());
@@ -291,7 +291,7 @@ fn remove(name: &str, namespaces: &[String]) {
 }
 
 /// Removes the leftovers of killed runs.
-fn sweep() {
+fn remove_leftovers() {
     let names = |dir: &Path| -> Vec<String> {
         let entries = fs::read_dir(dir).into_iter().flatten().flatten();
         entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect()

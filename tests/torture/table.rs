@@ -3,23 +3,23 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use super::faults::{ALL, Kind};
+use super::faults::{ALL, Fault};
 use super::trial::Mode;
 
-pub struct Episode {
-    pub kind: Kind,
+pub struct FaultRecord {
+    pub kind: Fault,
     /// The affected servers, unless the fault always targets the leader.
-    pub to: String,
+    pub targets: String,
     /// The longest interval between two acknowledgments of any writer.
     pub gap: Duration,
     /// The time from reverting the fault until the cluster was healthy.
-    pub healed: Duration,
+    pub recovery: Duration,
 }
 
 /// The results of a run.
 #[derive(Default)]
 pub struct Table {
-    pub episodes: Vec<Episode>,
+    pub records: Vec<FaultRecord>,
     /// The configuration of each cluster.
     pub clusters: Vec<Mode>,
 }
@@ -36,11 +36,11 @@ impl Table {
             "fault", "times", "median gap", "longest gap", "longest repair"
         );
         for (kind, name) in ALL {
-            let of_kind = || self.episodes.iter().filter(|episode| episode.kind == kind);
-            let mut gaps: Vec<Duration> = of_kind().map(|episode| episode.gap).collect();
-            let mut healed: Vec<Duration> = of_kind().map(|episode| episode.healed).collect();
+            let of_kind = || self.records.iter().filter(|record| record.kind == kind);
+            let mut gaps: Vec<Duration> = of_kind().map(|record| record.gap).collect();
+            let mut recovery: Vec<Duration> = of_kind().map(|record| record.recovery).collect();
             gaps.sort();
-            healed.sort();
+            recovery.sort();
             let last = gaps.len().wrapping_sub(1);
             let _ = writeln!(
                 text,
@@ -48,7 +48,7 @@ impl Table {
                 gaps.len(),
                 ms(&gaps, gaps.len() / 2),
                 ms(&gaps, last),
-                ms(&healed, last)
+                ms(&recovery, last)
             );
         }
         for mode in Mode::ALL {
@@ -61,7 +61,7 @@ impl Table {
     /// Returns the faults and configurations that are possible here but never occurred.
     pub fn missing(&self, can_freeze: bool) -> Vec<&'static str> {
         let kinds = ALL.iter().filter(|(kind, _)| can_freeze || !kind.needs_freezing());
-        let unseen = kinds.filter(|(kind, _)| !self.episodes.iter().any(|episode| episode.kind == *kind));
+        let unseen = kinds.filter(|(kind, _)| !self.records.iter().any(|record| record.kind == *kind));
         let modes = Mode::ALL.iter().filter(|mode| !self.clusters.contains(mode));
         unseen.map(|(_, name)| *name).chain(modes.map(|mode| mode.name())).collect()
     }
@@ -71,17 +71,17 @@ impl Table {
 fn an_uncovered_fault_is_detected() {
     let mut table = Table::default();
     for (kind, _) in ALL {
-        table.episodes.push(Episode {
+        table.records.push(FaultRecord {
             kind,
-            to: String::new(),
+            targets: String::new(),
             gap: Duration::from_millis(5),
-            healed: Duration::from_millis(7),
+            recovery: Duration::from_millis(7),
         });
     }
     table.clusters = Mode::ALL.to_vec();
     assert!(table.missing(true).is_empty());
-    table.episodes.retain(|episode| episode.kind != Kind::Loss);
-    assert_eq!(table.missing(true), [Kind::Loss.name()]);
+    table.records.retain(|record| record.kind != Fault::Loss);
+    assert_eq!(table.missing(true), [Fault::Loss.name()]);
     table.clusters.pop();
     assert_eq!(table.missing(true).len(), 2);
     assert_eq!(table.text().lines().count(), 1 + ALL.len() + Mode::ALL.len());

@@ -10,19 +10,19 @@ use serde_json::Value;
 use syncnet::rng::Rng;
 
 use super::checker::check;
-use super::disk::{Disks, say};
-use super::faults::Kind;
+use super::disk::{Disks, print_uncaptured};
+use super::faults::Fault;
 use super::load::{Load, ROOM};
-use super::rig::{Rig, missing};
-use super::table::Episode;
-use super::watch::Watch;
+use super::rig::{Rig, skip_reason};
+use super::table::FaultRecord;
+use super::watch::StatusMonitor;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::wait_until;
 
 /// The cluster configuration under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mode {
-    Usual,
+    Standard,
     Ring,
     Redirect,
     Sticky,
@@ -37,12 +37,12 @@ macro_rules! configuration {
 }
 
 impl Mode {
-    pub const ALL: [Mode; 5] = [Mode::Usual, Mode::Ring, Mode::Redirect, Mode::Sticky, Mode::Unicast];
+    pub const ALL: [Mode; 5] = [Mode::Standard, Mode::Ring, Mode::Redirect, Mode::Sticky, Mode::Unicast];
 
     /// Returns the display name.
     pub fn name(self) -> &'static str {
         match self {
-            Mode::Usual => "default configuration",
+            Mode::Standard => "default configuration",
             Mode::Ring => "election = \"lcr\"",
             Mode::Redirect => "routing = \"redirect\"",
             Mode::Sticky => "leader = \"sticky\"",
@@ -53,7 +53,7 @@ impl Mode {
     fn options(self) -> Options {
         Options {
             cluster: match self {
-                Mode::Usual | Mode::Unicast => configuration!(""),
+                Mode::Standard | Mode::Unicast => configuration!(""),
                 Mode::Ring => configuration!("election = \"lcr\""),
                 Mode::Redirect => configuration!("routing = \"redirect\""),
                 Mode::Sticky => configuration!("leader = \"sticky\""),
@@ -68,23 +68,23 @@ impl Mode {
 /// A running trial. The field order is the required drop order.
 pub struct Trial {
     pub load: Load,
-    pub watch: Watch,
+    pub watch: StatusMonitor,
     pub cluster: Cluster,
     pub disks: Disks,
     pub rig: Rig,
     pub unicast: bool,
     /// The highest server on the ring, unless leadership is sticky.
     preferred: Option<String>,
-    notes: Vec<String>,
-    passed_by: u32,
+    targets: Vec<String>,
+    one_off_count: u32,
 }
 
 impl Trial {
     /// Starts a healthy cluster under load. Prints a skip message and returns `None` without the necessary privileges.
-    pub fn begin(servers: usize, mode: Mode) -> Option<Trial> {
-        if let Some(why) = missing() {
+    pub fn start(servers: usize, mode: Mode) -> Option<Trial> {
+        if let Some(reason) = skip_reason() {
             let name = thread::current().name().unwrap_or("a test").to_string();
-            say(&format!("SKIPPED {name}: network namespaces are unavailable: {why}"));
+            print_uncaptured(&format!("SKIPPED {name}: network namespaces are unavailable: {reason}"));
             return None;
         }
         let rig = Rig::new(servers);
@@ -98,7 +98,7 @@ impl Trial {
         cluster.launch_all();
         cluster.await_leader(&format!("server{servers}"));
         let load = Load::start(&cluster, 2, 2);
-        let watch = Watch::start(&cluster);
+        let watch = StatusMonitor::start(&cluster);
         let trial = Trial {
             load,
             watch,
@@ -107,8 +107,8 @@ impl Trial {
             rig,
             unicast: mode == Mode::Unicast,
             preferred: (mode != Mode::Sticky).then(|| format!("server{servers}")),
-            notes: Vec::new(),
-            passed_by: 0,
+            targets: Vec::new(),
+            one_off_count: 0,
         };
         trial.load.await_progress(&trial.load.mark(), "the trial begins");
         Some(trial)
@@ -140,11 +140,11 @@ impl Trial {
     /// Waits until the cluster is healthy and no server is repairing.
     pub fn await_healthy(&self) {
         let mut last = String::new();
-        let began = Instant::now();
-        while began.elapsed() < crate::support::PATIENCE {
-            if let Some((well, report)) = self.report() {
+        let started = Instant::now();
+        while started.elapsed() < crate::support::TIMEOUT {
+            if let Some((healthy, report)) = self.report() {
                 let mut rows = report["servers"].as_array().into_iter().flatten();
-                if well && rows.all(|row| row["repairing"] == false) {
+                if healthy && rows.all(|row| row["repairing"] == false) {
                     return;
                 }
                 last = report.to_string();
@@ -155,67 +155,67 @@ impl Trial {
     }
 
     /// Checks that new messages are acknowledged, both now and a little later.
-    pub fn works(&self, what: &str) {
-        let began = Instant::now();
+    pub fn assert_progress(&self, what: &str) {
+        let started = Instant::now();
         self.load.await_progress(&self.load.mark(), what);
         // Allow time for delayed failures.
-        thread::sleep(Duration::from_millis(1500).saturating_sub(began.elapsed()));
+        thread::sleep(Duration::from_millis(1500).saturating_sub(started.elapsed()));
         self.load.await_progress(&self.load.mark(), what);
     }
 
     /// Records a server as a target of the current fault.
-    pub fn note(&mut self, id: &str) {
-        self.notes.push(id.to_string());
+    pub fn record_target(&mut self, id: &str) {
+        self.targets.push(id.to_string());
     }
 
     /// Runs a one-off writer that is killed and resends its lines.
-    pub fn pass_by(&mut self) {
-        self.passed_by += 1;
-        self.load.pass_by(&self.cluster, &format!("passer-by{}", self.passed_by), 300);
+    pub fn send_interrupted(&mut self) {
+        self.one_off_count += 1;
+        self.load.send_interrupted(&self.cluster, &format!("passer-by{}", self.one_off_count), 300);
     }
 
     /// Writes several segments of messages, and waits for their acknowledgments.
-    pub fn write_much(&mut self) {
-        self.passed_by += 1;
-        self.load.write(&self.cluster, &format!("author{}", self.passed_by), 100, 40_000);
+    pub fn write_bulk(&mut self) {
+        self.one_off_count += 1;
+        self.load.write(&self.cluster, &format!("author{}", self.one_off_count), 100, 40_000);
     }
 
     /// Injects a fault and waits until the cluster has recovered.
-    pub fn suffer(&mut self, kind: Kind, rng: &mut Rng) -> Option<Episode> {
+    pub fn inject(&mut self, kind: Fault, rng: &mut Rng) -> Option<FaultRecord> {
         if kind.needs_freezing() && !self.disks.can_freeze {
-            say(&format!("SKIPPED {}: the disks cannot be frozen", kind.name()));
+            print_uncaptured(&format!("SKIPPED {}: the disks cannot be frozen", kind.name()));
             return None;
         }
         self.await_healthy();
-        self.notes.clear();
-        let began = Instant::now();
-        kind.happen(self, rng);
-        let undone = Instant::now();
+        self.targets.clear();
+        let started = Instant::now();
+        kind.inject(self, rng);
+        let reverted = Instant::now();
         self.await_healthy();
-        let healed = undone.elapsed();
+        let recovery = reverted.elapsed();
         if let Some(preferred) = &self.preferred {
             self.cluster.await_leader(preferred);
         }
         self.load.await_progress(&self.load.mark(), "the fault is over");
         for id in self.ids() {
-            if let Some(status) = self.cluster.ended(&id) {
+            if let Some(status) = self.cluster.exit_status(&id) {
                 panic!("{id} exited unexpectedly: {status}");
             }
         }
-        let (complaints, _) = self.watch.judge();
-        assert!(complaints.is_empty(), "{}: {complaints:#?}", kind.name());
-        Some(Episode { kind, to: self.notes.join(" "), gap: self.load.longest_gap(began), healed })
+        let (violations, _) = self.watch.results();
+        assert!(violations.is_empty(), "{}: {violations:#?}", kind.name());
+        Some(FaultRecord { kind, targets: self.targets.join(" "), gap: self.load.longest_gap(started), recovery })
     }
 
     /// Stops the load and checks the histories.
-    pub fn end(mut self) {
+    pub fn finish(mut self) {
         self.await_healthy();
         let (cluster, ids) = (&self.cluster, self.ids());
         let histories = || ids.iter().map(|id| (id.clone(), cluster.history(id, ROOM))).collect();
-        let complaints = check(&mut self.load, histories);
-        assert!(complaints.is_empty(), "{complaints:#?}");
-        let (complaints, reports) = self.watch.judge();
-        assert!(complaints.is_empty(), "{complaints:#?}");
+        let violations = check(&mut self.load, histories);
+        assert!(violations.is_empty(), "{violations:#?}");
+        let (violations, reports) = self.watch.results();
+        assert!(violations.is_empty(), "{violations:#?}");
         assert!(reports > 0, "syncnetctl status never responded");
         for id in &ids {
             let log = fs::read_to_string(self.cluster.path(&format!("{id}.log"))).unwrap_or_default();
@@ -227,15 +227,15 @@ impl Trial {
 
 impl Drop for Trial {
     fn drop(&mut self) {
-        let Some(kept) = std::env::var_os("SYNCNET_LOGS").map(PathBuf::from) else {
+        let Some(log_dir) = std::env::var_os("SYNCNET_LOGS").map(PathBuf::from) else {
             return;
         };
-        if fs::create_dir_all(&kept).is_err() {
+        if fs::create_dir_all(&log_dir).is_err() {
             return;
         }
         for id in self.ids() {
             let name = format!("{id}.log");
-            let _ = fs::copy(self.cluster.path(&name), kept.join(name));
+            let _ = fs::copy(self.cluster.path(&name), log_dir.join(name));
         }
     }
 }

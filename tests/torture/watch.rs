@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::load::number;
 use crate::support::cluster::Cluster;
-use crate::support::run::again;
+use crate::support::run::clone_command;
 
 /// The observations so far.
 #[derive(Default)]
@@ -19,13 +19,13 @@ struct History {
     leaders: BTreeMap<u64, String>,
     /// The latest term that each server reported.
     terms: BTreeMap<String, u64>,
-    complaints: Vec<String>,
+    violations: Vec<String>,
     reports: u64,
 }
 
 impl History {
     /// Checks and records a report from `syncnetctl status --json`.
-    fn take(&mut self, report: &Value) {
+    fn record(&mut self, report: &Value) {
         self.reports += 1;
         for row in report["servers"].as_array().into_iter().flatten() {
             if row["status"] != "online" {
@@ -34,13 +34,13 @@ impl History {
             let (id, term) = (row["id"].as_str().unwrap_or_default().to_string(), number(row, "term"));
             let before = self.terms.entry(id.clone()).or_default();
             if term < *before {
-                self.complaints.push(format!("{id} was in term {before}, then in {term}"));
+                self.violations.push(format!("{id} was in term {before}, then in {term}"));
             }
             *before = term;
             if row["role"] == "leader" {
                 let leader = self.leaders.entry(term).or_insert_with(|| id.clone());
                 if *leader != id {
-                    self.complaints.push(format!("{leader} and {id} both led in term {term}"));
+                    self.violations.push(format!("{leader} and {id} both led in term {term}"));
                 }
             }
         }
@@ -48,47 +48,47 @@ impl History {
 }
 
 /// Polls in the background until dropped.
-pub struct Watch {
+pub struct StatusMonitor {
     history: Arc<Mutex<History>>,
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
-fn held(history: &Mutex<History>) -> MutexGuard<'_, History> {
+fn lock(history: &Mutex<History>) -> MutexGuard<'_, History> {
     history.lock().unwrap_or_else(|e| e.into_inner())
 }
 
-impl Watch {
-    pub fn start(cluster: &Cluster) -> Watch {
+impl StatusMonitor {
+    pub fn start(cluster: &Cluster) -> StatusMonitor {
         let command = cluster.command("syncnetctl", &["status", "--json", "--timeout", "1"]);
         let history = Arc::new(Mutex::new(History::default()));
         let stop = Arc::new(AtomicBool::new(false));
         let (shared, stopped) = (Arc::clone(&history), Arc::clone(&stop));
         let thread = thread::spawn(move || {
             while !stopped.load(Ordering::Relaxed) {
-                let output = again(&command).output().expect("syncnetctl can be started");
+                let output = clone_command(&command).output().expect("syncnetctl can be started");
                 if let Ok(report) = serde_json::from_slice(&output.stdout) {
-                    held(&shared).take(&report);
+                    lock(&shared).record(&report);
                 }
                 thread::sleep(Duration::from_millis(100));
             }
         });
-        Watch { history, stop, thread: Some(thread) }
+        StatusMonitor { history, stop, thread: Some(thread) }
     }
 
     /// Forgets a server's term, because it may restart without one after disk corruption.
     pub fn forget(&self, id: &str) {
-        held(&self.history).terms.remove(id);
+        lock(&self.history).terms.remove(id);
     }
 
     /// Returns the violations so far and the number of reports.
-    pub fn judge(&self) -> (Vec<String>, u64) {
-        let history = held(&self.history);
-        (history.complaints.clone(), history.reports)
+    pub fn results(&self) -> (Vec<String>, u64) {
+        let history = lock(&self.history);
+        (history.violations.clone(), history.reports)
     }
 }
 
-impl Drop for Watch {
+impl Drop for StatusMonitor {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
@@ -102,11 +102,11 @@ fn two_leaders_in_a_term_and_decreasing_terms_are_detected() {
     let row =
         |id: &str, role: &str, term: u64| serde_json::json!({"id": id, "status": "online", "role": role, "term": term});
     let mut history = History::default();
-    history.take(&serde_json::json!({"servers": [row("a", "leader", 2), row("b", "follower", 2)]}));
-    history.take(&serde_json::json!({"servers": [row("a", "leader", 2), row("b", "leader", 3)]}));
-    assert!(history.complaints.is_empty(), "{:?}", history.complaints);
-    history.take(&serde_json::json!({"servers": [row("a", "leader", 3)]}));
-    assert_eq!(history.complaints.len(), 1, "{:?}", history.complaints);
-    history.take(&serde_json::json!({"servers": [row("b", "follower", 2)]}));
-    assert_eq!(history.complaints.len(), 2, "{:?}", history.complaints);
+    history.record(&serde_json::json!({"servers": [row("a", "leader", 2), row("b", "follower", 2)]}));
+    history.record(&serde_json::json!({"servers": [row("a", "leader", 2), row("b", "leader", 3)]}));
+    assert!(history.violations.is_empty(), "{:?}", history.violations);
+    history.record(&serde_json::json!({"servers": [row("a", "leader", 3)]}));
+    assert_eq!(history.violations.len(), 1, "{:?}", history.violations);
+    history.record(&serde_json::json!({"servers": [row("b", "follower", 2)]}));
+    assert_eq!(history.violations.len(), 2, "{:?}", history.violations);
 }

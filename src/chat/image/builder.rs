@@ -2,73 +2,73 @@
 
 use std::sync::Arc;
 
-use super::super::accounts::{Account, Accounts, Key};
+use super::super::accounts::{Account, AccountKey, Accounts};
 use super::super::command::KeyId;
-use super::super::dedup::{Keys, Posted};
+use super::super::dedup::{IdempotencyKeys, PostedMessage};
 use super::super::digest::Digest;
 use super::super::groups::Group;
 use super::super::names::Names;
-use super::super::recent::Said;
+use super::super::recent::RecentMessage;
 use super::super::reminders::Reminder;
-use super::super::rights::RECORD;
+use super::super::rights::AUDIT_ROOM;
 use super::super::rooms::{Room, Rooms};
 use super::super::sessions::{Session, Sessions};
 use super::super::shares::Owner;
 use super::super::state::State;
-use super::{ImageError, Row, StoredOutcome};
+use super::{SnapshotError, SnapshotRow, StoredOutcome};
 use crate::limits;
 use crate::small_list::SmallQueue;
-use crate::talk::{Code, DedupKey, Name, Outcome, Privacy, Standing};
+use crate::talk::{ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
 use crate::types::{AccountId, Origin, Position, RoomId, Seq, SessionId};
 
 /// Rebuilds a [`State`] from rows. Its memory use is bounded by the limits of the state, whatever the input.
 #[derive(Clone, Debug)]
-pub struct Builder {
+pub struct SnapshotBuilder {
     state: State,
     /// The section of the previous row, or `None` before the head.
-    rank: Option<u8>,
+    section: Option<u8>,
     /// The first error. Once it is set, the builder rejects all further input.
-    failed: Option<ImageError>,
+    error: Option<SnapshotError>,
     /// The session whose outcomes may still follow. It has not been added to the state yet.
-    open: Option<Session>,
+    pending_session: Option<Session>,
     /// The access settings of the room in the next row.
-    group: Option<(RoomId, Group)>,
+    pending_group: Option<(RoomId, Group)>,
     /// The last member restored, for checking the order.
-    member: Option<(RoomId, Arc<str>)>,
-    members_told: usize,
+    last_member: Option<(RoomId, Arc<str>)>,
+    members_restored: usize,
     /// The last name restored, for checking the order.
-    name: Option<Arc<str>>,
-    names_told: usize,
+    last_name: Option<Arc<str>>,
+    names_restored: usize,
 }
 
-impl Default for Builder {
-    fn default() -> Builder {
-        Builder::new()
+impl Default for SnapshotBuilder {
+    fn default() -> SnapshotBuilder {
+        SnapshotBuilder::new()
     }
 }
 
-impl Builder {
+impl SnapshotBuilder {
     /// Creates a builder that expects the head row.
     #[must_use]
-    pub fn new() -> Builder {
+    pub fn new() -> SnapshotBuilder {
         let state = State {
             accounts: Accounts::default(),
             rooms: Rooms::default(),
             sessions: Sessions::default(),
             names: Names::default(),
-            keys: Keys::default(),
+            idempotency_keys: IdempotencyKeys::default(),
             ..State::new()
         };
-        Builder {
+        SnapshotBuilder {
             state,
-            rank: None,
-            failed: None,
-            open: None,
-            group: None,
-            member: None,
-            members_told: 0,
-            name: None,
-            names_told: 0,
+            section: None,
+            error: None,
+            pending_session: None,
+            pending_group: None,
+            last_member: None,
+            members_restored: 0,
+            last_name: None,
+            names_restored: 0,
         }
     }
 
@@ -76,168 +76,182 @@ impl Builder {
     ///
     /// # Errors
     /// If the row is invalid. All later calls then fail with the same error.
-    pub fn take(&mut self, row: Row) -> Result<(), ImageError> {
-        let taken = self.try_take(row);
-        if let Err(error) = taken {
-            self.failed.get_or_insert(error);
+    pub fn push(&mut self, row: SnapshotRow) -> Result<(), SnapshotError> {
+        let result = self.try_push(row);
+        if let Err(error) = result {
+            self.error.get_or_insert(error);
         }
-        taken
+        result
     }
 
     /// Returns the rebuilt state.
     ///
     /// # Errors
     /// If a row was invalid, or rows are missing or inconsistent.
-    pub fn finish(mut self) -> Result<State, ImageError> {
-        if let Some(error) = self.failed {
+    pub fn finish(mut self) -> Result<State, SnapshotError> {
+        if let Some(error) = self.error {
             return Err(error);
         }
-        self.close_session()?;
+        self.finish_session()?;
         let mut state = self.state;
         state.rooms.private.tracks_history = state.is_hardened();
-        if self.rank.is_none() {
-            return Err(ImageError::Missing("head row"));
+        if self.section.is_none() {
+            return Err(SnapshotError::Missing("head row"));
         }
         if state.rooms.get(RoomId::LOBBY).is_none() {
-            return Err(ImageError::Missing("lobby room"));
+            return Err(SnapshotError::Missing("lobby room"));
         }
         let members: usize = state.rooms_after(RoomId(0)).map(|room| room.members()).sum();
-        if self.members_told != members {
-            return Err(ImageError::Missing("display name of a room member"));
+        if self.members_restored != members {
+            return Err(SnapshotError::Missing("display name of a room member"));
         }
-        if self.names_told != state.names.len() {
-            return Err(ImageError::Missing("display form of a user name"));
+        if self.names_restored != state.names.len() {
+            return Err(SnapshotError::Missing("display form of a user name"));
         }
-        if self.group.is_some() {
-            return Err(ImageError::Missing("room row after a group row"));
+        if self.pending_group.is_some() {
+            return Err(SnapshotError::Missing("room row after a group row"));
         }
-        let messages = state.rooms_after(RoomId(0)).try_fold(state.gone, |sum, room| sum.checked_add(room.seq.0));
+        let messages =
+            state.rooms_after(RoomId(0)).try_fold(state.deleted_room_messages, |sum, room| sum.checked_add(room.seq.0));
         if messages != Some(state.messages) {
-            return Err(ImageError::Contradiction("total message count"));
+            return Err(SnapshotError::Contradiction("total message count"));
         }
         Ok(state)
     }
 
-    fn try_take(&mut self, row: Row) -> Result<(), ImageError> {
-        if let Some(error) = self.failed {
+    fn try_push(&mut self, row: SnapshotRow) -> Result<(), SnapshotError> {
+        if let Some(error) = self.error {
             return Err(error);
         }
         self.check_order(&row)?;
         match row {
-            Row::Head { applied, trimmed, clock, digest, messages, settings } => {
+            SnapshotRow::Head { applied, trimmed, clock, digest, messages, settings } => {
                 if trimmed > applied.previous() {
-                    return Err(ImageError::Contradiction("trim point is not before the applied index"));
+                    return Err(SnapshotError::Contradiction("trim point is not before the applied index"));
                 }
                 let state = &mut self.state;
                 (state.applied, state.trimmed, state.clock) = (applied, trimmed, clock);
                 (state.digest, state.messages, state.settings) = (Digest(digest), messages, settings);
                 Ok(())
             }
-            Row::Room { id, name, topic, position, seq } => self.room(id, &name, topic, position, seq),
-            Row::Session { id, name, key, secret, last, named, heard_ms, rooms } => {
+            SnapshotRow::Room { id, name, topic, position, seq } => self.restore_room(id, &name, topic, position, seq),
+            SnapshotRow::Session { id, name, key, secret, last, named, heard_ms, rooms } => {
                 let (origin, outcomes, rooms) = (Origin(0), SmallQueue::default(), rooms.into());
-                self.open_session(Session { id, name, key, secret, last, named, origin, heard_ms, outcomes, rooms })
+                self.begin_session(Session {
+                    id,
+                    name,
+                    key,
+                    secret,
+                    last,
+                    named,
+                    origin,
+                    last_active_ms: heard_ms,
+                    outcomes,
+                    rooms,
+                })
             }
-            Row::Outcomes(outcomes) => self.outcomes(outcomes),
-            Row::Members { room, names } => self.members(room, names),
-            Row::Names(names) => self.names(names),
-            Row::Keys(keys) => self.keys(&keys),
-            Row::Level(level) if level > self.state.level => {
+            SnapshotRow::Outcomes(outcomes) => self.restore_outcomes(outcomes),
+            SnapshotRow::Members { room, names } => self.restore_members(room, names),
+            SnapshotRow::Names(names) => self.restore_names(names),
+            SnapshotRow::Keys(keys) => self.restore_idempotency_keys(&keys),
+            SnapshotRow::Level(level) if level > self.state.level => {
                 self.state.level = level;
                 Ok(())
             }
-            Row::Level(_) => Err(ImageError::Order("feature level")),
-            Row::Origins(origins) => self.restore_session_origins(origins),
-            Row::Changes(changes) => self.restore_change_results(changes),
-            Row::Makers(makers) => self.restore_room_origins(makers),
-            Row::Group(id, privacy, is_archived, people) => self.restore_group(id, privacy, is_archived, &people),
-            Row::Recent(said) => self.restore_recent_messages(said),
-            Row::Deleted(messages) => self.restore_deletions(messages),
-            Row::Seen(marks) => self.restore_read_markers(marks),
-            Row::Named(person, named) => self.restore_mentions(person, named),
-            Row::Reminder(at_ms, room, seq, user, text, every_ms) => {
+            SnapshotRow::Level(_) => Err(SnapshotError::Order("feature level")),
+            SnapshotRow::Origins(origins) => self.restore_session_origins(origins),
+            SnapshotRow::Changes(changes) => self.restore_change_results(changes),
+            SnapshotRow::Makers(room_origins) => self.restore_room_origins(room_origins),
+            SnapshotRow::Group(id, privacy, is_archived, members) => {
+                self.restore_group(id, privacy, is_archived, &members)
+            }
+            SnapshotRow::Recent(recent) => self.restore_recent_messages(recent),
+            SnapshotRow::Deleted(messages) => self.restore_deletions(messages),
+            SnapshotRow::Seen(markers) => self.restore_read_markers(markers),
+            SnapshotRow::Named(account_id, named) => self.restore_mentions(account_id, named),
+            SnapshotRow::Reminder(at_ms, room, seq, user, text, every_ms) => {
                 self.restore_reminder((at_ms, room, seq), Reminder { user, text, every_ms, repeats: Vec::new() })
             }
-            Row::Repeats(repeats) => self.restore_reminder_repeats(repeats),
-            Row::Edited(edits) => self.restore_edits(edits),
-            Row::Numbered(id, people) => self.restore_numbered_names(id, people),
-            Row::Records(records) => records.restore(&mut self.state),
-            Row::Gone(messages) if self.state.gone == 0 && messages > 0 => {
-                self.state.gone = messages;
+            SnapshotRow::Repeats(repeats) => self.restore_reminder_repeats(repeats),
+            SnapshotRow::Edited(edits) => self.restore_edits(edits),
+            SnapshotRow::Numbered(id, members) => self.restore_numbered_names(id, members),
+            SnapshotRow::Records(records) => records.restore(&mut self.state),
+            SnapshotRow::Gone(messages) if self.state.deleted_room_messages == 0 && messages > 0 => {
+                self.state.deleted_room_messages = messages;
                 Ok(())
             }
-            Row::Gone(_) => Err(ImageError::Order("message count of deleted rooms")),
-            Row::Auth(auth) if auth > self.state.auth => {
+            SnapshotRow::Gone(_) => Err(SnapshotError::Order("message count of deleted rooms")),
+            SnapshotRow::Auth(auth) if auth > self.state.auth => {
                 self.state.auth = auth;
                 Ok(())
             }
-            Row::Auth(_) => Err(ImageError::Order("authentication mode")),
-            Row::Account(account) => self.account(account),
-            Row::Key(id, key) => self.restore_key(id, key),
-            Row::Invitation(code, invitation) => {
+            SnapshotRow::Auth(_) => Err(SnapshotError::Order("authentication mode")),
+            SnapshotRow::Account(account) => self.restore_account(account),
+            SnapshotRow::Key(id, key) => self.restore_key(id, key),
+            SnapshotRow::Invitation(code, invitation) => {
                 let fits = self.state.accounts.restore_invitation(code, invitation);
-                fits.then_some(()).ok_or(ImageError::Order("invitation"))
+                fits.then_some(()).ok_or(SnapshotError::Order("invitation"))
             }
-            Row::Ban(network, ban) => {
+            SnapshotRow::Ban(network, ban) => {
                 let fits = self.state.bans.restore(network, ban);
-                fits.then_some(()).ok_or(ImageError::Order("network ban"))
+                fits.then_some(()).ok_or(SnapshotError::Order("network ban"))
             }
         }
     }
 
     /// Checks that `row` may follow the previous row, and completes the open session unless `row` continues it.
-    fn check_order(&mut self, row: &Row) -> Result<(), ImageError> {
-        let rank = row.rank();
-        let in_order = match self.rank {
-            None => rank == 0,
-            Some(last) => rank > 0 && rank >= last,
+    fn check_order(&mut self, row: &SnapshotRow) -> Result<(), SnapshotError> {
+        let section = row.section();
+        let in_order = match self.section {
+            None => section == 0,
+            Some(last) => section > 0 && section >= last,
         };
         if !in_order {
-            return Err(ImageError::Order("row type"));
+            return Err(SnapshotError::Order("row type"));
         }
-        self.rank = Some(rank);
-        if !matches!(row, Row::Outcomes(_)) {
-            self.close_session()?;
+        self.section = Some(section);
+        if !matches!(row, SnapshotRow::Outcomes(_)) {
+            self.finish_session()?;
         }
-        if self.group.is_some() && !matches!(row, Row::Room { .. }) {
-            return Err(ImageError::Order("group row not followed by its room"));
+        if self.pending_group.is_some() && !matches!(row, SnapshotRow::Room { .. }) {
+            return Err(SnapshotError::Order("group row not followed by its room"));
         }
         Ok(())
     }
 
-    fn open_session(&mut self, session: Session) -> Result<(), ImageError> {
+    fn begin_session(&mut self, session: Session) -> Result<(), SnapshotError> {
         check_name(&session.name, limits::NAME_BYTES_MAX)?;
-        if !ascending(session.rooms()) {
-            return Err(ImageError::Order("rooms of a session"));
+        if !is_ascending(session.rooms()) {
+            return Err(SnapshotError::Order("rooms of a session"));
         }
-        self.open = Some(Session { name: Name::new(&session.name.shown, &session.name.folded), ..session });
+        self.pending_session = Some(Session { name: Name::new(&session.name.shown, &session.name.folded), ..session });
         Ok(())
     }
 
-    fn restore_session_origins(&mut self, origins: Vec<(SessionId, Origin)>) -> Result<(), ImageError> {
-        check_piece(origins.len(), limits::IMAGE_ORIGINS_MAX, "session origins per row")?;
+    fn restore_session_origins(&mut self, origins: Vec<(SessionId, Origin)>) -> Result<(), SnapshotError> {
+        check_chunk_len(origins.len(), limits::SNAPSHOT_ORIGINS_MAX, "session origins per row")?;
         let sessions = &mut self.state.sessions;
-        let is_new = |(id, origin): (SessionId, Origin)| origin != Origin(0) && sessions.came_from(id, origin);
-        origins.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("session origin"))
+        let is_new = |(id, origin): (SessionId, Origin)| origin != Origin(0) && sessions.set_origin(id, origin);
+        origins.into_iter().all(is_new).then_some(()).ok_or(SnapshotError::Order("session origin"))
     }
 
-    fn restore_change_results(&mut self, changes: Vec<(u64, u64, Option<Code>)>) -> Result<(), ImageError> {
-        check_piece(changes.len(), limits::IMAGE_CHANGES_MAX, "account changes per row")?;
-        for (age_ms, ticket, refused) in changes {
-            let last_ms = self.state.accounts.recent().last().map_or(0, |(last_ms, ..)| last_ms);
+    fn restore_change_results(&mut self, changes: Vec<(u64, u64, Option<ErrorCode>)>) -> Result<(), SnapshotError> {
+        check_chunk_len(changes.len(), limits::SNAPSHOT_CHANGES_MAX, "account changes per row")?;
+        for (age_ms, ticket, error) in changes {
+            let last_ms = self.state.accounts.recent_results().last().map_or(0, |(last_ms, ..)| last_ms);
             if age_ms < last_ms || age_ms > self.state.clock.age_ms {
-                return Err(ImageError::Order("account changes"));
+                return Err(SnapshotError::Order("account changes"));
             }
-            self.state.accounts.note(ticket, refused.map_or(Ok(()), Err), age_ms);
+            self.state.accounts.record_result(ticket, error.map_or(Ok(()), Err), age_ms);
         }
         Ok(())
     }
 
-    fn restore_room_origins(&mut self, makers: Vec<(RoomId, Origin)>) -> Result<(), ImageError> {
-        check_piece(makers.len(), limits::IMAGE_ORIGINS_MAX, "room origins per row")?;
+    fn restore_room_origins(&mut self, room_origins: Vec<(RoomId, Origin)>) -> Result<(), SnapshotError> {
+        check_chunk_len(room_origins.len(), limits::SNAPSHOT_ORIGINS_MAX, "room origins per row")?;
         let rooms = &mut self.state.rooms;
-        let is_new = |(room, origin)| origin != Origin(0) && rooms.came_from(room, origin);
-        makers.into_iter().all(is_new).then_some(()).ok_or(ImageError::Order("room origin"))
+        let is_new = |(room, origin)| origin != Origin(0) && rooms.set_origin(room, origin);
+        room_origins.into_iter().all(is_new).then_some(()).ok_or(SnapshotError::Order("room origin"))
     }
 
     fn restore_group(
@@ -245,70 +259,70 @@ impl Builder {
         id: RoomId,
         privacy: Privacy,
         is_archived: bool,
-        people: &[(AccountId, Standing)],
-    ) -> Result<(), ImageError> {
+        members: &[(AccountId, RoomRole)],
+    ) -> Result<(), SnapshotError> {
         let mut group = Group::of(privacy, []);
         group.is_archived = is_archived;
-        for (person, standing) in people {
-            let is_new = group.place(*person, Some(*standing));
-            is_new.map_err(|_| ImageError::Bounds("member roles of a room"))?;
+        for (account_id, role) in members {
+            let is_new = group.set_role(*account_id, Some(*role));
+            is_new.map_err(|_| SnapshotError::Bounds("member roles of a room"))?;
         }
-        if group.is_plain() || !people.is_sorted_by(|one, next| one.0 < next.0) {
-            return Err(ImageError::Order("member roles of a room"));
+        if group.is_default() || !members.is_sorted_by(|one, next| one.0 < next.0) {
+            return Err(SnapshotError::Order("member roles of a room"));
         }
-        self.group = Some((id, group));
+        self.pending_group = Some((id, group));
         Ok(())
     }
 
-    fn restore_recent_messages(&mut self, said: Vec<Said>) -> Result<(), ImageError> {
-        check_piece(said.len(), limits::IMAGE_SAID_MAX, "recent messages per row")?;
+    fn restore_recent_messages(&mut self, recent: Vec<RecentMessage>) -> Result<(), SnapshotError> {
+        check_chunk_len(recent.len(), limits::SNAPSHOT_MESSAGES_MAX, "recent messages per row")?;
         let state = &mut self.state;
-        for said in said {
+        for recent in recent {
             let last_ms = state.recent.all().last().map_or(0, |last| last.time_ms);
-            if said.time_ms < last_ms || said.time_ms > state.clock.time_ms {
-                return Err(ImageError::Order("recent messages"));
+            if recent.time_ms < last_ms || recent.time_ms > state.clock.time_ms {
+                return Err(SnapshotError::Order("recent messages"));
             }
-            state.recent.push(said);
+            state.recent.push(recent);
         }
         Ok(())
     }
 
-    fn restore_deletions(&mut self, messages: Vec<(RoomId, Seq)>) -> Result<(), ImageError> {
-        check_piece(messages.len(), limits::IMAGE_SAID_MAX, "deleted messages per row")?;
+    fn restore_deletions(&mut self, messages: Vec<(RoomId, Seq)>) -> Result<(), SnapshotError> {
+        check_chunk_len(messages.len(), limits::SNAPSHOT_MESSAGES_MAX, "deleted messages per row")?;
         let state = &mut self.state;
         for message in messages {
-            let is_there = state.rooms.get(message.0).is_some_and(|room| (Seq(1)..=room.seq).contains(&message.1));
-            if !is_there || state.deleted.table().keys(message..).next().is_some() {
-                return Err(ImageError::Order("deleted messages"));
+            let exists = state.rooms.get(message.0).is_some_and(|room| (Seq(1)..=room.seq).contains(&message.1));
+            if !exists || state.deleted.table().keys(message..).next().is_some() {
+                return Err(SnapshotError::Order("deleted messages"));
             }
             if state.deleted.table().len() >= limits::DELETED_MAX {
-                return Err(ImageError::Bounds("deleted messages"));
+                return Err(SnapshotError::Bounds("deleted messages"));
             }
             state.deleted.insert(message, state.entry(Owner::Unknown, None));
         }
         Ok(())
     }
 
-    fn restore_read_markers(&mut self, marks: Vec<(AccountId, RoomId, Seq)>) -> Result<(), ImageError> {
-        check_piece(marks.len(), limits::MARKS_PER_COMMAND, "read markers per row")?;
-        for (person, room, seq) in marks {
-            if self.state.marks.last().is_some_and(|last| last >= (person, room)) {
-                return Err(ImageError::Order("read markers"));
+    fn restore_read_markers(&mut self, markers: Vec<(AccountId, RoomId, Seq)>) -> Result<(), SnapshotError> {
+        check_chunk_len(markers.len(), limits::READ_MARKERS_PER_COMMAND, "read markers per row")?;
+        for (account_id, room, seq) in markers {
+            if self.state.read_markers.last().is_some_and(|last| last >= (account_id, room)) {
+                return Err(SnapshotError::Order("read markers"));
             }
-            self.check_message(person, room, seq)?;
-            self.state.marks.see(person, room, seq);
+            self.check_message(account_id, room, seq)?;
+            self.state.read_markers.advance(account_id, room, seq);
         }
         Ok(())
     }
 
-    fn restore_mentions(&mut self, person: AccountId, named: Vec<(RoomId, Seq)>) -> Result<(), ImageError> {
-        check_piece(named.len(), limits::MENTIONS_MAX, "mentions of an account")?;
-        if self.state.marks.last_named().is_some_and(|last| last >= person) {
-            return Err(ImageError::Order("mentions"));
+    fn restore_mentions(&mut self, account_id: AccountId, mentions: Vec<(RoomId, Seq)>) -> Result<(), SnapshotError> {
+        check_chunk_len(mentions.len(), limits::MENTIONS_MAX, "mentions of an account")?;
+        if self.state.read_markers.last_mentioned().is_some_and(|last| last >= account_id) {
+            return Err(SnapshotError::Order("mentions"));
         }
-        for (room, seq) in named {
-            self.check_message(person, room, seq)?;
-            self.state.marks.name(person, room, seq);
+        for (room, seq) in mentions {
+            self.check_message(account_id, room, seq)?;
+            self.state.read_markers.add_mention(account_id, room, seq);
         }
         Ok(())
     }
@@ -317,109 +331,109 @@ impl Builder {
         &mut self,
         (at_ms, room, seq): (u64, RoomId, Seq),
         reminder: Reminder,
-    ) -> Result<(), ImageError> {
-        let is_there = self.state.rooms.get(room).is_some_and(|room| (Seq(1)..=room.seq).contains(&seq));
+    ) -> Result<(), SnapshotError> {
+        let exists = self.state.rooms.get(room).is_some_and(|room| (Seq(1)..=room.seq).contains(&seq));
         let fits = reminder.user.len() <= limits::NAME_BYTES_MAX && reminder.text.len() <= limits::REMINDER_BYTES_MAX;
-        let is_taken = is_there && fits && self.state.reminders.restore((at_ms, room, seq), reminder);
-        is_taken.then_some(()).ok_or(ImageError::Order("reminder"))
+        let is_restored = exists && fits && self.state.reminders.restore((at_ms, room, seq), reminder);
+        is_restored.then_some(()).ok_or(SnapshotError::Order("reminder"))
     }
 
-    fn restore_reminder_repeats(&mut self, repeats: Vec<Seq>) -> Result<(), ImageError> {
-        check_piece(repeats.len(), limits::REMINDER_REPEATS_MAX, "repetitions of a reminder")?;
+    fn restore_reminder_repeats(&mut self, repeats: Vec<Seq>) -> Result<(), SnapshotError> {
+        check_chunk_len(repeats.len(), limits::REMINDER_REPEATS_MAX, "repetitions of a reminder")?;
         let reminder = self.state.reminders.last_mut().filter(|reminder| reminder.repeats.is_empty());
-        reminder.ok_or(ImageError::Order("repetitions of a reminder"))?.repeats = repeats;
+        reminder.ok_or(SnapshotError::Order("repetitions of a reminder"))?.repeats = repeats;
         Ok(())
     }
 
-    fn restore_edits(&mut self, edits: Vec<((RoomId, Seq), Position)>) -> Result<(), ImageError> {
-        check_piece(edits.len(), limits::IMAGE_SAID_MAX, "edited messages per row")?;
+    fn restore_edits(&mut self, edits: Vec<((RoomId, Seq), Position)>) -> Result<(), SnapshotError> {
+        check_chunk_len(edits.len(), limits::SNAPSHOT_MESSAGES_MAX, "edited messages per row")?;
         let state = &mut self.state;
         for (message, position) in edits {
-            let is_there = state.rooms.get(message.0).is_some_and(|room| position <= room.position);
-            if !is_there || state.edited.keys(message..).next().is_some() {
-                return Err(ImageError::Order("edited messages"));
+            let exists = state.rooms.get(message.0).is_some_and(|room| position <= room.position);
+            if !exists || state.edited.keys(message..).next().is_some() {
+                return Err(SnapshotError::Order("edited messages"));
             }
             state.edited.insert(message, state.entry(Owner::Unknown, position));
         }
-        check_piece(state.edited.len(), limits::EDITED_MAX, "edited messages")
+        check_chunk_len(state.edited.len(), limits::EDITED_MAX, "edited messages")
     }
 
-    fn restore_numbered_names(&mut self, id: RoomId, people: Vec<AccountId>) -> Result<(), ImageError> {
-        check_piece(people.len(), limits::PEOPLE_PER_ROOM_MAX, "members with a numbered room name")?;
-        let are_members = people.into_iter().all(|person| self.state.rooms.set_numbered(person, id, true));
-        are_members.then_some(()).ok_or(ImageError::Contradiction("a numbered name for a non-member"))
+    fn restore_numbered_names(&mut self, id: RoomId, members: Vec<AccountId>) -> Result<(), SnapshotError> {
+        check_chunk_len(members.len(), limits::MEMBERS_PER_ROOM_MAX, "members with a numbered room name")?;
+        let are_members = members.into_iter().all(|account_id| self.state.rooms.set_numbered(account_id, id, true));
+        are_members.then_some(()).ok_or(SnapshotError::Contradiction("a numbered name for a non-member"))
     }
 
-    fn restore_key(&mut self, id: KeyId, key: Key) -> Result<(), ImageError> {
+    fn restore_key(&mut self, id: KeyId, key: AccountKey) -> Result<(), SnapshotError> {
         let fits = key.label.len() <= limits::KEY_LABEL_BYTES_MAX
             && key.reach.rooms.len() <= limits::ROOMS_PER_KEY_MAX
             && key.reach.rooms.iter().all(|room| room.len() <= limits::ROOM_NAME_BYTES_MAX);
-        (fits && self.state.accounts.restore_key(id, key)).then_some(()).ok_or(ImageError::Order("account key"))
+        (fits && self.state.accounts.restore_key(id, key)).then_some(()).ok_or(SnapshotError::Order("account key"))
     }
 
     /// Checks that the account, room and message exist. Message number 0 means "before the first message".
-    fn check_message(&self, person: AccountId, room: RoomId, seq: Seq) -> Result<(), ImageError> {
-        let is_there = self.state.rooms.get(room).is_some_and(|room| seq <= room.seq);
-        let is_known = is_there && self.state.accounts.get(person).is_some();
+    fn check_message(&self, account_id: AccountId, room: RoomId, seq: Seq) -> Result<(), SnapshotError> {
+        let exists = self.state.rooms.get(room).is_some_and(|room| seq <= room.seq);
+        let is_known = exists && self.state.accounts.get(account_id).is_some();
         is_known
             .then_some(())
-            .ok_or(ImageError::Contradiction("read marker or mention refers to an unknown account, room or message"))
+            .ok_or(SnapshotError::Contradiction("read marker or mention refers to an unknown account, room or message"))
     }
 
-    fn account(&mut self, account: Account) -> Result<(), ImageError> {
+    fn restore_account(&mut self, account: Account) -> Result<(), SnapshotError> {
         check_name(&account.name, limits::NAME_BYTES_MAX)?;
         let accounts = &mut self.state.accounts;
         if accounts.all().last().is_some_and(|last| last.id >= account.id)
             || accounts.named(&account.name.folded).is_some()
         {
-            return Err(ImageError::Order("accounts"));
+            return Err(SnapshotError::Order("accounts"));
         }
         let password = account.password.as_ref().map_or(0, |hash| hash.0.len());
         if account.id.0 > self.state.applied.0 || password > limits::PASSWORD_HASH_BYTES_MAX {
-            return Err(ImageError::Contradiction("account is ahead of the log, or its password hash is too long"));
+            return Err(SnapshotError::Contradiction("account is ahead of the log, or its password hash is too long"));
         }
         let name = Name::new(&account.name.shown, &account.name.folded);
-        accounts.add(Account { name, ..account }).map_err(|_| ImageError::Bounds("accounts"))
+        accounts.add(Account { name, ..account }).map_err(|_| SnapshotError::Bounds("accounts"))
     }
 
-    fn room(
+    fn restore_room(
         &mut self,
         id: RoomId,
         name: &Name,
         topic: Arc<str>,
         position: Position,
         seq: Seq,
-    ) -> Result<(), ImageError> {
+    ) -> Result<(), SnapshotError> {
         check_name(name, limits::DIRECT_NAME_BYTES_MAX)?;
-        let group = match self.group.take() {
-            Some((of, group)) if of == id => Some(Box::new(group)),
-            Some(_) => return Err(ImageError::Order("group row followed by a different room")),
+        let group = match self.pending_group.take() {
+            Some((group_room, group)) if group_room == id => Some(Box::new(group)),
+            Some(_) => return Err(SnapshotError::Order("group row followed by a different room")),
             None => None,
         };
         let is_public = group.as_ref().is_none_or(|group| group.privacy == Privacy::Everybody);
         if topic.len() > limits::TOPIC_BYTES_MAX {
-            return Err(ImageError::Bounds("room topic"));
+            return Err(SnapshotError::Bounds("room topic"));
         }
         let rooms = &mut self.state.rooms;
         // The audit log room may exceed the limit by one.
         if rooms.len() > limits::ROOMS_MAX {
-            return Err(ImageError::Bounds("rooms"));
+            return Err(SnapshotError::Bounds("rooms"));
         }
         let applied = self.state.applied;
         if id == RoomId(0) || (id.0 > applied.0 && id != RoomId::LOBBY) {
-            return Err(ImageError::Contradiction("room id is zero or ahead of the log"));
+            return Err(SnapshotError::Contradiction("room id is zero or ahead of the log"));
         }
         if rooms.after(id.previous()).next().is_some() {
-            return Err(ImageError::Order("rooms"));
+            return Err(SnapshotError::Order("rooms"));
         }
         if is_public && rooms.named(&name.folded).is_some() {
-            return Err(ImageError::Order("room name"));
+            return Err(SnapshotError::Order("room name"));
         }
         if seq.0 > position.0 || position.0 > commands_max(applied.0) {
-            return Err(ImageError::Contradiction("latest event position of a room"));
+            return Err(SnapshotError::Contradiction("latest event position of a room"));
         }
-        if *name.folded == *RECORD {
-            self.state.accounts.record = Some(id);
+        if *name.folded == *AUDIT_ROOM {
+            self.state.accounts.audit_room = Some(id);
         }
         let name = Name::new(&name.shown, &name.folded);
         let mut room = Room::new(id, name);
@@ -428,26 +442,26 @@ impl Builder {
         Ok(())
     }
 
-    fn outcomes(&mut self, mut outcomes: Vec<StoredOutcome>) -> Result<(), ImageError> {
-        check_piece(outcomes.len(), limits::IMAGE_OUTCOMES_MAX, "outcomes per row")?;
-        let Some(session) = &mut self.open else {
-            return Err(ImageError::Order("outcomes without a session"));
+    fn restore_outcomes(&mut self, mut outcomes: Vec<StoredOutcome>) -> Result<(), SnapshotError> {
+        check_chunk_len(outcomes.len(), limits::SNAPSHOT_OUTCOMES_MAX, "outcomes per row")?;
+        let Some(session) = &mut self.pending_session else {
+            return Err(SnapshotError::Order("outcomes without a session"));
         };
         if session.outcomes.len() + outcomes.len() > limits::SESSION_RESULTS_MAX {
-            return Err(ImageError::Bounds("outcomes of a session"));
+            return Err(SnapshotError::Bounds("outcomes of a session"));
         }
         for StoredOutcome(outcome) in &mut outcomes {
             let Outcome::Room { room, name, topic, .. } = outcome else {
                 continue;
             };
             if name.len() > limits::DIRECT_NAME_BYTES_MAX || topic.len() > limits::TOPIC_BYTES_MAX {
-                return Err(ImageError::Bounds("room name or topic in an outcome"));
+                return Err(SnapshotError::Bounds("room name or topic in an outcome"));
             }
             // Share equal strings with the room, as the original state did.
             if let Some(room) = self.state.rooms.get(*room) {
-                for (told, held) in [(name, &room.name.shown), (topic, &room.topic)] {
-                    if told == held {
-                        *told = Arc::clone(held);
+                for (stored, shared) in [(name, &room.name.shown), (topic, &room.topic)] {
+                    if stored == shared {
+                        *stored = Arc::clone(shared);
                     }
                 }
             }
@@ -457,108 +471,112 @@ impl Builder {
     }
 
     /// Adds the pending session to the state, along with its name and its presence in rooms.
-    fn close_session(&mut self) -> Result<(), ImageError> {
-        let Some(session) = self.open.take() else {
+    fn finish_session(&mut self) -> Result<(), SnapshotError> {
+        let Some(session) = self.pending_session.take() else {
             return Ok(());
         };
         let state = &mut self.state;
         if state.sessions.len() >= limits::SESSIONS_MAX {
-            return Err(ImageError::Bounds("sessions"));
+            return Err(SnapshotError::Bounds("sessions"));
         }
         if state.sessions.last().is_some_and(|last| last >= session.id) {
-            return Err(ImageError::Order("sessions"));
+            return Err(SnapshotError::Order("sessions"));
         }
         // All operations of a session are in entries after the one that opened it.
         let entries = state.applied.0.checked_sub(session.id.0);
-        if entries.is_none_or(|entries| session.last.0 > commands_max(entries)) || session.heard_ms > state.clock.age_ms
+        if entries.is_none_or(|entries| session.last.0 > commands_max(entries))
+            || session.last_active_ms > state.clock.age_ms
         {
-            return Err(ImageError::Contradiction("session is ahead of the log"));
+            return Err(SnapshotError::Contradiction("session is ahead of the log"));
         }
         if session.outcomes.len() as u64 > session.last.0 {
-            return Err(ImageError::Contradiction("session has more outcomes than operations"));
+            return Err(SnapshotError::Contradiction("session has more outcomes than operations"));
         }
         if session.rooms.len() > limits::ROOMS_PER_SESSION_MAX {
-            return Err(ImageError::Bounds("rooms of a session"));
+            return Err(SnapshotError::Bounds("rooms of a session"));
         }
         if !session.named && !session.rooms.is_empty() {
-            return Err(ImageError::Contradiction("session without a name is in a room"));
+            return Err(SnapshotError::Contradiction("session without a name is in a room"));
         }
         let holder = state.accounts.holder(&session.name.folded, session.key);
-        if session.named && !holder.is_some_and(|holder| state.names.take(&session.name, holder)) {
-            return Err(ImageError::Contradiction("name is held by two keys"));
+        if session.named && !holder.is_some_and(|holder| state.names.acquire(&session.name, holder)) {
+            return Err(SnapshotError::Contradiction("name is held by two keys"));
         }
         for room in session.rooms() {
             let Some(room) = state.rooms.get_mut(*room) else {
-                return Err(ImageError::Contradiction("session is in an unknown room"));
+                return Err(SnapshotError::Contradiction("session is in an unknown room"));
             };
             room.enter(&session.name);
         }
-        state.kept += session.outcomes();
+        state.stored_outcomes += session.outcomes();
         if !state.sessions.restore(session) {
-            return Err(ImageError::Order("session secret"));
+            return Err(SnapshotError::Order("session secret"));
         }
         Ok(())
     }
 
-    fn members(&mut self, id: RoomId, names: Vec<Name>) -> Result<(), ImageError> {
-        check_piece(names.len(), limits::IMAGE_NAMES_MAX, "members per row")?;
+    fn restore_members(&mut self, id: RoomId, names: Vec<Name>) -> Result<(), SnapshotError> {
+        check_chunk_len(names.len(), limits::SNAPSHOT_NAMES_MAX, "members per row")?;
         let Some(room) = self.state.rooms.get_mut(id) else {
-            return Err(ImageError::Contradiction("members of an unknown room"));
+            return Err(SnapshotError::Contradiction("members of an unknown room"));
         };
         for name in names {
             check_name(&name, limits::NAME_BYTES_MAX)?;
             let member = (id, name.folded.clone());
-            if self.member.as_ref().is_some_and(|last| *last >= member) {
-                return Err(ImageError::Order("members"));
+            if self.last_member.as_ref().is_some_and(|last| *last >= member) {
+                return Err(SnapshotError::Order("members"));
             }
-            if !room.show(&name) {
-                return Err(ImageError::Contradiction("room member has no session"));
+            if !room.set_display_name(&name) {
+                return Err(SnapshotError::Contradiction("room member has no session"));
             }
-            self.member = Some(member);
-            self.members_told += 1;
+            self.last_member = Some(member);
+            self.members_restored += 1;
         }
         Ok(())
     }
 
-    fn names(&mut self, names: Vec<Name>) -> Result<(), ImageError> {
-        check_piece(names.len(), limits::IMAGE_NAMES_MAX, "names per row")?;
+    fn restore_names(&mut self, names: Vec<Name>) -> Result<(), SnapshotError> {
+        check_chunk_len(names.len(), limits::SNAPSHOT_NAMES_MAX, "names per row")?;
         for name in names {
             check_name(&name, limits::NAME_BYTES_MAX)?;
-            if self.name.as_ref().is_some_and(|last| *last >= name.folded) {
-                return Err(ImageError::Order("names"));
+            if self.last_name.as_ref().is_some_and(|last| *last >= name.folded) {
+                return Err(SnapshotError::Order("names"));
             }
-            self.name = Some(name.folded.clone());
-            if !self.state.names.show(&name) {
-                return Err(ImageError::Contradiction("name is not held by any session"));
+            self.last_name = Some(name.folded.clone());
+            if !self.state.names.set_display_name(&name) {
+                return Err(SnapshotError::Contradiction("name is not held by any session"));
             }
-            self.names_told += 1;
+            self.names_restored += 1;
         }
         Ok(())
     }
 
-    fn keys(&mut self, keys: &[(u64, KeyId, DedupKey, Posted)]) -> Result<(), ImageError> {
-        check_piece(keys.len(), limits::IMAGE_KEYS_MAX, "idempotency keys per row")?;
+    fn restore_idempotency_keys(
+        &mut self,
+        keys: &[(u64, KeyId, IdempotencyKey, PostedMessage)],
+    ) -> Result<(), SnapshotError> {
+        check_chunk_len(keys.len(), limits::SNAPSHOT_KEYS_MAX, "idempotency keys per row")?;
         let state = &mut self.state;
-        for &(age_ms, whose, which, posted) in keys {
-            if state.keys.is_full() {
-                return Err(ImageError::Bounds("idempotency keys"));
+        for &(age_ms, client_key, idempotency_key, posted) in keys {
+            if state.idempotency_keys.is_full() {
+                return Err(SnapshotError::Bounds("idempotency keys"));
             }
-            if state.keys.newest_ms().is_some_and(|newest_ms| newest_ms > age_ms) {
-                return Err(ImageError::Order("ages of idempotency keys"));
+            if state.idempotency_keys.newest_ms().is_some_and(|newest_ms| newest_ms > age_ms) {
+                return Err(SnapshotError::Order("ages of idempotency keys"));
             }
             if age_ms > state.clock.age_ms {
-                return Err(ImageError::Contradiction("idempotency key is ahead of the log"));
+                return Err(SnapshotError::Contradiction("idempotency key is ahead of the log"));
             }
-            let key = (whose, which);
-            if state.keys.get(&key).is_some() {
-                return Err(ImageError::Order("idempotency key"));
+            let key = (client_key, idempotency_key);
+            if state.idempotency_keys.get(&key).is_some() {
+                return Err(SnapshotError::Order("idempotency key"));
             }
             let room = state.rooms.get(posted.room);
             // Keys outlive a deleted room, so the room may be missing.
             if room.is_some_and(|room| posted.seq > room.seq || posted.position > room.position) {
-                return Err(ImageError::Contradiction("idempotency key refers to an unknown message"));
+                return Err(SnapshotError::Contradiction("idempotency key refers to an unknown message"));
             }
-            state.keys.add(key, posted, age_ms);
+            state.idempotency_keys.add(key, posted, age_ms);
         }
         Ok(())
     }
@@ -569,16 +587,16 @@ fn commands_max(entries: u64) -> u64 {
     entries.saturating_mul(limits::ENTRY_COMMANDS_MAX as u64)
 }
 
-fn check_name(name: &Name, bytes_max: usize) -> Result<(), ImageError> {
+fn check_name(name: &Name, bytes_max: usize) -> Result<(), SnapshotError> {
     let fits = name.shown.len() <= bytes_max && name.folded.len() <= bytes_max;
-    fits.then_some(()).ok_or(ImageError::Bounds("name length"))
+    fits.then_some(()).ok_or(SnapshotError::Bounds("name length"))
 }
 
-fn check_piece(len: usize, most: usize, what: &'static str) -> Result<(), ImageError> {
-    let fits = (1..=most).contains(&len);
-    fits.then_some(()).ok_or(ImageError::Bounds(what))
+fn check_chunk_len(len: usize, max_len: usize, detail: &'static str) -> Result<(), SnapshotError> {
+    let fits = (1..=max_len).contains(&len);
+    fits.then_some(()).ok_or(SnapshotError::Bounds(detail))
 }
 
-fn ascending(rooms: &[RoomId]) -> bool {
+fn is_ascending(rooms: &[RoomId]) -> bool {
     rooms.windows(2).all(|pair| pair[0] < pair[1])
 }

@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 use super::super::accounts::FormerKey;
 use super::super::command::KeyId;
 use super::super::grants::Grant;
-use super::super::recent::Said;
+use super::super::recent::RecentMessage;
 use super::super::reminders::Creator;
 use super::super::shares::{Entry, Owner};
 use super::super::state::State;
 use super::super::versions::{Slot, Tenure, Version};
-use super::{ImageError, pieces};
+use super::{SnapshotError, chunks};
 use crate::limits;
 use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq, SessionId};
 
@@ -30,7 +30,7 @@ enum Record {
     IdempotencyKeyOwner(Owner, u32),
     UnconfirmedName(AccountId, RoomId),
     FormerName((AccountId, Arc<str>), Entry<RoomId>),
-    Editable(Lamport, Said),
+    Editable(Lamport, RecentMessage),
     Deleted((RoomId, Seq), Entry<Option<Slot>>),
     Edited((RoomId, Seq), Entry<Position>),
     Version((RoomId, Seq), Entry<Version>),
@@ -52,7 +52,7 @@ impl Records {
             .chain(each(state.accounts.owners.iter(), Record::AccountOwner))
             .chain(each(state.rooms.owners.iter(), Record::RoomOwner))
             .chain(each(state.sessions.owners.iter(), Record::SessionOwner))
-            .chain(each(state.keys.owners(), Record::IdempotencyKeyOwner))
+            .chain(each(state.idempotency_keys.owners(), Record::IdempotencyKeyOwner))
             .chain(each(state.rooms.private.unconfirmed.iter().copied(), Record::UnconfirmedName))
             .chain(each(state.rooms.private.former.iter(), Record::FormerName))
             .chain(each(state.editable.iter(), Record::Editable))
@@ -65,16 +65,16 @@ impl Records {
             .chain(each(state.accounts.former_keys.iter(), Record::FormerKey))
             .chain(state.rooms.renamed.iter().map(|(room, index)| Record::Renamed(*room, *index)))
             .chain(each(state.rooms.private.contested.iter().cloned(), Record::ContestedName));
-        pieces(records.take_while(|_| state.is_hardened()), limits::IMAGE_RECORDS_MAX).map(Records)
+        chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).map(Records)
     }
 
     /// Adds the records to a state in which all other rows have been restored.
-    pub(super) fn restore(self, state: &mut State) -> Result<(), ImageError> {
-        if !state.is_hardened() || !(1..=limits::IMAGE_RECORDS_MAX).contains(&self.0.len()) {
-            return Err(ImageError::Bounds("records of feature level 6"));
+    pub(super) fn restore(self, state: &mut State) -> Result<(), SnapshotError> {
+        if !state.is_hardened() || !(1..=limits::SNAPSHOT_RECORDS_MAX).contains(&self.0.len()) {
+            return Err(SnapshotError::Bounds("records of feature level 6"));
         }
         let restored = self.0.into_iter().try_for_each(|record| record.restore(state));
-        restored.ok_or(ImageError::Contradiction("a record that exceeds its limit or refers to nothing"))
+        restored.ok_or(SnapshotError::Contradiction("a record that exceeds its limit or refers to nothing"))
     }
 }
 
@@ -86,8 +86,9 @@ impl Record {
         match self {
             Record::Grant(id, grant) => {
                 let issued = &state.accounts.key(&id)?.reach;
-                let fits = (grant.scope.scope, grant.scope.rooms.len()) == (issued.scope, issued.rooms.len());
-                (fits && grant.scope.rooms.iter().all(is_room_name)).then(|| state.accounts.grants.insert(id, grant))
+                let is_valid = (grant.scope.scope, grant.scope.rooms.len()) == (issued.scope, issued.rooms.len());
+                (is_valid && grant.scope.rooms.iter().all(is_room_name))
+                    .then(|| state.accounts.grants.insert(id, grant))
             }
             Record::AccountOwner(id, owner) => {
                 state.accounts.get(id).is_some().then(|| state.accounts.owners.charge(id, owner))
@@ -96,9 +97,9 @@ impl Record {
             Record::SessionOwner(id, owner) => {
                 state.sessions.get(id).is_some().then(|| state.sessions.owners.charge(id, owner))
             }
-            Record::IdempotencyKeyOwner(owner, count) => state.keys.charge(owner, count).then_some(()),
+            Record::IdempotencyKeyOwner(owner, count) => state.idempotency_keys.charge(owner, count).then_some(()),
             Record::UnconfirmedName(account, room) => {
-                state.rooms.get(room)?.group.as_ref()?.standing(account)?;
+                state.rooms.get(room)?.group.as_ref()?.role(account)?;
                 state.rooms.private.unconfirmed.insert((account, room)).then_some(())
             }
             Record::FormerName(name, entry) => is_room_name(&name.1)

@@ -1,15 +1,15 @@
 //! Applies changes to accounts, keys, invitations and bans.
 
-use super::super::accounts::{Account, FormerKey, Invitation, Person, holder_of};
+use super::super::accounts::{Account, FormerKey, Invitation, Principal, holder_of};
 use super::super::bans::Ban;
-use super::super::command::{AccountCommand, By, Change, KeyId, NewKey, PasswordHash};
-use super::super::rights::{RECORD, Wish, may};
+use super::super::command::{AccountCommand, Actor, Change, KeyId, NewKey, PasswordHash};
+use super::super::rights::{AUDIT_ROOM, Permission, authorize};
 use super::super::sessions::Session;
 use super::super::shares::{Owner, has_share};
 use super::super::versions::Tenure;
-use super::{Items, Reply, State};
+use super::{EventLocations, Reply, State};
 use crate::limits;
-use crate::talk::{Auth, Code, Name, Rank};
+use crate::talk::{AccountRole, AuthMode, ErrorCode, Name};
 use crate::types::{AccountId, LogIndex, RoomId, SessionId};
 
 impl State {
@@ -17,69 +17,75 @@ impl State {
         &mut self,
         index: LogIndex,
         command: &AccountCommand<'_>,
-        items: &mut Items,
+        events: &mut EventLocations,
     ) -> Reply {
         if let Some(result) = self.accounts.outcome_of(command.ticket) {
             return Reply::Account { ticket: command.ticket, result };
         }
-        let changed = self.permit(command).and_then(|()| self.change(index, command, items));
-        if changed == Ok(true) && (self.is_hardened() || command.is_recorded()) {
-            self.record(index, items);
+        let changed =
+            self.authorize_account_command(command).and_then(|()| self.apply_account_change(index, command, events));
+        if changed == Ok(true) && (self.is_hardened() || command.is_audited()) {
+            self.append_audit_entry(index, events);
         }
-        items.sort();
+        events.sort();
         let result = changed.map(|_| ());
-        self.accounts.note(command.ticket, result, self.clock.age_ms);
+        self.accounts.record_result(command.ticket, result, self.clock.age_ms);
         Reply::Account { ticket: command.ticket, result }
     }
 
     /// Checks that the requester may make the change.
-    fn permit(&self, command: &AccountCommand<'_>) -> Result<(), Code> {
-        let person = match &command.by {
-            By::Nobody | By::Network(_) => Person::Guest,
-            By::Key(key) => self.accounts.person(key, self.clock.time_ms),
-            By::Operator => Person::Operator,
+    fn authorize_account_command(&self, command: &AccountCommand<'_>) -> Result<(), ErrorCode> {
+        let principal = match &command.by {
+            Actor::Anonymous | Actor::Network(_) => Principal::Guest,
+            Actor::Key(key) => self.accounts.principal(key, self.clock.time_ms),
+            Actor::Operator => Principal::Operator,
         };
-        let administers = may(self.auth, person, Wish::Administer);
-        let own = |account: AccountId| match person {
-            Person::Account(own, _) if own.id == account => may(self.auth, person, Wish::Own),
-            _ => administers,
+        let admin_check = authorize(self.auth, principal, Permission::Administer);
+        let own = |account: AccountId| match principal {
+            Principal::Account(own, _) if own.id == account => {
+                authorize(self.auth, principal, Permission::ManageOwnAccount)
+            }
+            _ => admin_check,
         };
         // Checks that the password that the server verified is still the current one.
-        let proved = |account: AccountId, generation: u32| match self
+        let check_generation = |account: AccountId, generation: u32| match self
             .accounts
             .get(account)
             .filter(|account| account.generation == generation)
         {
-            Some(account) if account.is_suspended => Err(Code::Suspended),
+            Some(account) if account.is_suspended => Err(ErrorCode::Suspended),
             Some(_) => Ok(()),
-            None => Err(Code::WrongPassword),
+            None => Err(ErrorCode::WrongPassword),
         };
         // A change that was checked against the old password must not undo a reset, not even for an administrator.
-        let needs_proof = |account| {
-            administers.is_err()
-                || (self.is_hardened() && matches!(person, Person::Account(own, _) if own.id == account))
+        let needs_password_check = |account| {
+            admin_check.is_err()
+                || (self.is_hardened() && matches!(principal, Principal::Account(own, _) if own.id == account))
         };
         match &command.change {
             Change::Register { rank, key, invitation, .. } => {
-                if administers.is_ok() {
+                if admin_check.is_ok() {
                     return Ok(());
                 }
-                let is_invited = invitation.is_some_and(|code| self.accounts.invites(&code, self.clock.time_ms));
-                if *rank != Rank::Member || key.is_none() {
-                    administers
-                } else if self.auth == Auth::Open || is_invited {
+                let is_invited =
+                    invitation.is_some_and(|code| self.accounts.is_valid_invitation(&code, self.clock.time_ms));
+                if *rank != AccountRole::Member || key.is_none() {
+                    admin_check
+                } else if self.auth == AuthMode::Open || is_invited {
                     Ok(())
                 } else {
-                    Err(Code::BadInvitation)
+                    Err(ErrorCode::BadInvitation)
                 }
             }
-            Change::AddKey { account, generation, .. } if command.by == By::Nobody => proved(*account, *generation),
-            Change::Password { account, generation, .. } if own(*account).is_ok() && needs_proof(*account) => {
-                proved(*account, *generation)
+            Change::AddKey { account, generation, .. } if command.by == Actor::Anonymous => {
+                check_generation(*account, *generation)
+            }
+            Change::Password { account, generation, .. } if own(*account).is_ok() && needs_password_check(*account) => {
+                check_generation(*account, *generation)
             }
             // Any key may remove itself, whatever its scope.
             _ if command.removes_own_key() => Ok(()),
-            Change::LogOut { .. } => Err(Code::LoginNeeded),
+            Change::LogOut { .. } => Err(ErrorCode::LoginNeeded),
             Change::AddKey { account, .. } | Change::RemoveKeys { account, .. } | Change::Password { account, .. } => {
                 own(*account)
             }
@@ -90,12 +96,17 @@ impl State {
             | Change::Invite { .. }
             | Change::Uninvite { .. }
             | Change::Ban { .. }
-            | Change::Unban { .. } => administers,
+            | Change::Unban { .. } => admin_check,
         }
     }
 
     /// Applies an authorized change. Returns whether it modified anything.
-    fn change(&mut self, index: LogIndex, command: &AccountCommand<'_>, items: &mut Items) -> Result<bool, Code> {
+    fn apply_account_change(
+        &mut self,
+        index: LogIndex,
+        command: &AccountCommand<'_>,
+        events: &mut EventLocations,
+    ) -> Result<bool, ErrorCode> {
         let now_ms = self.clock.time_ms;
         match &command.change {
             Change::Register { name, password, rank, key, invitation } => {
@@ -108,41 +119,41 @@ impl State {
                     generation: 0,
                     since_ms: now_ms,
                 };
-                self.register(account, command.by, key.as_ref(), invitation.as_ref(), items)
+                self.register(account, command.by, key.as_ref(), invitation.as_ref(), events)
             }
-            Change::AddKey { account, key, .. } => self.add_key(*account, key, command.by, items),
-            Change::RemoveKeys { account, keys } => self.remove_keys(*account, keys, FormerKey::RevokedLogin, items),
+            Change::AddKey { account, key, .. } => self.add_key(*account, key, command.by, events),
+            Change::RemoveKeys { account, keys } => self.remove_keys(*account, keys, FormerKey::RevokedLogin, events),
             Change::LogOut { account } => match command.by {
-                By::Key(own) => self.remove_keys(*account, &[own], FormerKey::LoggedOut, items),
-                _ => Err(Code::LoginNeeded),
+                Actor::Key(own) => self.remove_keys(*account, &[own], FormerKey::LoggedOut, events),
+                _ => Err(ErrorCode::LoginNeeded),
             },
             Change::Password { account, hash, .. } => self.set_password(*account, hash),
             Change::PasswordAndRevoke { account, hash } => {
                 self.set_password(*account, hash)?;
-                self.revoke_all(*account, items).map(|()| true)
+                self.revoke_all(*account, events).map(|()| true)
             }
             Change::Rank { account, rank } => {
-                let account = self.accounts.get_mut(*account).ok_or(Code::NoSuchAccount)?;
+                let account = self.accounts.get_mut(*account).ok_or(ErrorCode::NoSuchAccount)?;
                 Ok(std::mem::replace(&mut account.rank, *rank) != *rank)
             }
             Change::Suspend { account, is_suspended } => {
-                let account = self.accounts.get_mut(*account).ok_or(Code::NoSuchAccount)?;
+                let account = self.accounts.get_mut(*account).ok_or(ErrorCode::NoSuchAccount)?;
                 let before = std::mem::replace(&mut account.is_suspended, *is_suspended);
                 let name = account.name.folded.clone();
                 if *is_suspended {
-                    self.end_sessions(|session| session.name.folded == name, items);
+                    self.close_sessions(|session| session.name.folded == name, events);
                 }
                 Ok(before != *is_suspended)
             }
             Change::Delete { account } => {
                 let Some(account) = self.accounts.get(*account) else { return Ok(false) };
                 let (id, name) = (account.id, account.name.clone());
-                self.end_sessions(|session| session.name.folded == name.folded, items);
+                self.close_sessions(|session| session.name.folded == name.folded, events);
                 let keys: Vec<KeyId> = self.accounts.keys_of(id).map(|(key, _)| *key).collect();
                 self.retire_keys(id, &keys, FormerKey::RevokedLogin);
-                self.leave_groups(id, items);
+                self.leave_private_rooms(id, events);
                 self.accounts.remove(id);
-                self.marks.forget_account(id);
+                self.read_markers.forget_account(id);
                 if self.is_hardened() {
                     let tenure = Tenure { author: holder_of(id), since: self.clock.lamport, is_reused: true };
                     self.versions.set_tenure(&name, Owner::Account(id), tenure);
@@ -161,8 +172,8 @@ impl State {
         }
     }
 
-    fn set_password(&mut self, account: AccountId, hash: &Option<PasswordHash>) -> Result<bool, Code> {
-        let account = self.accounts.get_mut(account).ok_or(Code::NoSuchAccount)?;
+    fn set_password(&mut self, account: AccountId, hash: &Option<PasswordHash>) -> Result<bool, ErrorCode> {
+        let account = self.accounts.get_mut(account).ok_or(ErrorCode::NoSuchAccount)?;
         // Every hash has its own salt, so an identical hash means that this is a retry.
         let is_new = account.password != *hash;
         account.password = hash.clone();
@@ -173,46 +184,46 @@ impl State {
     fn register(
         &mut self,
         account: Account,
-        by: By,
+        actor: Actor,
         key: Option<&NewKey>,
         invitation: Option<&KeyId>,
-        items: &mut Items,
-    ) -> Result<bool, Code> {
+        events: &mut EventLocations,
+    ) -> Result<bool, ErrorCode> {
         let (id, name, now_ms) = (account.id, account.name.clone(), self.clock.time_ms);
-        if let Some(there) = self.accounts.named(&name.folded) {
+        if let Some(existing) = self.accounts.named(&name.folded) {
             let is_same = match key {
-                Some(key) => self.accounts.key(&key.id).is_some_and(|key| key.account == there.id),
+                Some(key) => self.accounts.key(&key.id).is_some_and(|key| key.account == existing.id),
                 // A real retry never gets here: the server responds to it directly, after checking the password.
                 None if self.is_hardened() => false,
                 // An administrator's request ensures that the account exists with at least this role.
-                None if there.rank < account.rank => {
-                    let id = there.id;
-                    self.accounts.get_mut(id).ok_or(Code::NoSuchAccount)?.rank = account.rank;
+                None if existing.rank < account.rank => {
+                    let id = existing.id;
+                    self.accounts.get_mut(id).ok_or(ErrorCode::NoSuchAccount)?.rank = account.rank;
                     return Ok(true);
                 }
                 None => true,
             };
-            return if is_same { Ok(false) } else { Err(Code::NameOwned) };
+            return if is_same { Ok(false) } else { Err(ErrorCode::NameOwned) };
         }
         if key.is_some_and(|key| self.accounts.key(&key.id).is_some()) {
-            return Err(Code::HasAccount);
+            return Err(ErrorCode::HasAccount);
         }
         if key.is_some_and(|key| self.accounts.is_revoked(&key.id)) {
-            return Err(Code::KeyRevoked);
+            return Err(ErrorCode::KeyRevoked);
         }
         // A name that a guest holds cannot be registered by another client, only by an administrator.
         let is_free = key.is_some_and(|key| self.names.is_free_for(&name.folded, key.id));
         if !is_free {
-            if by.is_anonymous() {
-                return Err(Code::NameTaken);
+            if actor.is_anonymous() {
+                return Err(ErrorCode::NameTaken);
             }
-            self.end_sessions(|session| session.name.folded == name.folded, items);
+            self.close_sessions(|session| session.name.folded == name.folded, events);
         }
-        let invitation = invitation.filter(|code| self.accounts.invites(code, now_ms));
-        if let (By::Network(origin), None, true) = (by, invitation, self.is_hardened()) {
+        let invitation = invitation.filter(|code| self.accounts.is_valid_invitation(code, now_ms));
+        if let (Actor::Network(origin), None, true) = (actor, invitation, self.is_hardened()) {
             let owner = Owner::Network(origin);
             if !has_share(self.accounts.owners.count(owner), self.accounts.count(), limits::ACCOUNTS_MAX) {
-                return Err(Code::AccountsFull);
+                return Err(ErrorCode::AccountsFull);
             }
             self.accounts.owners.charge(id, owner);
         }
@@ -224,30 +235,30 @@ impl State {
         if let Some(code) = invitation {
             self.accounts.use_invitation(code);
         }
-        self.names.hand_over(&name.folded, holder_of(id));
+        self.names.transfer(&name.folded, holder_of(id));
         Ok(true)
     }
 
     /// Closes the matching sessions, which must all have the same name. Their clients may open new ones. This scans all
     /// sessions, which is acceptable because few commands need it.
-    pub(super) fn end_sessions(&mut self, is_meant: impl Fn(&Session) -> bool, items: &mut Items) {
-        let meant: Vec<SessionId> =
-            self.sessions.all().filter(|session| is_meant(session)).map(|session| session.id).collect();
-        for id in meant {
-            self.end_memberships(id, items);
-            self.let_name_go(id);
-            self.forget_session(id);
+    pub(super) fn close_sessions(&mut self, is_match: impl Fn(&Session) -> bool, events: &mut EventLocations) {
+        let matching: Vec<SessionId> =
+            self.sessions.all().filter(|session| is_match(session)).map(|session| session.id).collect();
+        for id in matching {
+            self.leave_all_rooms(id, events);
+            self.release_name(id);
+            self.remove_session(id);
         }
     }
 
     /// Appends a message to the audit log room, creating the room on first use.
-    fn record(&mut self, index: LogIndex, items: &mut Items) {
-        let id = *self.accounts.record.get_or_insert(RoomId(index.0));
+    fn append_audit_entry(&mut self, index: LogIndex, events: &mut EventLocations) {
+        let id = *self.accounts.audit_room.get_or_insert(RoomId(index.0));
         if self.rooms.get(id).is_none() {
-            self.rooms.add(id, &Name::from(RECORD));
+            self.rooms.add(id, &Name::from(AUDIT_ROOM));
         }
         if let Some(room) = self.rooms.get_mut(id) {
-            items.push(room.place(true));
+            events.push(room.next_event(true));
             self.messages += 1;
         }
     }

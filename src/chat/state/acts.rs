@@ -1,85 +1,100 @@
 //! Applies session operations: sequencing, authorization and dispatch, and the basic room operations.
 
-use super::super::accounts::Person;
+use super::super::accounts::Principal;
 use super::super::command::Stamp;
 use super::super::groups::Group;
-use super::super::rights::{Place, Wish, may};
+use super::super::rights::{Permission, RoomRef, authorize};
 use super::super::rooms::{Room, Rooms};
 use super::posts::Author;
-use super::{ActFate, Items, Reply, State};
+use super::{EventLocations, OperationStatus, Reply, State};
 use crate::limits;
-use crate::talk::{Act, Auth, Code, Head, Name, Numbered, Outcome, RoomChange, Standing};
+use crate::talk::{
+    AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, RoomChange, RoomRole, SequencedOperation,
+};
 use crate::types::{LogIndex, RoomId, SessionId};
 
 impl State {
-    pub(super) fn act(&mut self, index: LogIndex, stamp: &Stamp, act: &Numbered<'_>, items: &mut Items) -> Reply {
-        let Numbered { head, user, act } = act;
-        let fate = self.take_turn(index, stamp, head, Ok((user, act)), items);
-        Reply::Act { session: head.session, seq: head.seq, fate }
-    }
-
-    /// Consumes the sequence number of an operation that was rejected at admission.
-    pub(super) fn skip_act(&mut self, head: &Head, code: Code) -> Reply {
-        let fate = self.take_turn(LogIndex(0), &Stamp::default(), head, Err(code), &mut Items::default());
-        Reply::Act { session: head.session, seq: head.seq, fate }
-    }
-
-    /// Applies an operation if it is next in its session's sequence. `act` holds the sender's name and the operation,
-    /// or the error from admission.
-    fn take_turn(
+    pub(super) fn apply_operation(
         &mut self,
         index: LogIndex,
         stamp: &Stamp,
-        head: &Head,
-        act: Result<(&str, &Act<'_>), Code>,
-        items: &mut Items,
-    ) -> ActFate {
+        operation: &SequencedOperation<'_>,
+        events: &mut EventLocations,
+    ) -> Reply {
+        let SequencedOperation { head, user, act: operation } = operation;
+        let status = self.apply_in_sequence(index, stamp, head, Ok((user, operation)), events);
+        Reply::Act { session: head.session, seq: head.seq, fate: status }
+    }
+
+    /// Consumes the sequence number of an operation that was rejected at admission.
+    pub(super) fn skip_operation(&mut self, head: &OperationHeader, code: ErrorCode) -> Reply {
+        let status =
+            self.apply_in_sequence(LogIndex(0), &Stamp::default(), head, Err(code), &mut EventLocations::default());
+        Reply::Act { session: head.session, seq: head.seq, fate: status }
+    }
+
+    /// Applies an operation if it is next in its session's sequence. `operation` holds the sender's name and the operation,
+    /// or the error from admission.
+    fn apply_in_sequence(
+        &mut self,
+        index: LogIndex,
+        stamp: &Stamp,
+        head: &OperationHeader,
+        operation: Result<(&str, &Operation<'_>), ErrorCode>,
+        events: &mut EventLocations,
+    ) -> OperationStatus {
         let id = head.session;
-        let named = self.hear(id);
+        let named = self.touch_session(id);
         let Some(session) = self.sessions.get_mut(id) else {
-            return ActFate::Outcome(Outcome::Refused(Code::NoSuchSession));
+            return OperationStatus::Outcome(Outcome::Refused(ErrorCode::NoSuchSession));
         };
-        let known = session.outcomes();
-        session.acknowledged_below(head.unacknowledged);
-        self.kept -= known - session.outcomes();
+        let stored_before = session.outcomes();
+        session.discard_outcomes_below(head.unacknowledged);
+        self.stored_outcomes -= stored_before - session.outcomes();
         if head.seq <= session.last {
-            return session.outcome(head.seq).map_or(ActFate::Forgotten, |outcome| ActFate::Outcome(outcome.clone()));
+            return session
+                .outcome(head.seq)
+                .map_or(OperationStatus::Forgotten, |outcome| OperationStatus::Outcome(outcome.clone()));
         }
         let expected = session.last.next();
         // Backpressure: when the outcome table is full, a client that does not acknowledge is told to resend.
-        let is_full = self.kept >= limits::OUTCOMES_MAX && session.outcomes() >= limits::OUTCOMES_FEW;
+        let is_full = self.stored_outcomes >= limits::OUTCOMES_MAX && session.outcomes() >= limits::OUTCOMES_GUARANTEED;
         if head.seq != expected || is_full {
-            return ActFate::Gap { expected };
+            return OperationStatus::Gap { expected };
         }
-        let person = self.accounts.person(&session.key, self.clock.time_ms);
-        let author = Author::of(person, session);
-        let act = act.and_then(|(user, act)| {
-            if !named && needs_name(act) {
-                Err(Code::NameTaken)
+        let principal = self.accounts.principal(&session.key, self.clock.time_ms);
+        let author = Author::of(principal, session);
+        let operation = operation.and_then(|(user, operation)| {
+            if !named && needs_name(operation) {
+                Err(ErrorCode::NameTaken)
             } else if *user != *session.name.shown {
-                Err(Code::WrongName)
-            } else if self.auth == Auth::Open && self.accounts.is_unused() {
+                Err(ErrorCode::WrongName)
+            } else if self.auth == AuthMode::Open && self.accounts.is_unused() {
                 // Fast path for clusters without accounts.
-                Ok(act)
+                Ok(operation)
             } else {
                 let is_owned = self.accounts.named(&session.name.folded).is_some();
-                match person {
+                match principal {
                     // The key has expired or was revoked.
-                    Person::Guest if is_owned || self.accounts.is_ended_token(&session.key, self.clock.time_ms) => {
-                        Err(Code::LoginNeeded)
+                    Principal::Guest
+                        if is_owned || self.accounts.is_revoked_or_expired_token(&session.key, self.clock.time_ms) =>
+                    {
+                        Err(ErrorCode::LoginNeeded)
                     }
                     // The session took this name while the authentication mode was still open.
-                    Person::Account(account, _)
-                        if self.auth != Auth::Open && account.name.folded != session.name.folded && needs_name(act) =>
+                    Principal::Account(account, _)
+                        if self.auth != AuthMode::Open
+                            && account.name.folded != session.name.folded
+                            && needs_name(operation) =>
                     {
-                        Err(Code::WrongName)
+                        Err(ErrorCode::WrongName)
                     }
-                    _ => permit(self.auth, person, &self.rooms, act).map(|()| act),
+                    _ => authorize_operation(self.auth, principal, &self.rooms, operation).map(|()| operation),
                 }
             }
         });
-        let done = act.and_then(|act| self.execute(index, stamp, (id, author), act, items));
-        ActFate::Outcome(self.record_outcome(id, done))
+        let result = operation.and_then(|operation| self.execute(index, stamp, (id, author), operation, events));
+        OperationStatus::Outcome(self.record_outcome(id, result))
     }
 
     /// Executes an operation that has passed the session and permission checks.
@@ -88,43 +103,45 @@ impl State {
         index: LogIndex,
         stamp: &Stamp,
         (id, author): (SessionId, Author),
-        act: &Act<'_>,
-        items: &mut Items,
-    ) -> Result<Outcome, Code> {
-        match act {
-            Act::Post { room, dedup, .. } | Act::Notify { room, dedup, .. } => {
-                self.post((id, author), stamp, (*room, *dedup), act, items)
+        operation: &Operation<'_>,
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        match operation {
+            Operation::Post { room, dedup, .. } | Operation::Notify { room, dedup, .. } => {
+                self.post((id, author), stamp, (*room, *dedup), operation, events)
             }
-            Act::Create { room, or_find } => self.create(id, RoomId(index.0), room, *or_find, items),
-            Act::Join { room } => self.join(id, room, items),
-            Act::Leave { room } => self.leave(id, *room, items),
-            Act::Topic { room, text } => self.topic(id, *room, text, items),
-            Act::Rename { name } => self.rename(id, name, items),
-            Act::Gather { name, people } => self.gather(id, RoomId(index.0), name.as_ref(), people, items),
-            Act::Place { room, person, standing } => self.place(id, *room, person, *standing, items),
-            Act::Change { room, change } => self.change_room(id, *room, change, items),
-            Act::Amend { room, seq, amendment } => self.amend(id, (*room, *seq), amendment, items),
-            Act::Close => {
-                self.end_memberships(id, items);
-                self.let_name_go(id);
-                self.forget_session(id);
+            Operation::Create { room, or_find } => self.create(id, RoomId(index.0), room, *or_find, events),
+            Operation::Join { room } => self.join(id, room, events),
+            Operation::Leave { room } => self.leave(id, *room, events),
+            Operation::Topic { room, text } => self.set_topic(id, *room, text, events),
+            Operation::Rename { name } => self.rename(id, name, events),
+            Operation::Gather { name, people: members } => {
+                self.create_private_room(id, RoomId(index.0), name.as_ref(), members, events)
+            }
+            Operation::Place { room, person: user, standing: role } => self.set_role(id, *room, user, *role, events),
+            Operation::Change { room, change } => self.change_room(id, *room, change, events),
+            Operation::Amend { room, seq, amendment } => self.amend(id, (*room, *seq), amendment, events),
+            Operation::Close => {
+                self.leave_all_rooms(id, events);
+                self.release_name(id);
+                self.remove_session(id);
                 Ok(Outcome::Done)
             }
         }
     }
 
     /// Converts a result to an outcome and stores it in the session, so that a retry gets the same response.
-    fn record_outcome(&mut self, id: SessionId, done: Result<Outcome, Code>) -> Outcome {
-        let mut outcome = done.unwrap_or_else(Outcome::Refused);
+    fn record_outcome(&mut self, id: SessionId, result: Result<Outcome, ErrorCode>) -> Outcome {
+        let mut outcome = result.unwrap_or_else(Outcome::Refused);
         if let Outcome::Room { room, name, .. } = &mut outcome
             && let Some(room) = self.rooms.get(*room)
         {
-            *name = self.room_name(self.speaker(id).ok(), room);
+            *name = self.room_name(self.account_of(id).ok(), room);
         }
         if let Some(session) = self.sessions.get_mut(id) {
-            let known = session.outcomes();
+            let stored_before = session.outcomes();
             session.record(outcome.clone());
-            self.kept += session.outcomes() - known;
+            self.stored_outcomes += session.outcomes() - stored_before;
         }
         outcome
     }
@@ -136,17 +153,17 @@ impl State {
         id: RoomId,
         name: &Name,
         or_find: bool,
-        items: &mut Items,
-    ) -> Result<Outcome, Code> {
-        let owner = self.speaker(session).ok();
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        let owner = self.account_of(session).ok();
         if or_find {
             self.check_former_key(session, name)?;
         }
         // A private room with this name matters only to its members. Other users must not learn that it exists.
-        let pinned = self.rooms.pinned(self.person_in(session)?, &name.folded);
+        let pinned = self.rooms.pinned(self.principal_of(session)?, &name.folded);
         match (pinned.map_or_else(|| self.rooms.resolve(owner, &name.folded), |room| Ok(Some(room))), owner) {
             (Ok(Some(room)), _) => {
-                return if or_find { self.find_readable(session, room.id) } else { Err(Code::RoomExists) };
+                return if or_find { self.find_readable(session, room.id) } else { Err(ErrorCode::RoomExists) };
             }
             (Ok(None), _) => {}
             // Only an explicit create reuses the name of a private room; a sender's find-or-create does not.
@@ -162,158 +179,174 @@ impl State {
         }
         let mut group = Group::default();
         if let Some(owner) = owner {
-            group.place(owner, Some(Standing::Owner))?;
+            group.set_role(owner, Some(RoomRole::Owner))?;
         }
-        let room = self.make_room(session, id, &Name::new(&name.shown, &name.folded), group)?;
-        items.push(room.place(false));
-        Ok(found(room, true))
+        let room = self.create_room_in_quota(session, id, &Name::new(&name.shown, &name.folded), group)?;
+        events.push(room.next_event(false));
+        Ok(room_outcome(room, true))
     }
 
-    fn check_former_key(&self, session: SessionId, room: &Name) -> Result<(), Code> {
-        let key = &self.sessions.get(session).ok_or(Code::NoSuchSession)?.key;
-        if self.may_mean_private_room(key, &room.folded) { Err(Code::LoginNeeded) } else { Ok(()) }
+    fn check_former_key(&self, session: SessionId, room: &Name) -> Result<(), ErrorCode> {
+        let key = &self.sessions.get(session).ok_or(ErrorCode::NoSuchSession)?.key;
+        if self.may_mean_private_room(key, &room.folded) { Err(ErrorCode::LoginNeeded) } else { Ok(()) }
     }
 
     /// Describes an existing room. The outcome includes the topic, which a banned account may not read.
-    fn find_readable(&self, session: SessionId, room: RoomId) -> Result<Outcome, Code> {
-        let room = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
+    fn find_readable(&self, session: SessionId, room: RoomId) -> Result<Outcome, ErrorCode> {
+        let room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
         if self.is_hardened() {
-            may(self.auth, self.person_in(session)?, Wish::Read(room.into()))?;
+            authorize(self.auth, self.principal_of(session)?, Permission::Read(room.into()))?;
         }
-        Ok(found(room, false))
+        Ok(room_outcome(room, false))
     }
 
-    fn join(&mut self, id: SessionId, name: &Name, items: &mut Items) -> Result<Outcome, Code> {
-        let room = self.rooms.lookup(self.person_in(id)?, &name.folded)?.ok_or(Code::NoSuchRoom)?.id;
+    fn join(&mut self, id: SessionId, name: &Name, events: &mut EventLocations) -> Result<Outcome, ErrorCode> {
+        let room = self.rooms.lookup(self.principal_of(id)?, &name.folded)?.ok_or(ErrorCode::NoSuchRoom)?.id;
         self.check_former_key(id, name)?;
-        let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
-        let room = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?;
+        let session = self.sessions.get_mut(id).ok_or(ErrorCode::NoSuchSession)?;
+        let room = self.rooms.get_mut(room).ok_or(ErrorCode::NoSuchRoom)?;
         if session.is_in(room.id) {
-            return Ok(found(room, false));
+            return Ok(room_outcome(room, false));
         }
         if session.rooms().len() >= limits::ROOMS_PER_SESSION_MAX {
-            return Err(Code::TooManyRooms);
+            return Err(ErrorCode::TooManyRooms);
         }
         session.enter(room.id);
         if room.enter(&session.name) {
-            items.push(room.place(false));
+            events.push(room.next_event(false));
         }
-        Ok(found(room, false))
+        Ok(room_outcome(room, false))
     }
 
-    fn leave(&mut self, id: SessionId, room: RoomId, items: &mut Items) -> Result<Outcome, Code> {
-        let person = self.speaker(id).ok();
-        let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
-        let is_known = self.rooms.get(room).is_some_and(|room| self.rooms.is_visible(person, room));
-        let room = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?;
+    fn leave(&mut self, id: SessionId, room: RoomId, events: &mut EventLocations) -> Result<Outcome, ErrorCode> {
+        let principal = self.account_of(id).ok();
+        let session = self.sessions.get_mut(id).ok_or(ErrorCode::NoSuchSession)?;
+        let is_known = self.rooms.get(room).is_some_and(|room| self.rooms.is_visible(principal, room));
+        let room = self.rooms.get_mut(room).ok_or(ErrorCode::NoSuchRoom)?;
         if !session.leave(room.id) {
-            return Err(if is_known { Code::NotMember } else { Code::NoSuchRoom });
+            return Err(if is_known { ErrorCode::NotMember } else { ErrorCode::NoSuchRoom });
         }
         if room.exit(&session.name.folded) {
-            items.push(room.place(false));
+            events.push(room.next_event(false));
         }
         Ok(Outcome::Done)
     }
 
-    fn topic(&mut self, id: SessionId, room: RoomId, text: &str, items: &mut Items) -> Result<Outcome, Code> {
-        let session = self.sessions.get(id).ok_or(Code::NoSuchSession)?;
-        let room = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?;
+    fn set_topic(
+        &mut self,
+        id: SessionId,
+        room: RoomId,
+        text: &str,
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
+        let room = self.rooms.get_mut(room).ok_or(ErrorCode::NoSuchRoom)?;
         if !session.is_in(room.id) {
-            return Err(Code::NotMember);
+            return Err(ErrorCode::NotMember);
         }
         room.topic = text.into();
-        items.push(room.place(false));
+        events.push(room.next_event(false));
         Ok(Outcome::Done)
     }
 
     /// Renames a session and adds an event to each of its rooms whose user list changes. That includes rooms where
     /// another session keeps the old name, because the new name is added there.
-    fn rename(&mut self, id: SessionId, name: &Name, items: &mut Items) -> Result<Outcome, Code> {
-        let session = self.sessions.get_mut(id).ok_or(Code::NoSuchSession)?;
-        let holder = self.accounts.holder(&name.folded, session.key).ok_or(Code::NameOwned)?;
+    fn rename(&mut self, id: SessionId, name: &Name, events: &mut EventLocations) -> Result<Outcome, ErrorCode> {
+        let session = self.sessions.get_mut(id).ok_or(ErrorCode::NoSuchSession)?;
+        let holder = self.accounts.holder(&name.folded, session.key).ok_or(ErrorCode::NameOwned)?;
         if !self.names.is_free_for(&name.folded, holder) {
-            return Err(Code::NameTaken);
+            return Err(ErrorCode::NameTaken);
         }
         if session.named {
-            self.names.let_go(&session.name.folded);
+            self.names.release(&session.name.folded);
         }
         let name = &Name::new(&name.shown, &name.folded);
-        self.names.take(name, holder);
+        self.names.acquire(name, holder);
         let old = std::mem::replace(&mut session.name, name.clone());
         for room in session.rooms() {
             if let Some(room) = self.rooms.get_mut(*room)
                 && room.rename(&old.folded, name)
             {
-                items.push(room.place(false));
+                events.push(room.next_event(false));
             }
         }
-        self.sessions.hear(id, self.clock.age_ms, true);
+        self.sessions.set_activity(id, self.clock.age_ms, true);
         Ok(Outcome::Done)
     }
 }
 
 /// Checks that a principal may perform an operation.
-fn permit<'a>(auth: Auth, person: Person<'_>, rooms: &'a Rooms, act: &'a Act<'_>) -> Result<(), Code> {
-    let place = |id: RoomId| rooms.get(id).map(Place::from).ok_or(Code::NoSuchRoom);
-    let own = match person {
-        Person::Account(account, _) => Some(account),
-        Person::Operator | Person::Agent | Person::Guest => None,
+fn authorize_operation<'a>(
+    auth: AuthMode,
+    principal: Principal<'_>,
+    rooms: &'a Rooms,
+    operation: &'a Operation<'_>,
+) -> Result<(), ErrorCode> {
+    let room_ref = |id: RoomId| rooms.get(id).map(RoomRef::from).ok_or(ErrorCode::NoSuchRoom);
+    let own = match principal {
+        Principal::Account(account, _) => Some(account),
+        Principal::Operator | Principal::Proxy | Principal::Guest => None,
     };
     let named = |room: &'a Name| {
         let found =
-            rooms.pinned(person, &room.folded).or_else(|| rooms.find(own.map(|account| account.id), &room.folded));
-        found.map_or(Place::named(&room.folded), Place::from)
+            rooms.pinned(principal, &room.folded).or_else(|| rooms.find(own.map(|account| account.id), &room.folded));
+        found.map_or(RoomRef::named(&room.folded), RoomRef::from)
     };
-    let wish = match act {
-        Act::Post { room, .. } | Act::Notify { room, .. } | Act::Topic { room, .. } | Act::Amend { room, .. } => {
-            Wish::Write(place(*room)?)
-        }
+    let permission = match operation {
+        Operation::Post { room, .. }
+        | Operation::Notify { room, .. }
+        | Operation::Topic { room, .. }
+        | Operation::Amend { room, .. } => Permission::Write(room_ref(*room)?),
         // A pinned token may find its room, but not create another of the same name.
-        Act::Create { room, .. } if rooms.private.tracks_history => Wish::Create(named(room)),
-        Act::Create { room, .. } => Wish::Create(Place::named(&room.folded)),
-        Act::Gather { name, .. } => Wish::Create(Place::named(name.as_ref().map_or("", |name| &name.folded))),
-        Act::Join { room } => Wish::Read(named(room)),
-        Act::Rename { name } => match own {
+        Operation::Create { room, .. } if rooms.private.tracks_history => Permission::Create(named(room)),
+        Operation::Create { room, .. } => Permission::Create(RoomRef::named(&room.folded)),
+        Operation::Gather { name, .. } => {
+            Permission::Create(RoomRef::named(name.as_ref().map_or("", |name| &name.folded)))
+        }
+        Operation::Join { room } => Permission::Read(named(room)),
+        Operation::Rename { name } => match own {
             // Unless the authentication mode is open, an account must use its own name.
-            Some(account) if auth != Auth::Open && name.folded != account.name.folded => {
-                return Err(Code::NotPermitted);
+            Some(account) if auth != AuthMode::Open && name.folded != account.name.folded => {
+                return Err(ErrorCode::NotPermitted);
             }
-            _ => Wish::Enter,
+            _ => Permission::OpenSession,
         },
-        Act::Place { room, person, standing: None } if own.is_some_and(|own| own.name.folded == person.folded) => {
-            Wish::Resign(place(*room)?)
+        Operation::Place { room, person: principal, standing: None }
+            if own.is_some_and(|own| own.name.folded == principal.folded) =>
+        {
+            Permission::Resign(room_ref(*room)?)
         }
-        Act::Place { room, .. } => Wish::Moderate(place(*room)?),
+        Operation::Place { room, .. } => Permission::Moderate(room_ref(*room)?),
         // A name affects the whole account, so a token limited to certain rooms may neither take nor probe one.
-        Act::Change { room, change: RoomChange::Name(_) } if rooms.private.tracks_history => {
-            may(auth, person, Wish::Govern(place(*room)?))?;
-            Wish::Own
+        Operation::Change { room, change: RoomChange::Name(_) } if rooms.private.tracks_history => {
+            authorize(auth, principal, Permission::Govern(room_ref(*room)?))?;
+            Permission::ManageOwnAccount
         }
-        Act::Change { room, .. } => Wish::Govern(place(*room)?),
-        Act::Leave { .. } | Act::Close => return Ok(()),
+        Operation::Change { room, .. } => Permission::Govern(room_ref(*room)?),
+        Operation::Leave { .. } | Operation::Close => return Ok(()),
     };
-    may(auth, person, wish)
+    authorize(auth, principal, permission)
 }
 
 /// Returns whether an operation requires the session to hold its name. Renaming and closing do not, so that a session
 /// that has lost its name can recover.
-fn needs_name(act: &Act<'_>) -> bool {
-    match act {
-        Act::Post { .. }
-        | Act::Notify { .. }
-        | Act::Create { .. }
-        | Act::Join { .. }
-        | Act::Leave { .. }
-        | Act::Topic { .. }
-        | Act::Gather { .. }
-        | Act::Place { .. }
-        | Act::Change { .. }
-        | Act::Amend { .. } => true,
-        Act::Rename { .. } | Act::Close => false,
+fn needs_name(operation: &Operation<'_>) -> bool {
+    match operation {
+        Operation::Post { .. }
+        | Operation::Notify { .. }
+        | Operation::Create { .. }
+        | Operation::Join { .. }
+        | Operation::Leave { .. }
+        | Operation::Topic { .. }
+        | Operation::Gather { .. }
+        | Operation::Place { .. }
+        | Operation::Change { .. }
+        | Operation::Amend { .. } => true,
+        Operation::Rename { .. } | Operation::Close => false,
     }
 }
 
-pub(super) fn found(room: &Room, created: bool) -> Outcome {
+pub(super) fn room_outcome(room: &Room, created: bool) -> Outcome {
     Outcome::Room {
         room: room.id,
         name: room.name.shown.clone(),

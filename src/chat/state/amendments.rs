@@ -2,15 +2,15 @@
 
 use std::ops::RangeInclusive;
 
-use super::super::accounts::Person;
+use super::super::accounts::Principal;
 use super::super::command::{Command, LeaderCommand};
 use super::super::reminders::{Creator, Reminder};
-use super::super::rights::{Wish, may};
+use super::super::rights::{Permission, authorize};
 use super::super::rooms::Room;
 use super::super::shares::{Entry, Owner, has_share};
-use super::{Items, State};
+use super::{EventLocations, State};
 use crate::limits;
-use crate::talk::{Amendment, Code, Item, Outcome, Reach};
+use crate::talk::{Amendment, ErrorCode, Outcome, RoomEvent, TokenScope};
 use crate::types::{LogIndex, RoomId, Seq, SessionId};
 
 /// Returns the keys of a room's messages in the tables that are indexed by message.
@@ -25,14 +25,14 @@ impl State {
         id: SessionId,
         (room, seq): (RoomId, Seq),
         amendment: &Amendment<'_>,
-        items: &mut Items,
-    ) -> Result<Outcome, Code> {
-        let there = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
-        if seq == Seq(0) || seq > there.seq || self.is_deleted(room, seq) {
-            return Err(Code::NoSuchMessage);
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        let target_room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+        if seq == Seq(0) || seq > target_room.seq || self.is_deleted(room, seq) {
+            return Err(ErrorCode::NoSuchMessage);
         }
         if let Amendment::Text(_) | Amendment::Deleted = amendment {
-            self.authorize_change(id, there, seq, amendment)?;
+            self.authorize_change(id, target_room, seq, amendment)?;
         }
         let (session, author) = self.author_in(id)?;
         match amendment {
@@ -50,11 +50,11 @@ impl State {
             }
             Amendment::Deleted => self.delete(room, seq, author.owner)?,
             Amendment::Taken | Amendment::Settled => {
-                self.reminders.end(room, seq);
+                self.reminders.cancel(room, seq);
             }
             Amendment::Text(text) => {
                 let user = session.name.shown.clone();
-                let entry = self.entry(author.owner, there.position.next());
+                let entry = self.entry(author.owner, target_room.position.next());
                 // Below level 6 all entries have one owner and rank, so the lowest key is evicted.
                 self.edited.insert_evicting((room, seq), entry, limits::EDITED_MAX);
                 self.versions.mark_quoted((room, seq), self.applied);
@@ -63,14 +63,22 @@ impl State {
             Amendment::Reaction(..) => {}
         }
         if let Some(room) = self.rooms.get_mut(room) {
-            items.push(room.place(false));
+            events.push(room.next_event(false));
         }
         Ok(Outcome::Done)
     }
 
     /// Allows the author of a recent message, and moderators, to edit or delete it.
-    fn authorize_change(&self, id: SessionId, room: &Room, seq: Seq, amendment: &Amendment<'_>) -> Result<(), Code> {
-        let principal @ Person::Account(account, _) = self.person_in(id)? else { return Err(Code::LoginNeeded) };
+    fn authorize_change(
+        &self,
+        id: SessionId,
+        room: &Room,
+        seq: Seq,
+        amendment: &Amendment<'_>,
+    ) -> Result<(), ErrorCode> {
+        let principal @ Principal::Account(account, _) = self.principal_of(id)? else {
+            return Err(ErrorCode::LoginNeeded);
+        };
         let now_ms = self.clock.time_ms;
         if self.editable.is_author(account.id, room.id, seq, now_ms)
             || self.recent.author(room.id, seq, now_ms) == Some(account.id)
@@ -80,25 +88,25 @@ impl State {
         // Under the author's name, a moderator's edit would look like the author's own.
         let uses_alias = self.sessions.get(id).is_some_and(|session| session.name.folded != account.name.folded);
         if self.is_hardened() && uses_alias && *amendment != Amendment::Deleted {
-            return Err(Code::NotAuthor);
+            return Err(ErrorCode::NotAuthor);
         }
-        may(self.auth, principal, Wish::Moderate(room.into())).map_err(|_| Code::NotAuthor)
+        authorize(self.auth, principal, Permission::Moderate(room.into())).map_err(|_| ErrorCode::NotAuthor)
     }
 
     /// Hides a message and all its versions.
-    fn delete(&mut self, room: RoomId, seq: Seq, owner: Owner) -> Result<(), Code> {
+    fn delete(&mut self, room: RoomId, seq: Seq, owner: Owner) -> Result<(), ErrorCode> {
         let mut versions = self.versions.linked(room, seq);
         versions.retain(|seq| !self.is_deleted(room, *seq));
         let table = self.deleted.table();
         if table.len() + versions.len() > limits::DELETED_MAX
             || (self.is_hardened() && !has_share(table.count(owner), table.len(), limits::DELETED_MAX))
         {
-            return Err(Code::DeletionsFull);
+            return Err(ErrorCode::DeletionsFull);
         }
         for seq in versions {
             let slot = self.versions.table().get(&(room, seq)).map(|version| version.key);
             self.deleted.insert((room, seq), self.entry(owner, slot));
-            self.reminders.end(room, seq);
+            self.reminders.cancel(room, seq);
         }
         Ok(())
     }
@@ -151,36 +159,39 @@ impl State {
         let (Some(creator), Some(room)) = (self.reminders.creators.get(&(room, seq)), self.rooms.get(room)) else {
             return false;
         };
-        let (now_ms, unrestricted) = (self.clock.time_ms, Reach::default());
+        let (now_ms, unrestricted) = (self.clock.time_ms, TokenScope::default());
         let principal = match (creator.owner, creator.token) {
-            (Owner::Account(id), Some(token)) => Some(self.accounts.person(&token, now_ms))
-                .filter(|principal| matches!(principal, Person::Account(account, _) if account.id == id)),
-            (Owner::Account(id), None) => self.accounts.get(id).map(|account| Person::Account(account, &unrestricted)),
-            (Owner::Network(origin), _) if self.bans.keep_out(origin, now_ms) => None,
-            _ => Some(Person::Guest),
+            (Owner::Account(id), Some(token)) => Some(self.accounts.principal(&token, now_ms))
+                .filter(|principal| matches!(principal, Principal::Account(account, _) if account.id == id)),
+            (Owner::Account(id), None) => {
+                self.accounts.get(id).map(|account| Principal::Account(account, &unrestricted))
+            }
+            (Owner::Network(origin), _) if self.bans.is_banned(origin, now_ms) => None,
+            _ => Some(Principal::Guest),
         };
-        principal.is_some_and(|principal| may(self.auth, principal, Wish::Write(room.into())).is_ok())
+        principal.is_some_and(|principal| authorize(self.auth, principal, Permission::Write(room.into())).is_ok())
     }
 
     /// Posts a reminder if it is due. `user` and `text` are what the log entry would post.
-    pub(super) fn remind(&mut self, (room, seq): (RoomId, Seq), user: &str, text: &str, items: &mut Items) {
+    pub(super) fn remind(&mut self, (room, seq): (RoomId, Seq), user: &str, text: &str, events: &mut EventLocations) {
         if self.is_hardened() {
             // If it changed after the leader proposed this entry, it stays due and is proposed again.
-            let is_current =
-                |(there, of, it): (_, _, &Reminder)| (there, of, &*it.user, &*it.text) == (room, seq, user, text);
+            let is_current = |(target_room, original, pending): (_, _, &Reminder)| {
+                (target_room, original, &*pending.user, &*pending.text) == (room, seq, user, text)
+            };
             if !self.reminders.due(self.clock.age_ms).any(is_current) {
                 return;
             }
             if !self.may_remind(room, seq) {
-                self.reminders.end(room, seq);
+                self.reminders.cancel(room, seq);
                 return;
             }
         }
-        let Some(mut reminder) = self.reminders.take(self.clock.age_ms, room, seq) else { return };
-        if let Some(there) = self.rooms.get_mut(room) {
-            items.push(there.place(true));
+        let Some(mut reminder) = self.reminders.take_due(self.clock.age_ms, room, seq) else { return };
+        if let Some(target_room) = self.rooms.get_mut(room) {
+            events.push(target_room.next_event(true));
             self.messages += 1;
-            reminder.repeated_as(there.seq);
+            reminder.record_repeat(target_room.seq);
             self.versions.mark_quoted((room, seq), self.applied);
             // Cannot fail: taking the reminder out freed its slot.
             let _ = self.reminders.add(self.clock.age_ms, (room, seq), reminder);
@@ -195,15 +206,15 @@ impl State {
 
     /// Returns whether an event produced by `command` is a deleted message or repeats the text of one.
     #[must_use]
-    pub fn is_withdrawn(&self, command: &Command<'_>, item: &Item<'_>) -> bool {
+    pub fn is_redacted(&self, command: &Command<'_>, event: &RoomEvent<'_>) -> bool {
         let reminds =
-            matches!(command, Command::Leader(LeaderCommand::Remind { seq, .. }) if self.is_deleted(item.room, *seq));
-        reminds || self.is_deleted(item.room, item.subject()) || self.deleted.hides_version(item)
+            matches!(command, Command::Leader(LeaderCommand::Remind { seq, .. }) if self.is_deleted(event.room, *seq));
+        reminds || self.is_deleted(event.room, event.subject()) || self.deleted.hides_version(event)
     }
 
     /// Returns whether a later edit has replaced the text of an event.
     #[must_use]
-    pub fn is_outdated(&self, item: &Item<'_>) -> bool {
-        self.edited.get(&(item.room, item.subject())).is_some_and(|edit| *edit > item.position)
+    pub fn is_outdated(&self, event: &RoomEvent<'_>) -> bool {
+        self.edited.get(&(event.room, event.subject())).is_some_and(|edit| *edit > event.position)
     }
 }

@@ -1,15 +1,15 @@
 //! Posting a message: deduplication, authorship, replacement and mentions.
 
-use super::super::accounts::{Person, holder_of};
+use super::super::accounts::{Principal, holder_of};
 use super::super::command::{KeyId, Stamp};
-use super::super::dedup::Posted;
+use super::super::dedup::PostedMessage;
 use super::super::marks;
-use super::super::recent::Said;
+use super::super::recent::RecentMessage;
 use super::super::sessions::Session;
 use super::super::shares::{Entry, Owner};
 use super::super::versions::{Slot, Version};
-use super::{Items, State};
-use crate::talk::{Act, Code, DedupKey, Notice, Outcome};
+use super::{EventLocations, State};
+use crate::talk::{ErrorCode, IdempotencyKey, Notice, Operation, Outcome};
 use crate::types::{Lamport, RoomId, SessionId};
 
 /// The identity behind a session, whatever name it uses.
@@ -21,16 +21,16 @@ pub(super) struct Author {
 }
 
 impl Author {
-    pub fn of(principal: Person<'_>, session: &Session) -> Author {
+    pub fn of(principal: Principal<'_>, session: &Session) -> Author {
         let owner = principal.owner(&session.key, session.origin);
         Author { id: if let Owner::Account(account) = owner { holder_of(account) } else { session.key }, owner }
     }
 }
 
 impl State {
-    pub(super) fn author_in(&self, id: SessionId) -> Result<(&Session, Author), Code> {
-        let session = self.sessions.get(id).ok_or(Code::NoSuchSession)?;
-        Ok((session, Author::of(self.accounts.person(&session.key, self.clock.time_ms), session)))
+    pub(super) fn author_in(&self, id: SessionId) -> Result<(&Session, Author), ErrorCode> {
+        let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
+        Ok((session, Author::of(self.accounts.principal(&session.key, self.clock.time_ms), session)))
     }
 
     /// Returns the replacement key to store for a session's message, if `key` could match another author's message.
@@ -47,39 +47,39 @@ impl State {
         &mut self,
         (id, author): (SessionId, Author),
         stamp: &Stamp,
-        (room, dedup): (RoomId, Option<DedupKey>),
-        act: &Act<'_>,
-        items: &mut Items,
-    ) -> Result<Outcome, Code> {
+        (room, dedup): (RoomId, Option<IdempotencyKey>),
+        operation: &Operation<'_>,
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
         let is_hardened = self.is_hardened();
-        let session = self.sessions.get(id).ok_or(Code::NoSuchSession)?;
+        let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
         let key = dedup.map(|dedup| (session.key, dedup));
         if let Some(key) = &key {
-            if let Some(posted) = self.keys.get(key) {
+            if let Some(posted) = self.idempotency_keys.get(key) {
                 return Ok(posted.outcome());
             }
-            if self.keys.is_full() || (is_hardened && !self.keys.has_share(author.owner)) {
-                return Err(Code::KeysFull);
+            if self.idempotency_keys.is_full() || (is_hardened && !self.idempotency_keys.has_share(author.owner)) {
+                return Err(ErrorCode::KeysFull);
             }
         }
-        let replacement = match act {
-            Act::Notify { notice, .. } if is_hardened && !notice.key.is_empty() => Some(notice),
+        let replacement = match operation {
+            Operation::Notify { notice, .. } if is_hardened && !notice.key.is_empty() => Some(notice),
             _ => None,
         };
         // Admission qualifies such a key, unless the name passed to another user while the message was in flight.
         let is_foreign = |key| self.versions.is_foreign(room, &session.name, author.id, key, self.clock.lamport);
         if replacement.is_some_and(|notice| is_foreign(&notice.key)) {
-            return Err(Code::NotAuthor);
+            return Err(ErrorCode::NotAuthor);
         }
 
-        let (room, position, seq) = self.rooms.get_mut(room).ok_or(Code::NoSuchRoom)?.place(true);
-        let posted = Posted { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
-        items.push((room, position, seq));
+        let (room, position, seq) = self.rooms.get_mut(room).ok_or(ErrorCode::NoSuchRoom)?.next_event(true);
+        let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
+        events.push((room, position, seq));
         self.messages += 1;
         if let Some(key) = key {
-            self.keys.add(key, posted, self.clock.age_ms);
+            self.idempotency_keys.add(key, posted, self.clock.age_ms);
             if is_hardened {
-                self.keys.charge(author.owner, 1);
+                self.idempotency_keys.charge(author.owner, 1);
             }
         }
         if is_hardened {
@@ -89,7 +89,7 @@ impl State {
             self.add_version(&session.name.shown.clone(), author, &posted, notice);
         }
         if let Owner::Account(account) = author.owner {
-            let message = Said { room, seq, author: account, time_ms: self.clock.time_ms };
+            let message = RecentMessage { room, seq, author: account, time_ms: self.clock.time_ms };
             if is_hardened {
                 self.editable.push(self.clock.lamport, message);
                 self.rooms.confirm(account, room);
@@ -98,21 +98,22 @@ impl State {
             }
         }
         if !self.accounts.is_unused()
-            && let Some(text) = act.said().filter(|text| text.contains('@'))
+            && let Some(text) = operation.message_text().filter(|text| text.contains('@'))
         {
             // A hidden mention would evict one that the account can see, and so reveal itself.
             let can_see = |account| {
                 !is_hardened || self.rooms.get(room).is_some_and(|room| self.rooms.is_visible(Some(account), room))
             };
-            let named =
-                marks::names(text).filter_map(|name| self.accounts.named(&name)).filter(|account| can_see(account.id));
-            named.for_each(|account| self.marks.name(account.id, room, seq));
+            let mentioned = marks::mentioned_names(text)
+                .filter_map(|name| self.accounts.named(&name))
+                .filter(|account| can_see(account.id));
+            mentioned.for_each(|account| self.read_markers.add_mention(account.id, room, seq));
         }
         Ok(posted.outcome())
     }
 
     /// Links a message to those that it replaces, and updates their reminders.
-    fn add_version(&mut self, user: &str, author: Author, posted: &Posted, notice: &Notice<'_>) {
+    fn add_version(&mut self, user: &str, author: Author, posted: &PostedMessage, notice: &Notice<'_>) {
         let (room, key, rank) = (posted.room, Slot::of(user, &notice.key), self.applied.0);
         let entry =
             |id| Entry { owner: author.owner, rank, value: Version { author: author.id, key, id, is_quoted: false } };

@@ -2,57 +2,57 @@
 
 use std::collections::BTreeSet;
 
-use super::super::accounts::Person;
+use super::super::accounts::Principal;
 use super::super::command::KeyId;
 use super::super::groups::Group;
 use super::super::private_names::CONTESTED;
 use super::super::rights;
 use super::super::rooms::Room;
 use super::super::shares::{Owner, Quota};
-use super::acts::found;
-use super::{Items, State};
+use super::acts::room_outcome;
+use super::{EventLocations, State};
 use crate::limits;
-use crate::talk::{Code, Name, Outcome, Privacy, RoomChange, Standing};
+use crate::talk::{ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
 use crate::types::{AccountId, Position, RoomId, SessionId};
 
 impl State {
     /// Returns the principal of a session.
-    pub(super) fn person_in(&self, id: SessionId) -> Result<Person<'_>, Code> {
-        let key = self.sessions.get(id).ok_or(Code::NoSuchSession)?.key;
-        Ok(self.accounts.person(&key, self.clock.time_ms))
+    pub(super) fn principal_of(&self, id: SessionId) -> Result<Principal<'_>, ErrorCode> {
+        let key = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?.key;
+        Ok(self.accounts.principal(&key, self.clock.time_ms))
     }
 
-    /// Returns the account of a session, or [`Code::LoginNeeded`] if it has none.
-    pub(super) fn speaker(&self, id: SessionId) -> Result<AccountId, Code> {
-        match self.person_in(id)? {
-            Person::Account(account, _) => Ok(account.id),
-            Person::Operator | Person::Agent | Person::Guest => Err(Code::LoginNeeded),
+    /// Returns the account of a session, or [`ErrorCode::LoginNeeded`] if it has none.
+    pub(super) fn account_of(&self, id: SessionId) -> Result<AccountId, ErrorCode> {
+        match self.principal_of(id)? {
+            Principal::Account(account, _) => Ok(account.id),
+            Principal::Operator | Principal::Proxy | Principal::Guest => Err(ErrorCode::LoginNeeded),
         }
     }
 
     /// Creates a room within the share of the session's user.
-    pub(super) fn make_room(
+    pub(super) fn create_room_in_quota(
         &mut self,
         session: SessionId,
         id: RoomId,
         name: &Name,
         group: Group,
-    ) -> Result<&mut Room, Code> {
-        let (maker, owner) = self.author_in(session).map(|(session, author)| (session.origin, author.owner))?;
+    ) -> Result<&mut Room, ErrorCode> {
+        let (origin, owner) = self.author_in(session).map(|(session, author)| (session.origin, author.owner))?;
         if self.rooms.len() >= limits::ROOMS_MAX {
-            return Err(Code::RoomsFull);
+            return Err(ErrorCode::RoomsFull);
         }
         let own = self.is_hardened().then(|| self.rooms.owners.count(owner));
-        if !Quota::ROOMS.allows(maker, own, self.rooms.made_from(maker), self.rooms.len()) {
-            return Err(Code::TooManyOwnRooms);
+        if !Quota::ROOMS.allows(origin, own, self.rooms.count_from(origin), self.rooms.len()) {
+            return Err(ErrorCode::TooManyOwnRooms);
         }
         // Entry 1 is never a command, so no room can get the lobby's id. This check protects the lobby regardless.
         if self.rooms.get(id).is_some() {
-            return Err(Code::RoomExists);
+            return Err(ErrorCode::RoomExists);
         }
-        let group = (!group.is_plain()).then(|| Box::new(group));
+        let group = (!group.is_default()).then(|| Box::new(group));
         let mut room = Room::new(id, name.clone());
-        (room.group, room.maker) = (group, maker);
+        (room.group, room.creator_origin) = (group, origin);
         self.rooms.insert(room);
         if self.is_hardened() {
             self.rooms.owners.charge(id, owner);
@@ -62,58 +62,58 @@ impl State {
         }
         self.rooms.contest_vacant_name(id, None);
         self.pin_tokens(id);
-        self.rooms.get_mut(id).ok_or(Code::NoSuchRoom)
+        self.rooms.get_mut(id).ok_or(ErrorCode::NoSuchRoom)
     }
 
-    pub(super) fn gather(
+    pub(super) fn create_private_room(
         &mut self,
         id: SessionId,
         room: RoomId,
         name: Option<&Name>,
-        people: &[Name],
-        items: &mut Items,
-    ) -> Result<Outcome, Code> {
-        let own = self.speaker(id)?;
+        members: &[Name],
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        let own = self.account_of(id)?;
         let mut all = BTreeSet::from([own]);
-        for person in people {
-            all.insert(self.accounts.named(&person.folded).ok_or(Code::NoSuchAccount)?.id);
+        for user in members {
+            all.insert(self.accounts.named(&user.folded).ok_or(ErrorCode::NoSuchAccount)?.id);
         }
         let (name, group) = match name {
             Some(name) if self.rooms.holder(own, &name.folded).is_some_and(|other| other.id != room) => {
-                return Err(Code::RoomExists);
+                return Err(ErrorCode::RoomExists);
             }
             Some(name) => {
                 self.check_private_name(name)?;
                 let mut group = Group::of(Privacy::Members, all.iter().copied());
                 group.numbered_for =
-                    all.into_iter().filter(|person| self.rooms.is_taken_for(*person, name, room)).collect();
-                group.place(own, Some(Standing::Owner))?;
+                    all.into_iter().filter(|user| self.rooms.is_taken_for(*user, name, room)).collect();
+                group.set_role(own, Some(RoomRole::Owner))?;
                 (name.clone(), group)
             }
-            None if all.len() < 2 => return Err(Code::NoSuchAccount),
+            None if all.len() < 2 => return Err(ErrorCode::NoSuchAccount),
             None => {
                 let group = Group::of(Privacy::Direct, all);
                 let name = self.direct_name(&group);
                 if let Some(existing) = self.reopen_direct(&name, &group) {
-                    return Ok(found(existing, false));
+                    return Ok(room_outcome(existing, false));
                 }
                 (name, group)
             }
         };
-        let room = self.make_room(id, room, &name, group)?;
-        items.push(room.place(false));
-        Ok(found(room, true))
+        let room = self.create_room_in_quota(id, room, &name, group)?;
+        events.push(room.next_event(false));
+        Ok(room_outcome(room, true))
     }
 
     /// Rejects a name like `plans~4711`, which could take the numbered name of another room from its members.
-    fn check_private_name(&self, name: &Name) -> Result<(), Code> {
+    fn check_private_name(&self, name: &Name) -> Result<(), ErrorCode> {
         let is_numbered = name.folded.rsplit_once('~').is_some_and(|(_, id)| id.parse::<u64>().is_ok());
-        if is_numbered && self.is_hardened() { Err(Code::ConfusableName) } else { Ok(()) }
+        if is_numbered && self.is_hardened() { Err(ErrorCode::ConfusableName) } else { Ok(()) }
     }
 
     /// Finds the direct message between exactly these accounts, and adds back those who have left it.
     fn reopen_direct(&mut self, name: &Name, group: &Group) -> Option<&Room> {
-        let members = |group: &Group| group.people().map(|(account, _)| account).collect::<Vec<_>>();
+        let members = |group: &Group| group.roles().map(|(account, _)| account).collect::<Vec<_>>();
         let indexed = members(group).into_iter().flat_map(|account| {
             [false, true].map(|numbered| self.rooms.private.rooms(account, &name.folded, numbered))
         });
@@ -123,7 +123,7 @@ impl State {
             .find(|id| self.rooms.get(*id).and_then(|room| room.group.as_deref()).is_some_and(is_same))?;
         for account in members(group) {
             if !self.rooms.is_visible(Some(account), self.rooms.get(id)?) {
-                self.rooms.place(id, account, Some(Standing::Member)).ok()?;
+                self.rooms.set_role(id, account, Some(RoomRole::Member)).ok()?;
             }
         }
         self.rooms.get(id)
@@ -148,98 +148,96 @@ impl State {
 
     /// Builds the name of a direct message. It cannot collide with other room names, which contain no spaces.
     fn direct_name(&self, group: &Group) -> Name {
-        let names = || group.people().filter_map(|(person, _)| self.accounts.get(person)).map(|account| &account.name);
+        let names = || group.roles().filter_map(|(user, _)| self.accounts.get(user)).map(|account| &account.name);
         let shown: Vec<&str> = names().map(|name| &*name.shown).collect();
         let folded: Vec<&str> = names().map(|name| &*name.folded).collect();
         Name::new(&shown.join(" & "), &folded.join(" & "))
     }
 
     /// Sets or removes a user's role. The caller has been authorized to moderate the room or to give up their own role.
-    pub(super) fn place(
+    pub(super) fn set_role(
         &mut self,
         id: SessionId,
         room: RoomId,
-        person: &Name,
-        standing: Option<Standing>,
-        items: &mut Items,
-    ) -> Result<Outcome, Code> {
-        let own = self.speaker(id)?;
-        let person = self.accounts.named(&person.folded).ok_or(Code::NoSuchAccount)?.id;
-        let group = self.rooms.get(room).ok_or(Code::NoSuchRoom)?.group.as_deref();
+        user: &Name,
+        role: Option<RoomRole>,
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        let own = self.account_of(id)?;
+        let user = self.accounts.named(&user.folded).ok_or(ErrorCode::NoSuchAccount)?.id;
+        let group = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?.group.as_deref();
         let privacy = group.map_or(Privacy::Everybody, |group| group.privacy);
-        let mine = rights::standing(self.person_in(id)?, group).unwrap_or(Standing::Member);
-        let theirs = group.and_then(|group| group.standing(person));
-        let is_above = mine == Standing::Owner || theirs.max(standing) < Some(Standing::Moderator);
-        let is_permitted = if person == own { standing < Some(mine) } else { is_above };
-        let leaves = self.is_hardened() && person == own && standing.is_none();
+        let own_role = rights::effective_role(self.principal_of(id)?, group).unwrap_or(RoomRole::Member);
+        let target_role = group.and_then(|group| group.role(user));
+        let outranks = own_role == RoomRole::Owner || target_role.max(role) < Some(RoomRole::Moderator);
+        let is_permitted = if user == own { role < Some(own_role) } else { outranks };
+        let leaves = self.is_hardened() && user == own && role.is_none();
         if !is_permitted || (privacy == Privacy::Direct && !leaves) {
-            return Err(Code::NotPermitted);
+            return Err(ErrorCode::NotPermitted);
         }
         // In a public room, the member role is the same as having no role.
-        let standing = standing.filter(|standing| privacy != Privacy::Everybody || *standing != Standing::Member);
+        let role = role.filter(|role| privacy != Privacy::Everybody || *role != RoomRole::Member);
         // A direct message remembers who has left, so that the next one between its members continues it.
-        let standing = if privacy == Privacy::Direct { Some(Standing::Banned) } else { standing };
-        if !self.rooms.place(room, person, standing)? {
+        let role = if privacy == Privacy::Direct { Some(RoomRole::Banned) } else { role };
+        if !self.rooms.set_role(room, user, role)? {
             return Ok(Outcome::Done);
         }
-        if theirs <= Some(Standing::Banned) && standing > Some(Standing::Banned) {
-            self.contest_public_name(own, person, room);
-            self.rooms.contest_vacant_name(room, Some(person));
+        if target_role <= Some(RoomRole::Banned) && role > Some(RoomRole::Banned) {
+            self.contest_public_name(own, user, room);
+            self.rooms.contest_vacant_name(room, Some(user));
         }
-        self.after_place(room, person);
+        self.after_role_change(room, user);
         self.pin_tokens(room);
-        self.announce(room, items);
+        self.announce(room, events);
         Ok(Outcome::Done)
     }
 
     /// Restores the room's invariants after a role change: a user who may no longer read it is removed, and a private
     /// room is deleted with its last member or otherwise always has an owner.
-    fn after_place(&mut self, id: RoomId, person: AccountId) {
+    fn after_role_change(&mut self, id: RoomId, user: AccountId) {
         let Some(room) = self.rooms.get(id) else { return };
         let group = room.group.as_deref();
         let is_private = room.privacy() != Privacy::Everybody;
         // An owner could edit the other members' direct messages.
         let needs_owner = room.privacy() == Privacy::Members || !self.is_hardened();
-        let standing = group.and_then(|group| group.standing(person));
-        let heir = group
-            .into_iter()
-            .flat_map(Group::people)
-            .max_by_key(|(person, standing)| (*standing, std::cmp::Reverse(*person)));
-        let goes = standing == Some(Standing::Banned) || (is_private && standing.is_none());
-        if goes {
-            self.empty_seats(id, |state, key| match state.accounts.person(key, state.clock.time_ms) {
-                Person::Account(account, _) => account.id == person,
+        let role = group.and_then(|group| group.role(user));
+        let next_owner =
+            group.into_iter().flat_map(Group::roles).max_by_key(|(user, role)| (*role, std::cmp::Reverse(*user)));
+        let loses_access = role == Some(RoomRole::Banned) || (is_private && role.is_none());
+        if loses_access {
+            self.evict_sessions(id, |state, key| match state.accounts.principal(key, state.clock.time_ms) {
+                Principal::Account(account, _) => account.id == user,
                 // An expired token.
-                _ => state.is_hardened() && state.accounts.key(key).is_some_and(|key| key.account == person),
+                _ => state.is_hardened() && state.accounts.key(key).is_some_and(|key| key.account == user),
             });
         }
-        match heir.filter(|(_, standing)| *standing > Standing::Banned) {
+        match next_owner.filter(|(_, role)| *role > RoomRole::Banned) {
             _ if !is_private => {}
             None => self.remove_room(id),
-            Some((heir, standing)) if standing < Standing::Owner && needs_owner => {
+            Some((next_owner, role)) if role < RoomRole::Owner && needs_owner => {
                 // Cannot fail: the account is already a member.
-                let _ = self.rooms.place(id, heir, Some(Standing::Owner));
+                let _ = self.rooms.set_role(id, next_owner, Some(RoomRole::Owner));
             }
             Some(_) => {}
         }
     }
 
     /// Appends an event to a room, if it still exists.
-    fn announce(&mut self, id: RoomId, items: &mut Items) {
+    fn announce(&mut self, id: RoomId, events: &mut EventLocations) {
         if let Some(room) = self.rooms.get_mut(id) {
-            items.push(room.place(false));
+            events.push(room.next_event(false));
         }
     }
 
     /// Removes the sessions with a matching key from a room. This scans all sessions, which is acceptable because few
     /// commands need it.
-    fn empty_seats(&mut self, id: RoomId, is_meant: impl Fn(&State, &KeyId) -> bool) {
+    fn evict_sessions(&mut self, id: RoomId, is_match: impl Fn(&State, &KeyId) -> bool) {
         if self.rooms.get(id).is_none_or(|room| room.members() == 0) {
             return;
         }
-        let there = self.sessions.all().filter(|session| session.is_in(id) && is_meant(self, &session.key));
-        let there: Vec<SessionId> = there.map(|session| session.id).collect();
-        for session in there {
+        let matching = self.sessions.all().filter(|session| session.is_in(id) && is_match(self, &session.key));
+        let matching: Vec<SessionId> = matching.map(|session| session.id).collect();
+        for session in matching {
             let Some(session) = self.sessions.get_mut(session) else { continue };
             session.leave(id);
             if let Some(room) = self.rooms.get_mut(id) {
@@ -249,19 +247,19 @@ impl State {
     }
 
     /// Removes a deleted account from its private rooms, and deletes those in which it was the only member.
-    pub(super) fn leave_groups(&mut self, person: AccountId, items: &mut Items) {
-        let rooms: Vec<RoomId> = self.rooms.of(person).map(|room| room.id).collect();
+    pub(super) fn leave_private_rooms(&mut self, user: AccountId, events: &mut EventLocations) {
+        let rooms: Vec<RoomId> = self.rooms.private_rooms_of(user).map(|room| room.id).collect();
         // Closing the account's sessions has already added a leave event to these rooms.
-        let announced: BTreeSet<RoomId> = items.iter().map(|(room, ..)| *room).collect();
+        let announced: BTreeSet<RoomId> = events.iter().map(|(room, ..)| *room).collect();
         for room in rooms {
             // Cannot fail: removing a member never exceeds the limit.
-            let _ = self.rooms.place(room, person, None);
-            self.after_place(room, person);
+            let _ = self.rooms.set_role(room, user, None);
+            self.after_role_change(room, user);
             if !announced.contains(&room) {
-                self.announce(room, items);
+                self.announce(room, events);
             }
         }
-        self.rooms.private.forget_account(person);
+        self.rooms.private.forget_account(user);
     }
 
     pub(super) fn change_room(
@@ -269,14 +267,14 @@ impl State {
         id: SessionId,
         room: RoomId,
         change: &RoomChange,
-        items: &mut Items,
-    ) -> Result<Outcome, Code> {
-        let own = self.speaker(id)?;
-        let there = self.rooms.get(room).ok_or(Code::NoSuchRoom)?;
-        let privacy = there.privacy();
+        events: &mut EventLocations,
+    ) -> Result<Outcome, ErrorCode> {
+        let own = self.account_of(id)?;
+        let target_room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+        let privacy = target_room.privacy();
         // The lobby cannot be changed, and no member of a direct message has authority over the others.
         if room == RoomId::LOBBY || privacy == Privacy::Direct {
-            return Err(Code::NotPermitted);
+            return Err(ErrorCode::NotPermitted);
         }
         match change {
             RoomChange::Name(name) => {
@@ -286,9 +284,9 @@ impl State {
                 let is_public_name = privacy == Privacy::Everybody
                     && self.rooms.named(&name.folded).is_some_and(|other| other.id != room);
                 if is_public_name || self.rooms.holder(own, &name.folded).is_some_and(|other| other.id != room) {
-                    return Err(Code::RoomExists);
+                    return Err(ErrorCode::RoomExists);
                 }
-                if self.is_hardened() && there.name.folded != name.folded {
+                if self.is_hardened() && target_room.name.folded != name.folded {
                     self.rooms.renamed.insert(room, self.applied);
                 }
                 self.vacate_name(own, room);
@@ -301,17 +299,17 @@ impl State {
                 self.rooms.archive(room, *is_archived);
                 if *is_archived {
                     // Messages cannot be taken in an archived room, so its reminders would never stop.
-                    self.reminders.end_all(room);
+                    self.reminders.cancel_all(room);
                 }
             }
             RoomChange::Deleted => {
                 self.vacate_name(own, room);
-                self.empty_seats(room, |_, _| true);
+                self.evict_sessions(room, |_, _| true);
                 self.remove_room(room);
                 return Ok(Outcome::Done);
             }
         }
-        self.announce(room, items);
+        self.announce(room, events);
         Ok(Outcome::Done)
     }
 
@@ -326,10 +324,10 @@ impl State {
 
     fn remove_room(&mut self, id: RoomId) {
         if let Some(room) = self.rooms.remove(id) {
-            self.gone += room.seq.0;
+            self.deleted_room_messages += room.seq.0;
             self.forget_messages(id);
-            self.marks.forget_room(id);
-            self.reminders.end_all(id);
+            self.read_markers.forget_room(id);
+            self.reminders.cancel_all(id);
         }
     }
 

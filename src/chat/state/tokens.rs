@@ -1,12 +1,12 @@
 //! Issuing and revoking keys, and pinning tokens to their rooms.
 
 use super::super::accounts::FormerKey;
-use super::super::command::{By, KeyId, NewKey};
+use super::super::command::{Actor, KeyId, NewKey};
 use super::super::grants::Grant;
 use super::super::shares::{Entry, Owner};
-use super::{Items, State};
+use super::{EventLocations, State};
 use crate::limits;
-use crate::talk::{Code, Reach};
+use crate::talk::{ErrorCode, TokenScope};
 use crate::types::{AccountId, RoomId};
 
 impl State {
@@ -15,42 +15,42 @@ impl State {
         &mut self,
         account: AccountId,
         key: &NewKey,
-        by: By,
-        items: &mut Items,
-    ) -> Result<bool, Code> {
-        self.accounts.get(account).ok_or(Code::NoSuchAccount)?;
+        actor: Actor,
+        events: &mut EventLocations,
+    ) -> Result<bool, ErrorCode> {
+        self.accounts.get(account).ok_or(ErrorCode::NoSuchAccount)?;
         let mut key = key.clone();
-        let issuer = if let By::Key(issuer) = by { Some(issuer) } else { None };
+        let issuer = if let Actor::Key(issuer) = actor { Some(issuer) } else { None };
         if self.is_hardened() {
             if let Some(issuer) = issuer.and_then(|issuer| self.accounts.key(&issuer)) {
                 let expiries = [key.expires_ms, issuer.expires_ms].into_iter();
                 key.expires_ms = expiries.filter(|expiry| *expiry != 0).min().unwrap_or(0);
             }
             if self.accounts.is_revoked(&key.id) {
-                return Err(Code::KeyRevoked);
+                return Err(ErrorCode::KeyRevoked);
             }
             // Others may hold a copy of the key, so its rights never change, not even with the password.
             if let Some(old) = self.accounts.key(&key.id) {
                 return match (old.account, &old.reach, old.expires_ms) == (account, &key.reach, key.expires_ms) {
                     true if issuer.is_some() => Ok(false),
                     true => self.accounts.add_key(account, &key, self.clock.time_ms).map(|_| true),
-                    false => Err(Code::HasAccount),
+                    false => Err(ErrorCode::HasAccount),
                 };
             }
             let valid = self.accounts.keys_of(account).filter(|(_, key)| !key.is_expired(self.clock.time_ms));
             if issuer.is_some_and(|issuer| self.accounts.is_token(&issuer))
                 && valid.count() >= limits::KEYS_PER_ACCOUNT_MAX - limits::KEYS_RESERVED
             {
-                return Err(Code::TooManyKeys);
+                return Err(ErrorCode::TooManyKeys);
             }
             for name in &key.reach.rooms {
                 self.rooms.resolve(Some(account), name)?;
             }
         }
         if self.accounts.key(&key.id).is_none()
-            && let Some(expired) = self.accounts.key_too_many(account, self.clock.time_ms)?
+            && let Some(expired) = self.accounts.key_to_evict(account, self.clock.time_ms)?
         {
-            self.remove_keys(account, &[expired], FormerKey::RevokedLogin, items)?;
+            self.remove_keys(account, &[expired], FormerKey::RevokedLogin, events)?;
         }
         let is_changed = self.accounts.add_key(account, &key, self.clock.time_ms)?;
         self.restrict_key(key.id, issuer);
@@ -62,23 +62,23 @@ impl State {
         &mut self,
         account: AccountId,
         keys: &[KeyId],
-        logins: FormerKey,
-        items: &mut Items,
-    ) -> Result<bool, Code> {
-        let name = self.accounts.get(account).ok_or(Code::NoSuchAccount)?.name.folded.clone();
+        login_kind: FormerKey,
+        events: &mut EventLocations,
+    ) -> Result<bool, ErrorCode> {
+        let name = self.accounts.get(account).ok_or(ErrorCode::NoSuchAccount)?.name.folded.clone();
         let is_owned = |key: &KeyId| self.accounts.key(key).is_some_and(|key| key.account == account);
         let revoked = self.accounts.with_derived(account, keys.iter().copied().filter(is_owned).collect());
-        self.end_sessions(|session| session.name.folded == name && revoked.contains(&session.key), items);
-        self.retire_keys(account, &revoked, logins);
+        self.close_sessions(|session| session.name.folded == name && revoked.contains(&session.key), events);
+        self.retire_keys(account, &revoked, login_kind);
         revoked.iter().for_each(|key| self.accounts.remove_key(key));
         Ok(!revoked.is_empty())
     }
 
     /// Revokes all keys of an account, including those that have logged out, and ends the reminders that they set.
-    pub(super) fn revoke_all(&mut self, account: AccountId, items: &mut Items) -> Result<(), Code> {
+    pub(super) fn revoke_all(&mut self, account: AccountId, events: &mut EventLocations) -> Result<(), ErrorCode> {
         let own = self.reminders.creators.iter().filter(|(_, creator)| creator.owner == Owner::Account(account));
         for (room, seq) in own.map(|(message, _)| *message).collect::<Vec<_>>() {
-            self.reminders.end(room, seq);
+            self.reminders.cancel(room, seq);
         }
         for key in self.accounts.former_keys.keys_of(Owner::Account(account)) {
             if let Some(kind @ FormerKey::LoggedOut) = self.accounts.former_keys.get_mut(&key) {
@@ -86,17 +86,17 @@ impl State {
             }
         }
         let keys = self.accounts.keys_of(account).map(|(key, _)| *key);
-        self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, items).map(drop)
+        self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, events).map(drop)
     }
 
-    /// Records tokens as revoked and login keys as `logins`, and closes any sessions that they still have under names
+    /// Records tokens as revoked and login keys as `login_kind`, and closes any sessions that they still have under names
     /// other than the account's.
-    pub(super) fn retire_keys(&mut self, account: AccountId, keys: &[KeyId], logins: FormerKey) {
+    pub(super) fn retire_keys(&mut self, account: AccountId, keys: &[KeyId], login_kind: FormerKey) {
         if !self.is_hardened() {
             return;
         }
         for key in keys {
-            let kind = if self.accounts.is_token(key) { FormerKey::RevokedToken } else { logins };
+            let kind = if self.accounts.is_token(key) { FormerKey::RevokedToken } else { login_kind };
             let entry = self.entry(Owner::Account(account), kind);
             self.accounts.former_keys.insert_evicting(*key, entry, limits::REVOKED_KEYS_MAX);
         }
@@ -108,8 +108,8 @@ impl State {
                     room.exit(&session.name.folded);
                 }
             }
-            self.let_name_go(session.id);
-            self.forget_session(session.id);
+            self.release_name(session.id);
+            self.remove_session(session.id);
         }
     }
 
@@ -129,7 +129,7 @@ impl State {
     /// Records a key as a token, unless it is an unrestricted login key, and pins it to those of its rooms that exist.
     pub(super) fn restrict_key(&mut self, id: KeyId, issuer: Option<KeyId>) {
         let Some(key) = self.accounts.key(&id).filter(|_| self.is_hardened()).cloned() else { return };
-        if issuer.is_none() && key.expires_ms == 0 && key.reach == Reach::default() {
+        if issuer.is_none() && key.expires_ms == 0 && key.reach == TokenScope::default() {
             return;
         }
         // Scripts must keep working after their author logs out.

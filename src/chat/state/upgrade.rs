@@ -9,7 +9,7 @@ use super::posts::Author;
 use crate::types::{FeatureLevel, Lamport, Origin, RoomId, SessionId};
 
 impl State {
-    pub(super) fn raise(&mut self, level: FeatureLevel) {
+    pub(super) fn raise_level(&mut self, level: FeatureLevel) {
         let was_hardened = self.is_hardened();
         self.level = self.level.max(level);
         if self.is_hardened() && !was_hardened {
@@ -31,12 +31,12 @@ impl State {
 
         for id in self.sessions.ids().collect::<Vec<_>>() {
             let Some(session) = self.sessions.get(id) else { continue };
-            let author = Author::of(self.accounts.person(&session.key, self.clock.time_ms), session);
+            let author = Author::of(self.accounts.principal(&session.key, self.clock.time_ms), session);
             self.sessions.owners.charge(id, author.owner);
             self.leave_hidden_rooms(id);
         }
-        let remote = self.rooms.after(RoomId(0)).filter(|room| room.maker != Origin(0));
-        for (room, origin) in remote.map(|room| (room.id, room.maker)).collect::<Vec<_>>() {
+        let remote = self.rooms.after(RoomId(0)).filter(|room| room.creator_origin != Origin(0));
+        for (room, origin) in remote.map(|room| (room.id, room.creator_origin)).collect::<Vec<_>>() {
             self.rooms.owners.charge(room, Owner::Network(origin));
         }
 
@@ -52,7 +52,7 @@ impl State {
 
     /// Removes a session from the private rooms in which it stayed, under an alias, after its key was revoked.
     fn leave_hidden_rooms(&mut self, id: SessionId) {
-        let account = self.speaker(id).ok();
+        let account = self.account_of(id).ok();
         let Some(session) = self.sessions.get_mut(id) else { return };
         let is_hidden = |room: &RoomId| self.rooms.get(*room).is_none_or(|room| !self.rooms.is_visible(account, room));
         for room in session.rooms().iter().copied().filter(is_hidden).collect::<Vec<_>>() {

@@ -1,28 +1,28 @@
 //! Feature level 6: permissions are bound to ids instead of names, and end when the key or role behind them does.
 
 use super::accounts::new_key;
-use super::rooms::{is_posted, people};
+use super::rooms::{is_posted, three_users};
 use super::*;
 use crate::chat::command::PasswordHash;
-use crate::talk::{Amendment, Auth, Notice, Rank, Reach, RoomChange, Scope, Standing};
+use crate::talk::{AccountRole, Amendment, AuthMode, Notice, RoomChange, RoomRole, Scope, TokenScope};
 use crate::types::FeatureLevel;
 
-pub(super) fn hardened() -> (Log, [SessionId; 3]) {
-    let (mut log, sessions) = people();
+pub(super) fn hardened() -> (TestLog, [SessionId; 3]) {
+    let (mut log, sessions) = three_users();
     log.harden();
     (log, sessions)
 }
 
 /// A message as stored in the log.
-type Stored = (Command<'static>, Stamp, Placed);
+type Stored = (Command<'static>, Stamp, EventLocation);
 
-impl Log {
+impl TestLog {
     pub(super) fn harden(&mut self) {
         self.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HARDENED }));
     }
 
-    pub(super) fn create_room(&mut self, session: SessionId, room: &str, or_find: bool) -> Result<RoomId, Code> {
-        match self.does(session, Act::Create { room: name(room), or_find }) {
+    pub(super) fn create_room(&mut self, session: SessionId, room: &str, or_find: bool) -> Result<RoomId, ErrorCode> {
+        match self.perform(session, Operation::Create { room: name(room), or_find }) {
             Outcome::Room { room, .. } => Ok(room),
             Outcome::Refused(code) => Err(code),
             other => panic!("{other:?}"),
@@ -30,46 +30,54 @@ impl Log {
     }
 
     /// Returns the room to which a send by name would go.
-    pub(super) fn target(&mut self, session: SessionId, room: &str) -> Result<RoomId, Code> {
+    pub(super) fn target(&mut self, session: SessionId, room: &str) -> Result<RoomId, ErrorCode> {
         self.create_room(session, room, true)
     }
 
-    pub(super) fn retitle(&mut self, session: SessionId, room: RoomId, to: &str) {
-        assert_eq!(self.does(session, Act::Change { room, change: RoomChange::Name(name(to)) }), Outcome::Done);
+    pub(super) fn rename_room(&mut self, session: SessionId, room: RoomId, to: &str) {
+        assert_eq!(
+            self.perform(session, Operation::Change { room, change: RoomChange::Name(name(to)) }),
+            Outcome::Done
+        );
     }
 
-    pub(super) fn issue(&mut self, issuer: u8, token: NewKey) -> Result<(), Code> {
+    pub(super) fn issue(&mut self, issuer: u8, token: NewKey) -> Result<(), ErrorCode> {
         let change = Change::AddKey { account: self.account("ann").id, generation: 0, key: token };
-        self.change(By::Key(key(issuer)), "ann", change).0
+        self.change(Actor::Key(key(issuer)), "ann", change).0
     }
 
     fn revoke(&mut self, n: u8) {
         let change = Change::RemoveKeys { account: self.account("ann").id, keys: vec![key(n)] };
-        assert_eq!(self.change(By::Key(key(n)), "ann", change).0, Ok(()));
+        assert_eq!(self.change(Actor::Key(key(n)), "ann", change).0, Ok(()));
     }
 
     fn log_out(&mut self, n: u8) {
-        assert_eq!(self.change(By::Key(key(n)), "ann", Change::LogOut { account: self.account("ann").id }).0, Ok(()));
+        assert_eq!(
+            self.change(Actor::Key(key(n)), "ann", Change::LogOut { account: self.account("ann").id }).0,
+            Ok(())
+        );
     }
 
     pub(super) fn room_token(&mut self, n: u8, room: &str) -> SessionId {
-        self.issue(1, NewKey { reach: Reach { scope: Scope::Write, rooms: vec![room.into()] }, ..new_key(n) }).unwrap();
+        self.issue(1, NewKey { reach: TokenScope { scope: Scope::Write, rooms: vec![room.into()] }, ..new_key(n) })
+            .unwrap();
         self.open("ann", n)
     }
 
     fn delete_account(&mut self, user: &str) {
-        self.change(By::Operator, user, Change::Delete { account: self.account(user).id }).0.unwrap();
+        self.change(Actor::Operator, user, Change::Delete { account: self.account(user).id }).0.unwrap();
     }
 
-    fn store(&mut self, session: SessionId, act: Act<'static>) -> Stored {
+    fn store(&mut self, session: SessionId, operation: Operation<'static>) -> Stored {
         let mut stored = None;
-        let (_, items) =
-            self.next(session, |head, user| stored.insert(Command::Act(Numbered { head, user, act })).clone());
+        let (_, items) = self.next(session, |head, user| {
+            stored.insert(Command::Act(SequencedOperation { head, user, act: operation })).clone()
+        });
         (stored.unwrap(), self.state.clock(), items[0])
     }
 
     fn is_hidden(&self, (command, stamp, placed): &Stored) -> bool {
-        self.state.is_withdrawn(command, &command.item(stamp, *placed).unwrap())
+        self.state.is_redacted(command, &command.event(stamp, *placed).unwrap())
     }
 
     fn set_reminder(&mut self, session: SessionId, room: RoomId) {
@@ -91,29 +99,29 @@ impl Log {
     }
 }
 
-fn keyed(key: &str, text: &str) -> Act<'static> {
+fn keyed(key: &str, text: &str) -> Operation<'static> {
     let notice = Notice { text: text.to_string().into(), key: key.to_string().into(), ..Notice::default() };
-    Act::Notify { room: LOBBY, notice: notice.into(), dedup: None }
+    Operation::Notify { room: LOBBY, notice: notice.into(), dedup: None }
 }
 
 #[test]
 fn a_token_stays_with_its_room_whenever_it_was_pinned() {
     for order in [["upgrade", "room", "token"], ["room", "token", "upgrade"], ["upgrade", "token", "room"]] {
-        let (mut log, [ann, bob, _]) = people();
+        let (mut log, [ann, bob, _]) = three_users();
         let (mut pay, mut token) = Default::default();
         for step in order {
             match step {
                 "upgrade" => log.harden(),
-                "room" => pay = log.gather(ann, Some("pay"), &[]).unwrap(),
+                "room" => pay = log.open_private_room(ann, Some("pay"), &[]).unwrap(),
                 _ => token = log.room_token(10, "pay"),
             }
         }
-        log.retitle(ann, pay, "pay2");
-        assert_eq!(log.target(token, "pay"), Err(Code::NotPermitted), "{order:?}");
+        log.rename_room(ann, pay, "pay2");
+        assert_eq!(log.target(token, "pay"), Err(ErrorCode::NotPermitted), "{order:?}");
         assert_eq!(log.target(token, "pay2"), Ok(pay));
-        assert!(is_posted(&log.say(token, pay, "salary")));
+        assert!(is_posted(&log.post_text(token, pay, "salary")));
         let public = log.target(bob, "pay").unwrap();
-        assert_eq!(log.say(token, public, "salary"), refused(Code::NotPermitted));
+        assert_eq!(log.post_text(token, public, "salary"), rejected(ErrorCode::NotPermitted));
     }
 }
 
@@ -122,31 +130,31 @@ fn a_token_creates_its_room_once() {
     let (mut log, [ann, ..]) = hardened();
     let token = log.room_token(10, "builds");
     let room = log.target(token, "builds").unwrap();
-    assert!(is_posted(&log.say(token, room, "ok")));
-    log.does(ann, Act::Change { room, change: RoomChange::Deleted });
-    assert_eq!(log.target(token, "builds"), Err(Code::NotPermitted));
+    assert!(is_posted(&log.post_text(token, room, "ok")));
+    log.perform(ann, Operation::Change { room, change: RoomChange::Deleted });
+    assert_eq!(log.target(token, "builds"), Err(ErrorCode::NotPermitted));
 }
 
 #[test]
 fn former_name_of_a_private_room_is_rejected() {
-    let losses: [fn(RoomId) -> Act<'static>; 4] = [
-        |room| Act::Change { room, change: RoomChange::Name(name("other")) },
-        |room| Act::Change { room, change: RoomChange::Deleted },
-        |room| Act::Place { room, person: name("bob"), standing: None },
-        |room| Act::Place { room, person: name("bob"), standing: Some(Standing::Banned) },
+    let losses: [fn(RoomId) -> Operation<'static>; 4] = [
+        |room| Operation::Change { room, change: RoomChange::Name(name("other")) },
+        |room| Operation::Change { room, change: RoomChange::Deleted },
+        |room| Operation::Place { room, person: name("bob"), standing: None },
+        |room| Operation::Place { room, person: name("bob"), standing: Some(RoomRole::Banned) },
     ];
     for loss in losses {
         let (mut log, [ann, bob, cy]) = hardened();
-        let pay = log.gather(ann, Some("pay"), &["bob"]).unwrap();
-        assert_eq!(log.does(ann, loss(pay)), Outcome::Done);
-        assert_eq!(log.target(bob, "pay"), Err(Code::RoomMoved));
-        assert_eq!(log.target(bob, &format!("pay~{pay}")), Err(Code::RoomMoved));
-        log.gather(cy, Some("pay"), &["bob"]).unwrap();
-        assert_eq!(log.target(bob, "pay"), Err(Code::RoomMoved), "an invitation does not take the name");
+        let pay = log.open_private_room(ann, Some("pay"), &["bob"]).unwrap();
+        assert_eq!(log.perform(ann, loss(pay)), Outcome::Done);
+        assert_eq!(log.target(bob, "pay"), Err(ErrorCode::RoomMoved));
+        assert_eq!(log.target(bob, &format!("pay~{pay}")), Err(ErrorCode::RoomMoved));
+        log.open_private_room(cy, Some("pay"), &["bob"]).unwrap();
+        assert_eq!(log.target(bob, "pay"), Err(ErrorCode::RoomMoved), "an invitation does not take the name");
         let guest = log.open("guest", 9);
         let public = log.target(guest, "pay").unwrap();
-        assert_eq!(log.target(bob, "pay"), Err(Code::RoomMoved), "nor does a public room");
-        assert_eq!(log.join(bob, "pay").0, refused(Code::RoomMoved));
+        assert_eq!(log.target(bob, "pay"), Err(ErrorCode::RoomMoved), "nor does a public room");
+        assert_eq!(log.join(bob, "pay").0, rejected(ErrorCode::RoomMoved));
         assert_eq!(log.create_room(bob, "pay", false), Ok(public));
         assert_eq!(log.target(bob, "pay"), Ok(public));
     }
@@ -155,15 +163,15 @@ fn former_name_of_a_private_room_is_rejected() {
 #[test]
 fn former_name_is_usable_again_with_its_room_or_on_request() {
     let (mut log, [ann, bob, _]) = hardened();
-    let pay = log.gather(ann, Some("pay"), &["bob"]).unwrap();
-    log.place(ann, pay, "bob", None);
-    log.place(ann, pay, "bob", Some(Standing::Member));
-    log.retitle(ann, pay, "pay2");
-    log.retitle(ann, pay, "pay");
+    let pay = log.open_private_room(ann, Some("pay"), &["bob"]).unwrap();
+    log.set_role(ann, pay, "bob", None);
+    log.set_role(ann, pay, "bob", Some(RoomRole::Member));
+    log.rename_room(ann, pay, "pay2");
+    log.rename_room(ann, pay, "pay");
     assert_eq!(log.target(bob, "pay"), Ok(pay));
-    log.does(ann, Act::Change { room: pay, change: RoomChange::Deleted });
-    let second = log.gather(ann, Some("pay"), &["bob"]).unwrap();
-    assert_eq!((log.target(ann, "pay"), log.target(bob, "pay")), (Ok(second), Err(Code::RoomMoved)));
+    log.perform(ann, Operation::Change { room: pay, change: RoomChange::Deleted });
+    let second = log.open_private_room(ann, Some("pay"), &["bob"]).unwrap();
+    assert_eq!((log.target(ann, "pay"), log.target(bob, "pay")), (Ok(second), Err(ErrorCode::RoomMoved)));
     assert_eq!(log.create_room(bob, "pay", false), Ok(second));
     assert_eq!(log.target(bob, "pay"), Ok(second));
 }
@@ -172,10 +180,11 @@ fn former_name_is_usable_again_with_its_room_or_on_request() {
 fn an_earlier_invitation_does_not_capture_a_name() {
     for is_public in [false, true] {
         let (mut log, [ann, bob, cy]) = hardened();
-        let decoy = log.gather(bob, Some("incident"), &["ann"]).unwrap();
-        let real = if is_public { log.target(cy, "incident") } else { log.gather(cy, Some("incident"), &["ann"]) };
-        assert!(is_posted(&log.say(ann, decoy, "what is this?")));
-        assert_eq!(log.target(ann, "incident"), Err(Code::AmbiguousRoom));
+        let decoy = log.open_private_room(bob, Some("incident"), &["ann"]).unwrap();
+        let real =
+            if is_public { log.target(cy, "incident") } else { log.open_private_room(cy, Some("incident"), &["ann"]) };
+        assert!(is_posted(&log.post_text(ann, decoy, "what is this?")));
+        assert_eq!(log.target(ann, "incident"), Err(ErrorCode::AmbiguousRoom));
         assert_eq!(log.target(ann, &format!("incident~{}", real.unwrap())), real);
     }
 }
@@ -183,11 +192,11 @@ fn an_earlier_invitation_does_not_capture_a_name() {
 #[test]
 fn a_later_invitation_does_not_disturb_a_name_in_use() {
     let (mut log, [ann, bob, cy]) = hardened();
-    let real = log.gather(cy, Some("incident"), &["ann"]).unwrap();
-    log.say(ann, real, "here");
-    let decoy = log.gather(bob, Some("incident"), &["ann"]).unwrap();
+    let real = log.open_private_room(cy, Some("incident"), &["ann"]).unwrap();
+    log.post_text(ann, real, "here");
+    let decoy = log.open_private_room(bob, Some("incident"), &["ann"]).unwrap();
     assert_eq!(log.target(ann, "incident"), Ok(real));
-    log.place(bob, decoy, "ann", None);
+    log.set_role(bob, decoy, "ann", None);
     assert_eq!(log.target(ann, "incident"), Ok(real));
 }
 
@@ -195,12 +204,12 @@ fn a_later_invitation_does_not_disturb_a_name_in_use() {
 fn a_derived_token_does_not_outlive_its_issuer() {
     let (mut log, _) = hardened();
     log.issue(1, NewKey { expires_ms: 5_000_000, ..new_key(10) }).unwrap();
-    let read_only = Reach { scope: Scope::Read, rooms: Vec::new() };
+    let read_only = TokenScope { scope: Scope::Read, rooms: Vec::new() };
     log.issue(1, NewKey { reach: read_only, ..new_key(20) }).unwrap();
     log.issue(10, new_key(11)).unwrap();
     log.issue(11, new_key(12)).unwrap();
     assert_eq!(log.state.accounts().key(&key(12)).unwrap().expires_ms, 5_000_000);
-    assert_eq!(log.issue(10, new_key(20)), Err(Code::HasAccount), "it cannot widen another token");
+    assert_eq!(log.issue(10, new_key(20)), Err(ErrorCode::HasAccount), "it cannot widen another token");
     log.revoke(1);
     assert!(log.state.accounts().key(&key(12)).is_some(), "logging out revokes no token");
     log.revoke(10);
@@ -210,17 +219,18 @@ fn a_derived_token_does_not_outlive_its_issuer() {
 
 #[test]
 fn creating_an_account_that_exists_promotes_only_in_old_logs() {
-    for (mut log, result, rank) in
-        [(people().0, Ok(()), Rank::Administrator), (hardened().0, Err(Code::NameOwned), Rank::Member)]
-    {
+    for (mut log, result, rank) in [
+        (three_users().0, Ok(()), AccountRole::Administrator),
+        (hardened().0, Err(ErrorCode::NameOwned), AccountRole::Member),
+    ] {
         let add = Change::Register {
             name: name("ann"),
             password: None,
-            rank: Rank::Administrator,
+            rank: AccountRole::Administrator,
             key: None,
             invitation: None,
         };
-        assert_eq!(log.change(By::Operator, "ann", add).0, result);
+        assert_eq!(log.change(Actor::Operator, "ann", add).0, result);
         assert_eq!(log.account("ann").rank, rank);
     }
 }
@@ -229,7 +239,7 @@ fn creating_an_account_that_exists_promotes_only_in_old_logs() {
 fn logins_and_new_tokens_are_audited() {
     let (mut log, _) = hardened();
     let account = log.account("ann").id;
-    for (by, n) in [(By::Nobody, 10), (By::Nobody, 10), (By::Key(key(1)), 11)] {
+    for (by, n) in [(Actor::Anonymous, 10), (Actor::Anonymous, 10), (Actor::Key(key(1)), 11)] {
         assert_eq!(log.change(by, "ann", Change::AddKey { account, generation: 0, key: new_key(n) }), (Ok(()), 1));
     }
 }
@@ -247,9 +257,9 @@ fn the_next_holder_of_a_name_replaces_none_of_its_messages() {
         log.delete_account("ann");
         let next = log.open(user, 9);
         for key in keys {
-            assert_eq!(log.does(next, keyed(key, "I approve")), refused(Code::NotAuthor));
+            assert_eq!(log.perform(next, keyed(key, "I approve")), rejected(ErrorCode::NotAuthor));
             let own = log.state.qualified_key(next, LOBBY, key).expect("a key of its own");
-            assert!(is_posted(&log.does(next, keyed(&own, "I approve"))));
+            assert!(is_posted(&log.perform(next, keyed(&own, "I approve"))));
             assert_eq!(log.state.qualified_key(next, LOBBY, key), Some(own), "it replaces its own message");
         }
     }
@@ -260,16 +270,16 @@ fn a_moderator_cannot_edit_under_the_authors_name() {
     let (mut log, [ann, ..]) = hardened();
     let room = log.target(ann, "ops").unwrap();
     let guest = log.open("guest", 9);
-    log.say(guest, room, "no");
+    log.post_text(guest, room, "no");
     log.close(guest);
     log.rename(ann, "guest");
-    assert_eq!(log.amend(ann, room, 1, Amendment::Text("yes".into())), refused(Code::NotAuthor));
+    assert_eq!(log.amend(ann, room, 1, Amendment::Text("yes".into())), rejected(ErrorCode::NotAuthor));
 }
 
 #[test]
 fn deleting_a_message_hides_all_its_versions() {
     let (mut log, [ann, bob, _]) = hardened();
-    let edit = |seq| Act::Amend { room: LOBBY, seq: Seq(seq), amendment: Amendment::Text("secret".into()) };
+    let edit = |seq| Operation::Amend { room: LOBBY, seq: Seq(seq), amendment: Amendment::Text("secret".into()) };
     let mut by_id = vec![log.store(ann, keyed("", "secret"))];
     for _ in 0..2 {
         let id = by_id.last().unwrap().1.lamport.message_id();
@@ -293,7 +303,8 @@ fn deleting_hides_the_edit_of_a_version_that_retention_has_removed() {
     let (mut log, [ann, ..]) = hardened();
     log.store(ann, keyed("k", "first"));
     let index = log.state.applied();
-    let edit = log.store(ann, Act::Amend { room: LOBBY, seq: Seq(1), amendment: Amendment::Text("secret".into()) });
+    let edit =
+        log.store(ann, Operation::Amend { room: LOBBY, seq: Seq(1), amendment: Amendment::Text("secret".into()) });
     log.apply(&Command::Leader(LeaderCommand::Trim { index }));
     log.store(ann, keyed("k", "second"));
     assert_eq!(log.amend(ann, LOBBY, 2, Amendment::Deleted), Outcome::Done);
@@ -304,8 +315,8 @@ fn deleting_hides_the_edit_of_a_version_that_retention_has_removed() {
 fn a_banned_account_does_not_get_the_topic_by_creating_the_room() {
     let (mut log, [ann, bob, _]) = hardened();
     let room = log.target(ann, "ops").unwrap();
-    log.place(ann, room, "bob", Some(Standing::Banned));
-    assert_eq!(log.target(bob, "ops"), Err(Code::NotPermitted));
+    log.set_role(ann, room, "bob", Some(RoomRole::Banned));
+    assert_eq!(log.target(bob, "ops"), Err(ErrorCode::NotPermitted));
 }
 
 #[test]
@@ -329,18 +340,18 @@ fn a_reminder_follows_edits_and_replacements() {
 fn a_reminder_ends_with_the_right_to_write() {
     for loss in ["removed", "muted", "suspended", "deleted"] {
         for upgrades_first in [true, false] {
-            let (mut log, [ann, bob, _]) = if upgrades_first { hardened() } else { people() };
-            let room = log.gather(ann, Some("plans"), &["bob"]).unwrap();
-            log.say(bob, room, "old");
+            let (mut log, [ann, bob, _]) = if upgrades_first { hardened() } else { three_users() };
+            let room = log.open_private_room(ann, Some("plans"), &["bob"]).unwrap();
+            log.post_text(bob, room, "old");
             log.set_reminder(bob, room);
             log.harden();
             assert!(log.fire_reminder().is_some());
             let account = log.account("bob").id;
             match loss {
-                "removed" => drop(log.place(ann, room, "bob", None)),
-                "muted" => drop(log.place(ann, room, "bob", Some(Standing::Muted))),
+                "removed" => drop(log.set_role(ann, room, "bob", None)),
+                "muted" => drop(log.set_role(ann, room, "bob", Some(RoomRole::Muted))),
                 "suspended" => {
-                    log.change(By::Operator, "bob", Change::Suspend { account, is_suspended: true }).0.unwrap()
+                    log.change(Actor::Operator, "bob", Change::Suspend { account, is_suspended: true }).0.unwrap()
                 }
                 _ => log.delete_account("bob"),
             }
@@ -352,7 +363,7 @@ fn a_reminder_ends_with_the_right_to_write() {
 #[test]
 fn a_reminder_ends_with_its_token_or_with_guest_access() {
     let (mut log, [ann, ..]) = hardened();
-    log.say(ann, LOBBY, "old");
+    log.post_text(ann, LOBBY, "old");
     let (token, guest) = (log.room_token(10, "lobby"), log.open("guest", 9));
     log.set_reminder(token, LOBBY);
     assert!(log.fire_reminder().is_some());
@@ -360,46 +371,46 @@ fn a_reminder_ends_with_its_token_or_with_guest_access() {
     assert_eq!(log.fire_reminder(), None);
     log.set_reminder(guest, LOBBY);
     assert!(log.fire_reminder().is_some());
-    log.admit(Auth::Closed);
+    log.set_auth_mode(AuthMode::Closed);
     assert_eq!(log.fire_reminder(), None);
 }
 
 #[test]
 fn a_member_can_leave_a_direct_message_and_no_other_takes_it_over() {
     let (mut log, [ann, bob, _]) = hardened();
-    let room = log.gather(ann, None, &["bob"]).unwrap();
-    log.say(bob, room, "no");
-    assert_eq!(log.place(ann, room, "bob", None), refused(Code::NotPermitted));
-    assert_eq!(log.place(bob, room, "bob", None), Outcome::Done);
-    assert_eq!(log.amend(ann, room, 1, Amendment::Text("yes".into())), refused(Code::NotAuthor));
-    assert_eq!(log.say(bob, room, "gone"), refused(Code::NoSuchRoom));
-    assert_eq!(log.gather(bob, None, &["ann"]), Ok(room), "the next direct message continues it");
-    assert_eq!(log.place(bob, room, "bob", None), Outcome::Done);
-    assert_eq!(log.place(ann, room, "ann", None), Outcome::Done);
+    let room = log.open_private_room(ann, None, &["bob"]).unwrap();
+    log.post_text(bob, room, "no");
+    assert_eq!(log.set_role(ann, room, "bob", None), rejected(ErrorCode::NotPermitted));
+    assert_eq!(log.set_role(bob, room, "bob", None), Outcome::Done);
+    assert_eq!(log.amend(ann, room, 1, Amendment::Text("yes".into())), rejected(ErrorCode::NotAuthor));
+    assert_eq!(log.post_text(bob, room, "gone"), rejected(ErrorCode::NoSuchRoom));
+    assert_eq!(log.open_private_room(bob, None, &["ann"]), Ok(room), "the next direct message continues it");
+    assert_eq!(log.set_role(bob, room, "bob", None), Outcome::Done);
+    assert_eq!(log.set_role(ann, room, "ann", None), Outcome::Done);
     assert!(log.state.room(room).is_none());
 }
 
 #[test]
 fn ambiguous_name_does_not_pass_to_the_remaining_room() {
     let (mut log, [ann, bob, cy]) = hardened();
-    log.gather(bob, Some("incident"), &["ann"]).unwrap();
-    let real = log.gather(cy, Some("incident"), &["ann"]).unwrap();
-    log.retitle(cy, real, "resolved");
-    assert_eq!(log.target(ann, "incident"), Err(Code::AmbiguousRoom));
+    log.open_private_room(bob, Some("incident"), &["ann"]).unwrap();
+    let real = log.open_private_room(cy, Some("incident"), &["ann"]).unwrap();
+    log.rename_room(cy, real, "resolved");
+    assert_eq!(log.target(ann, "incident"), Err(ErrorCode::AmbiguousRoom));
 }
 
 #[test]
 fn public_room_name_does_not_pass_to_a_private_room_implicitly() {
     for invites_first in [false, true] {
         let (mut log, [ann, bob, cy]) = hardened();
-        let private = log.gather(bob, Some("ops"), &[]).unwrap();
+        let private = log.open_private_room(bob, Some("ops"), &[]).unwrap();
         let public = log.target(cy, "ops").unwrap();
         if invites_first {
-            log.place(bob, private, "ann", Some(Standing::Member));
+            log.set_role(bob, private, "ann", Some(RoomRole::Member));
         }
-        log.retitle(cy, public, "archive");
-        log.place(bob, private, "ann", Some(Standing::Member));
-        assert_eq!(log.target(ann, "ops"), Err(Code::AmbiguousRoom));
+        log.rename_room(cy, public, "archive");
+        log.set_role(bob, private, "ann", Some(RoomRole::Member));
+        assert_eq!(log.target(ann, "ops"), Err(ErrorCode::AmbiguousRoom));
         assert_eq!(log.create_room(ann, "ops", false), Ok(private));
         assert_eq!(log.target(ann, "ops"), Ok(private));
     }
@@ -408,27 +419,27 @@ fn public_room_name_does_not_pass_to_a_private_room_implicitly() {
 #[test]
 fn a_former_login_key_keeps_no_session_and_publishes_nothing_meant_for_a_private_room() {
     let (mut log, [ann, bob, _]) = hardened();
-    let pay = log.gather(ann, Some("pay"), &[]).unwrap();
+    let pay = log.open_private_room(ann, Some("pay"), &[]).unwrap();
     let alias = log.try_open("alias", 1, 10).unwrap();
     log.join(alias, "pay");
     let account = log.account("ann").id;
-    log.change(By::Operator, "ann", Change::RemoveKeys { account, keys: vec![key(1)] }).0.unwrap();
+    log.change(Actor::Operator, "ann", Change::RemoveKeys { account, keys: vec![key(1)] }).0.unwrap();
     assert!(log.state.session(alias).is_none() && log.state.users_in(pay).is_empty());
     let guest = log.open("box", 1);
-    assert_eq!(log.target(guest, "pay"), Err(Code::LoginNeeded));
+    assert_eq!(log.target(guest, "pay"), Err(ErrorCode::LoginNeeded));
 
-    log.change(By::Nobody, "ann", Change::AddKey { account, generation: 0, key: new_key(20) }).0.unwrap();
+    log.change(Actor::Anonymous, "ann", Change::AddKey { account, generation: 0, key: new_key(20) }).0.unwrap();
     log.log_out(20);
     let logged_out = log.open("laptop", 20);
-    assert_eq!(log.target(logged_out, "pay"), Err(Code::LoginNeeded));
+    assert_eq!(log.target(logged_out, "pay"), Err(ErrorCode::LoginNeeded));
 
-    log.change(By::Nobody, "ann", Change::AddKey { account, generation: 0, key: new_key(21) }).0.unwrap();
+    log.change(Actor::Anonymous, "ann", Change::AddKey { account, generation: 0, key: new_key(21) }).0.unwrap();
     let ann = log.open("ann", 21);
-    log.gather(ann, Some("later"), &[]).unwrap();
-    log.retitle(ann, pay, "pay2");
+    log.open_private_room(ann, Some("later"), &[]).unwrap();
+    log.rename_room(ann, pay, "pay2");
     log.target(bob, "pay").unwrap();
     for session in [guest, logged_out] {
-        assert_eq!(log.target(session, "pay"), Err(Code::LoginNeeded), "a public namesake");
+        assert_eq!(log.target(session, "pay"), Err(ErrorCode::LoginNeeded), "a public namesake");
         assert!(["later", "other"].iter().all(|name| log.target(session, name).is_ok()));
     }
 }
@@ -441,29 +452,29 @@ fn a_revoked_or_expired_token_does_not_become_a_guest() {
     log.issue(1, NewKey { expires_ms: log.state.clock().time_ms + 5_000, ..new_key(11) }).unwrap();
     let alias = log.open("alias", 11);
     log.age_ms += 10_000;
-    assert_eq!(log.does(alias, Act::Rename { name: name("other") }), refused(Code::LoginNeeded));
-    assert_eq!([10, 11].map(|n| log.try_open("box", n, 99)), [Err(Code::LoginNeeded); 2]);
-    assert_eq!(log.issue(1, new_key(10)), Err(Code::KeyRevoked));
+    assert_eq!(log.perform(alias, Operation::Rename { name: name("other") }), rejected(ErrorCode::LoginNeeded));
+    assert_eq!([10, 11].map(|n| log.try_open("box", n, 99)), [Err(ErrorCode::LoginNeeded); 2]);
+    assert_eq!(log.issue(1, new_key(10)), Err(ErrorCode::KeyRevoked));
 }
 
 #[test]
 fn a_delayed_password_change_of_an_administrator_does_not_undo_a_reset() {
     let (mut log, _) = hardened();
     let account = log.account("ann").id;
-    log.change(By::Operator, "ann", Change::Rank { account, rank: Rank::Administrator }).0.unwrap();
+    log.change(Actor::Operator, "ann", Change::Rank { account, rank: AccountRole::Administrator }).0.unwrap();
     let set = |generation, hash: &str| Change::Password { account, generation, hash: Some(PasswordHash(hash.into())) };
-    log.change(By::Operator, "ann", set(0, "reset")).0.unwrap();
-    assert_eq!(log.change(By::Key(key(1)), "ann", set(0, "delayed")).0, Err(Code::WrongPassword));
-    assert_eq!(log.change(By::Key(key(1)), "ann", set(1, "new")).0, Ok(()));
+    log.change(Actor::Operator, "ann", set(0, "reset")).0.unwrap();
+    assert_eq!(log.change(Actor::Key(key(1)), "ann", set(0, "delayed")).0, Err(ErrorCode::WrongPassword));
+    assert_eq!(log.change(Actor::Key(key(1)), "ann", set(1, "new")).0, Ok(()));
 }
 
 #[test]
 fn revoking_all_keys_ends_the_reminders_of_the_account() {
     let (mut log, [ann, ..]) = hardened();
-    log.say(ann, LOBBY, "old");
+    log.post_text(ann, LOBBY, "old");
     log.set_reminder(ann, LOBBY);
     assert!(log.fire_reminder().is_some());
-    log.change(By::Operator, "ann", Change::PasswordAndRevoke { account: log.account("ann").id, hash: None })
+    log.change(Actor::Operator, "ann", Change::PasswordAndRevoke { account: log.account("ann").id, hash: None })
         .0
         .unwrap();
     assert_eq!(log.fire_reminder(), None);
@@ -473,14 +484,14 @@ fn revoking_all_keys_ends_the_reminders_of_the_account() {
 fn a_token_cannot_lock_out_the_password() {
     let (mut log, _) = hardened();
     log.issue(1, new_key(10)).unwrap();
-    assert_eq!((11..100).find_map(|n| log.issue(10, new_key(n)).err()), Some(Code::TooManyKeys));
+    assert_eq!((11..100).find_map(|n| log.issue(10, new_key(n)).err()), Some(ErrorCode::TooManyKeys));
     let login = Change::AddKey { account: log.account("ann").id, generation: 0, key: new_key(200) };
-    assert_eq!(log.change(By::Nobody, "ann", login).0, Ok(()));
+    assert_eq!(log.change(Actor::Anonymous, "ann", login).0, Ok(()));
 }
 
 #[test]
 fn a_message_from_before_the_upgrade_is_not_replaced_by_its_id() {
-    let (mut log, [ann, ..]) = people();
+    let (mut log, [ann, ..]) = three_users();
     let id = log.store(ann, keyed("", "its author is unknown")).1.lamport.message_id();
     log.harden();
     assert!(log.state.qualified_key(ann, LOBBY, &id).is_some());
@@ -499,48 +510,53 @@ fn occupying_the_keys_of_a_name_does_not_block_its_next_holder() {
         log.close(monitor);
     }
     let monitor = log.open("monitor", 9);
-    assert!(is_posted(&log.does(monitor, keyed(&key, "disk full"))));
+    assert!(is_posted(&log.perform(monitor, keyed(&key, "disk full"))));
 }
 
 #[test]
 fn a_password_neither_widens_a_token_nor_revives_a_revoked_one() {
     let (mut log, _) = hardened();
-    let log_in = |log: &mut Log, user: &str, n| {
-        log.change(By::Nobody, user, Change::AddKey { account: log.account(user).id, generation: 0, key: new_key(n) }).0
+    let log_in = |log: &mut TestLog, user: &str, n| {
+        log.change(
+            Actor::Anonymous,
+            user,
+            Change::AddKey { account: log.account(user).id, generation: 0, key: new_key(n) },
+        )
+        .0
     };
     log.room_token(10, "lobby");
-    assert_eq!(log_in(&mut log, "ann", 10), Err(Code::HasAccount));
+    assert_eq!(log_in(&mut log, "ann", 10), Err(ErrorCode::HasAccount));
     // The second time, the key is no longer known as a token.
     (0..2).for_each(|_| log.revoke(10));
-    assert_eq!(["ann", "bob"].map(|user| log_in(&mut log, user, 10)), [Err(Code::KeyRevoked); 2]);
-    assert_eq!(log.issue(1, new_key(10)), Err(Code::KeyRevoked));
+    assert_eq!(["ann", "bob"].map(|user| log_in(&mut log, user, 10)), [Err(ErrorCode::KeyRevoked); 2]);
+    assert_eq!(log.issue(1, new_key(10)), Err(ErrorCode::KeyRevoked));
     log.log_out(1);
     assert_eq!(log_in(&mut log, "ann", 1), Ok(()), "released clients keep their key after a logout");
     log.revoke(1);
     log.log_out(1);
-    assert_eq!(["ann", "bob"].map(|user| log_in(&mut log, user, 1)), [Err(Code::KeyRevoked); 2]);
+    assert_eq!(["ann", "bob"].map(|user| log_in(&mut log, user, 1)), [Err(ErrorCode::KeyRevoked); 2]);
 }
 
 #[test]
 fn a_later_public_room_does_not_capture_the_name_for_new_members() {
     for is_in_use in [false, true] {
         let (mut log, [ann, bob, cy]) = hardened();
-        let private = log.gather(cy, Some("hr"), &[]).unwrap();
+        let private = log.open_private_room(cy, Some("hr"), &[]).unwrap();
         let public = log.target(bob, "hr").unwrap();
         if is_in_use {
-            log.say(ann, public, "hello");
+            log.post_text(ann, public, "hello");
         }
-        log.place(cy, private, "ann", Some(Standing::Member));
-        assert_eq!(log.target(ann, "hr"), if is_in_use { Ok(public) } else { Err(Code::AmbiguousRoom) });
+        log.set_role(cy, private, "ann", Some(RoomRole::Member));
+        assert_eq!(log.target(ann, "hr"), if is_in_use { Ok(public) } else { Err(ErrorCode::AmbiguousRoom) });
     }
 }
 
 #[test]
 fn numbered_name_does_not_capture_a_private_room_with_that_literal_name() {
-    let (mut log, [ann, bob, _]) = people();
+    let (mut log, [ann, bob, _]) = three_users();
     let literal = format!("v~{}", log.state.applied().0 + 3);
-    let own = log.gather(ann, Some(&literal), &[]).unwrap();
+    let own = log.open_private_room(ann, Some(&literal), &[]).unwrap();
     log.harden();
-    assert_eq!(format!("v~{}", log.gather(bob, Some("v"), &["ann"]).unwrap()), literal);
+    assert_eq!(format!("v~{}", log.open_private_room(bob, Some("v"), &["ann"]).unwrap()), literal);
     assert_eq!(log.target(ann, &literal), Ok(own));
 }

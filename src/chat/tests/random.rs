@@ -1,11 +1,12 @@
 //! Randomized histories, which find bugs that hand-written cases miss.
 
 use super::*;
-use crate::chat::command::{LeaderCommand, Open, ServerCommand};
-use crate::chat::rights::RECORD;
+use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
+use crate::chat::rights::AUDIT_ROOM;
 use crate::rng::Rng;
 use crate::talk::{
-    Act, Amendment, Auth, Code, DedupKey, Head, Notice, Numbered, Outcome, Rank, Reach, RoomChange, Scope, Standing,
+    AccountRole, Amendment, AuthMode, ErrorCode, IdempotencyKey, Notice, Operation, OperationHeader, Outcome,
+    RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
 };
 use crate::types::{AccountId, FeatureLevel, Network, Origin};
 use std::collections::BTreeMap;
@@ -23,7 +24,7 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
         2 if rng.chance(5) => u64::MAX,
         _ => last + 1,
     };
-    let head = Head {
+    let head = OperationHeader {
         session: if rng.chance(2) { SessionId(rng.draw()) } else { id },
         seq: ClientSeq(seq),
         unacknowledged: ClientSeq(if rng.chance(2) { rng.draw() } else { rng.below(last + 2) }),
@@ -42,7 +43,7 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     match rng.below(52) {
         // Most histories cross the upgrade at some point; some never do.
         48 if rng.chance(25) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HARDENED }),
-        0..=3 => Command::Open(Open {
+        0..=3 => Command::Open(OpenCommand {
             name: any_name,
             key: key(rng.below(3) as u8),
             secret: SecretHash([rng.below(12) as u8; 16]),
@@ -50,7 +51,7 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
             is_guess: rng.chance(30),
             origin: Origin(rng.below(3)),
         }),
-        21 => Command::Server(ServerCommand::Skip { head, code: Code::BadText }),
+        21 => Command::Server(ServerCommand::Skip { head, code: ErrorCode::BadText }),
         23 => Command::Server(ServerCommand::Touch {
             server: ServerId::new("valid server id").expect("an id"),
             sessions: sessions.iter().copied().filter(|_| rng.chance(50)).collect(),
@@ -70,10 +71,10 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
         })),
         28..=30 => Command::Account(random_change(rng, state, any_name).into()),
         39 => {
-            let person = state.accounts().after("").next().map_or(AccountId(3), |account| account.id);
-            Command::Server(ServerCommand::Seen { marks: vec![(person, room, Seq(rng.below(9)))] })
+            let account_id = state.accounts().after("").next().map_or(AccountId(3), |account| account.id);
+            Command::Server(ServerCommand::Seen { marks: vec![(account_id, room, Seq(rng.below(9)))] })
         }
-        choice => Command::Act(Numbered {
+        choice => Command::Act(SequencedOperation {
             head,
             user,
             act: random_operation(rng, state, choice, (room, room_name), any_name),
@@ -88,26 +89,26 @@ fn random_operation(
     choice: u64,
     (room, room_name): (RoomId, Name),
     any_name: Name,
-) -> Act<'static> {
+) -> Operation<'static> {
     match choice {
         49..=51 => {
             let key = if rng.chance(70) { "k".to_string() } else { state.clock().lamport.message_id() };
             let notice = Notice { text: "m".into(), key: key.into(), ..Notice::default() }.into();
-            Act::Notify { room, notice, dedup: None }
+            Operation::Notify { room, notice, dedup: None }
         }
-        4..=6 => Act::Create { room: room_name, or_find: rng.chance(50) },
-        7..=12 => Act::Join { room: room_name },
-        13..=15 => Act::Leave { room },
-        16..=17 => Act::Topic { room, text: "t".repeat(rng.below(20) as usize).into() },
-        18..=20 => Act::Rename { name: any_name },
-        22 => Act::Close,
+        4..=6 => Operation::Create { room: room_name, or_find: rng.chance(50) },
+        7..=12 => Operation::Join { room: room_name },
+        13..=15 => Operation::Leave { room },
+        16..=17 => Operation::Topic { room, text: "t".repeat(rng.below(20) as usize).into() },
+        18..=20 => Operation::Rename { name: any_name },
+        22 => Operation::Close,
         31 | 32 => {
-            let people = [name("ann"), name("bob")].into_iter().filter(|_| rng.chance(70)).collect();
-            Act::Gather { name: rng.chance(60).then_some(room_name), people }
+            let members = [name("ann"), name("bob")].into_iter().filter(|_| rng.chance(70)).collect();
+            Operation::Gather { name: rng.chance(60).then_some(room_name), people: members }
         }
         33 | 34 => {
-            let standing = rng.pick(&Standing::ALL).copied().filter(|_| rng.chance(80));
-            Act::Place { room, person: any_name, standing }
+            let role = rng.pick(&RoomRole::ALL).copied().filter(|_| rng.chance(80));
+            Operation::Place { room, person: any_name, standing: role }
         }
         35 => {
             let change = match rng.below(3) {
@@ -115,24 +116,24 @@ fn random_operation(
                 1 => RoomChange::Archived(rng.chance(30)),
                 _ => RoomChange::Deleted,
             };
-            Act::Change { room, change }
+            Operation::Change { room, change }
         }
         36..=38 => {
             let seq = Seq(rng.below(state.room(room).map_or(0, |room| room.seq.0) + 2));
             let reminder = Amendment::Reminder { text: "x".into(), every_ms: rng.between(60_000, 90_000) };
             let amendments = [Amendment::Text("new".into()), Amendment::Deleted, Amendment::Taken, reminder];
             let amendment = rng.pick(&amendments).cloned().expect("list is not empty");
-            Act::Amend { room, seq, amendment }
+            Operation::Amend { room, seq, amendment }
         }
-        _ => Act::Post {
+        _ => Operation::Post {
             room,
             text: if rng.chance(10) { "@ann" } else { "m" }.into(),
-            dedup: rng.chance(40).then(|| DedupKey([rng.below(20) as u8; 16])),
+            dedup: rng.chance(40).then(|| IdempotencyKey([rng.below(20) as u8; 16])),
         },
     }
 }
 
-const AUTHS: [Auth; 4] = [Auth::Open, Auth::Open, Auth::Accounts, Auth::Closed];
+const AUTHS: [AuthMode; 4] = [AuthMode::Open, AuthMode::Open, AuthMode::Accounts, AuthMode::Closed];
 
 /// Generates an account change with a random requester and a target that may not exist.
 fn random_change(rng: &mut Rng, state: &State, name: Name) -> AccountCommand<'static> {
@@ -142,16 +143,16 @@ fn random_change(rng: &mut Rng, state: &State, name: Name) -> AccountCommand<'st
     let id = key(rng.below(3) as u8);
     let scope = rng.pick(&Scope::ALL).copied().unwrap_or_default();
     let rooms = if rng.chance(20) { vec!["ops".into()] } else { Vec::new() };
-    let reach = Reach { scope, rooms };
+    let token_scope = TokenScope { scope, rooms };
     let expires_ms = if rng.chance(20) { rng.below(100_000) } else { 0 };
-    let new = NewKey { id, label: "laptop".into(), reach, expires_ms };
+    let new = NewKey { id, label: "laptop".into(), reach: token_scope, expires_ms };
     let hash = rng.chance(50).then(|| PasswordHash(format!("hash {}", rng.below(9)).into()));
-    let rank = if rng.chance(50) { Rank::Administrator } else { Rank::Member };
+    let rank = if rng.chance(50) { AccountRole::Administrator } else { AccountRole::Member };
     let by = match rng.below(3) {
-        0 if rng.chance(30) => By::Network(Origin(1)),
-        0 => By::Nobody,
-        1 => By::Key(key(rng.below(3) as u8)),
-        _ => By::Operator,
+        0 if rng.chance(30) => Actor::Network(Origin(1)),
+        0 => Actor::Anonymous,
+        1 => Actor::Key(key(rng.below(3) as u8)),
+        _ => Actor::Operator,
     };
     let shown =
         state.accounts().get(account).map_or_else(|| name.shown.to_string(), |account| account.name.shown.to_string());
@@ -190,7 +191,7 @@ pub(super) fn random_stamp(rng: &mut Rng, age_ms: &mut u64) -> Stamp {
 }
 
 /// Asserts the invariants that hold for every state.
-pub(super) fn check(state: &State) {
+pub(super) fn check_invariants(state: &State) {
     let mut holders: BTreeMap<String, (KeyId, u32)> = BTreeMap::new();
     for id in state.sessions().ids() {
         let session = state.session(id).expect("listed session should exist");
@@ -207,19 +208,19 @@ pub(super) fn check(state: &State) {
     }
     assert_eq!(state.sizes().1, holders.len(), "a name in use has no session");
     for room in state.rooms_after(RoomId(0)) {
-        let mut there: Vec<String> = state
+        let mut present: Vec<String> = state
             .sessions()
             .ids()
             .filter_map(|id| state.session(id))
             .filter(|session| session.rooms().contains(&room.id))
             .map(|session| session.name.folded.to_string())
             .collect();
-        there.sort();
-        there.dedup();
+        present.sort();
+        present.dedup();
         let mut users: Vec<String> = state.users_in(room.id).iter().map(|u| u.to_lowercase()).collect();
         users.sort();
-        assert_eq!(users, there, "the room's list and the sessions' lists differ");
-        assert_eq!(room.members(), there.len());
+        assert_eq!(users, present, "the room's list and the sessions' lists differ");
+        assert_eq!(room.members(), present.len());
     }
 }
 
@@ -256,22 +257,22 @@ fn random_histories_are_deterministic_gapless_and_exactly_once() {
                 let at = rooms.entry(*room).or_default();
                 at.0 = at.0.next();
                 assert_eq!(*position, at.0, "seed {seed} entry {n}: gap in positions");
-                let is_record = state.room(*room).is_some_and(|room| *room.name.folded == *RECORD);
-                let is_message = is_record
+                let is_audit_room = state.room(*room).is_some_and(|room| *room.name.folded == *AUDIT_ROOM);
+                let is_message = is_audit_room
                     || matches!(
                         command,
-                        Command::Act(Numbered { act: Act::Post { .. } | Act::Notify { .. }, .. })
+                        Command::Act(SequencedOperation { act: Operation::Post { .. } | Operation::Notify { .. }, .. })
                             | Command::Leader(LeaderCommand::Remind { .. })
                     );
                 if is_message {
                     at.1 = at.1.next();
                 }
                 assert_eq!(*seq, if is_message { at.1 } else { Seq(0) });
-                assert!(command.item(&stamp, (*room, *position, *seq)).is_some(), "command should produce an event");
+                assert!(command.event(&stamp, (*room, *position, *seq)).is_some(), "command should produce an event");
             }
-            if let Reply::Act { session, seq, fate } = &applied.result {
+            if let Reply::Act { session, seq, fate: status } = &applied.result {
                 assert_eq!((*session, *seq), command.head().map(|head| (head.session, head.seq)).unwrap());
-                if let (ActFate::Outcome(outcome), Some(s)) = (fate, before.session(*session)) {
+                if let (OperationStatus::Outcome(outcome), Some(s)) = (status, before.session(*session)) {
                     let key = (*session, *seq);
                     if *seq <= s.last {
                         assert_eq!(posted.get(&key), Some(outcome), "a retry's outcome differs");
@@ -282,7 +283,7 @@ fn random_histories_are_deterministic_gapless_and_exactly_once() {
                     }
                 }
             }
-            check(&state);
+            check_invariants(&state);
         }
         assert_eq!(state, replica, "seed {seed}");
         assert_eq!(state.digest(), replica.digest());
@@ -298,27 +299,27 @@ fn random_histories_are_deterministic_gapless_and_exactly_once() {
 #[test]
 fn due_commands_eventually_remove_everything() {
     let mut rng = Rng::new(7);
-    let mut log = Log::new();
+    let mut log = TestLog::new();
     for _ in 0..400 {
         let command = random_command(&mut rng, &log.state);
         log.apply(&command);
     }
     log.apply(&Command::Leader(LeaderCommand::Settings(Settings::default())));
     log.age_ms += 2 * limits::SESSION_EXPIRY_DEFAULT.as_ms();
-    log.settle();
+    log.apply_due();
     assert_eq!(log.state.sizes(), (0, 0, 0), "all sessions, names and keys should have expired");
     assert_eq!(log.state.next_due(), None);
 }
 
 #[test]
 fn digests_stay_different_after_diverging() {
-    let mut one = Log::new();
-    let mut two = Log::new();
+    let mut one = TestLog::new();
+    let mut two = TestLog::new();
     let ann = one.open("ann", 1);
     two.open("ann", 1);
     assert_eq!(one.state.digest(), two.state.digest());
-    one.say(ann, LOBBY, "x");
-    two.say(ann, RoomId(5), "x");
+    one.post_text(ann, LOBBY, "x");
+    two.post_text(ann, RoomId(5), "x");
     assert_ne!(one.state.digest(), two.state.digest());
     one.join(ann, "lobby");
     two.join(ann, "lobby");

@@ -8,9 +8,9 @@ use super::connection::Connector;
 use super::error::Error;
 use crate::agent::calls::Options;
 use crate::client::key;
-use crate::client::settings::{Common, Environment, Settings, host_port};
-use crate::talk::{Hidden, KeySecret};
-use crate::tls::trust::Verify;
+use crate::client::settings::{Environment, ExplicitSettings, Settings, host_port};
+use crate::talk::{KeySecret, SecretString};
+use crate::tls::trust::TlsMode;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -24,7 +24,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 pub struct ClientBuilder {
     servers: Vec<String>,
     name: Option<String>,
-    token: Option<Hidden>,
+    token: Option<SecretString>,
     key_file: Option<PathBuf>,
     tls: Option<String>,
     timeout: Option<Duration>,
@@ -53,7 +53,7 @@ impl ClientBuilder {
 
     /// Authenticates with a token from `syncnet token new` instead of the key file.
     pub fn token(mut self, token: impl Into<String>) -> Self {
-        self.token = Some(Hidden(token.into()));
+        self.token = Some(SecretString(token.into()));
         self
     }
 
@@ -111,16 +111,16 @@ impl ClientBuilder {
         for server in &self.servers {
             host_port(server).map_err(|error| Error::Config(format!("invalid server: {error}")))?;
         }
-        if self.token.as_ref().is_some_and(|token| KeySecret::of_token(&token.0).is_none()) {
+        if self.token.as_ref().is_some_and(|token| KeySecret::from_token(&token.0).is_none()) {
             return Err(Error::Config("invalid token: create one with `syncnet token new`".to_string()));
         }
-        let tls = self.tls.as_deref().map(Verify::read).transpose();
+        let tls = self.tls.as_deref().map(TlsMode::parse).transpose();
         let tls = tls.map_err(|error| Error::Config(format!("invalid TLS setting: {error}")))?;
-        let mut environment = Environment::of_process();
+        let mut environment = Environment::from_process();
         if self.token.is_some() || self.key_file.is_some() {
             (environment.token, environment.key_file) = (self.token, self.key_file);
         }
-        let explicit = Common { servers: self.servers, user: self.name, tls, ..Common::default() };
-        Settings::gather(&explicit, &environment).map_err(|error| Error::Config(error.0))
+        let explicit = ExplicitSettings { servers: self.servers, user: self.name, tls, ..ExplicitSettings::default() };
+        Settings::resolve(&explicit, &environment).map_err(|error| Error::Config(error.0))
     }
 }

@@ -8,9 +8,9 @@ use super::connection::{Connection, Connector};
 use super::error::Error;
 use super::post::{Post, Receipt};
 use super::subscription::{Start, Subscription};
-use crate::agent::calls::{Question, room_name};
+use crate::agent::calls::{Query, room_name};
 use crate::limits;
-use crate::talk::{AccountAsk, Act, Code, Outcome};
+use crate::talk::{AccountRequest, ErrorCode, Operation, Outcome};
 use crate::types::RoomId;
 
 /// A blocking client that fails over between the servers of a cluster.
@@ -83,7 +83,7 @@ impl Client {
 
     fn find_or_create(&mut self, name: &str, deadline: Option<Instant>) -> Result<RoomId, Error> {
         check_room_name(name)?;
-        match self.submit(Act::Create { room: room_name(name), or_find: true }, deadline) {
+        match self.submit(Operation::Create { room: room_name(name), or_find: true }, deadline) {
             Ok(Outcome::Room { room, .. }) => {
                 self.rooms.insert(name.to_string(), room);
                 Ok(room)
@@ -95,10 +95,10 @@ impl Client {
         }
     }
 
-    fn submit(&mut self, act: Act<'static>, deadline: Option<Instant>) -> Result<Outcome, Error> {
+    fn submit(&mut self, operation: Operation<'static>, deadline: Option<Instant>) -> Result<Outcome, Error> {
         let mut connection = self.connection.take().map_or_else(|| self.connector.open(), Ok)?;
         // An error drops the connection and its outbox, so that a failed operation is not sent later.
-        let outcome = connection.submit(act, deadline)?;
+        let outcome = connection.submit(operation, deadline)?;
         self.connection = Some(connection);
         Ok(outcome)
     }
@@ -122,7 +122,7 @@ impl fmt::Debug for Client {
 fn verify_token(connection: &mut Connection, deadline: Option<Instant>) -> Result<(), Error> {
     let mut delays = limits::CLIENT_TOKEN_RETRIES.iter();
     loop {
-        match (connection.query(Question::Account(AccountAsk::Whoami), deadline), delays.next()) {
+        match (connection.query(Query::Account(AccountRequest::Whoami), deadline), delays.next()) {
             (Err(Error::Rejected { .. }), Some(delay)) => std::thread::sleep(Duration::from_micros(delay.0)),
             (result, _) => return result.map(drop),
         }
@@ -134,5 +134,5 @@ fn check_room_name(name: &str) -> Result<(), Error> {
 }
 
 fn rejection(outcome: &Outcome) -> Error {
-    Error::rejected(if let Outcome::Refused(code) = outcome { *code } else { Code::Malformed })
+    Error::rejected(if let Outcome::Refused(code) = outcome { *code } else { ErrorCode::Malformed })
 }

@@ -6,18 +6,18 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 
 use super::error::Error;
-use crate::agent::calls::{Event, Fate, Options, Question};
+use crate::agent::calls::{DeliveryStatus, Event, Options, Query};
 use crate::client::key;
-use crate::client::link::{self, Ended};
-use crate::talk::{Act, Begin, Outcome, Until};
-use crate::tls::trust::{Trust, WHY_TLS};
+use crate::client::link::{self, ClientStopped};
+use crate::talk::{Operation, Outcome, StartAt, StopAt};
+use crate::tls::trust::{TLS_ERROR_PREFIX, TlsConnector};
 use crate::types::RoomId;
 
 /// Everything that is needed to open a [`Connection`].
 #[derive(Debug)]
 pub(super) struct Connector {
     pub options: Options,
-    pub trust: Trust,
+    pub trust: TlsConnector,
     pub timeout: Duration,
 }
 
@@ -54,8 +54,8 @@ impl Connection {
     }
 
     /// Submits an operation and waits for its outcome.
-    pub fn submit(&mut self, act: Act<'static>, deadline: Option<Instant>) -> Result<Outcome, Error> {
-        let submitted = self.link.submit(act, deadline).map_err(Error::stopped)?;
+    pub fn submit(&mut self, operation: Operation<'static>, deadline: Option<Instant>) -> Result<Outcome, Error> {
+        let submitted = self.link.submit(operation, deadline).map_err(Error::stopped)?;
         loop {
             // The client core enforces the deadline, because only it knows whether the operation was sent.
             match self.next_event(None)? {
@@ -63,9 +63,9 @@ impl Connection {
                 Some(Event::Unknown { ticket }) if ticket == submitted => return Err(Error::Unacknowledged),
                 Some(Event::TimedOut { ticket, fate }) if ticket == submitted => {
                     return Err(match fate {
-                        Fate::Unreached => self.timeout_error(),
-                        Fate::NoQuorum => Error::NoQuorum,
-                        Fate::Unknown => Error::Unacknowledged,
+                        DeliveryStatus::Unreached => self.timeout_error(),
+                        DeliveryStatus::NoQuorum => Error::NoQuorum,
+                        DeliveryStatus::Unknown => Error::Unacknowledged,
                     });
                 }
                 _ => {}
@@ -74,8 +74,8 @@ impl Connection {
     }
 
     /// Sends a room lookup or an account query and returns the event that responds to it.
-    pub fn query(&mut self, query: Question, deadline: Option<Instant>) -> Result<Event, Error> {
-        let sent = self.link.ask(query).map_err(Error::stopped)?;
+    pub fn query(&mut self, query: Query, deadline: Option<Instant>) -> Result<Event, Error> {
+        let sent = self.link.query(query).map_err(Error::stopped)?;
         loop {
             let event = self.next_event(deadline)?.ok_or_else(|| self.timeout_error())?;
             if matches!(event, Event::Room { ticket, .. } | Event::Account { ticket, .. } if ticket == sent) {
@@ -84,8 +84,8 @@ impl Connection {
         }
     }
 
-    pub fn subscribe(&self, room: RoomId, from: Begin) -> Result<(), Error> {
-        self.link.subscribe(room, from, Until::Forever, false).map_err(Error::stopped)
+    pub fn subscribe(&self, room: RoomId, from: StartAt) -> Result<(), Error> {
+        self.link.subscribe(room, from, StopAt::Forever, false).map_err(Error::stopped)
     }
 
     /// Returns the next event, or `None` at the deadline. Rejections are errors.
@@ -97,7 +97,7 @@ impl Connection {
         let event = match received {
             Ok(event) => event,
             Err(RecvTimeoutError::Timeout) => return Ok(None),
-            Err(RecvTimeoutError::Disconnected) => return Err(Error::stopped(Ended)),
+            Err(RecvTimeoutError::Disconnected) => return Err(Error::stopped(ClientStopped)),
         };
         match &event {
             Event::Connected { .. } => (self.is_connected, self.untrusted) = (true, None),
@@ -118,7 +118,7 @@ impl Connection {
     fn record_failure(&mut self, address: &str, reason: &str) -> Result<(), Error> {
         self.is_connected = false;
         self.failure = Some(format!("{address}: {reason}"));
-        if !reason.contains(WHY_TLS) {
+        if !reason.contains(TLS_ERROR_PREFIX) {
             self.untrusted = None;
         }
         let has_tried_all = self.untrusted.as_mut().is_some_and(|servers| !servers.insert(address.to_string()));

@@ -2,8 +2,8 @@
 
 use std::{fmt, io};
 
-use crate::client::link::Ended;
-use crate::talk::Code;
+use crate::client::link::ClientStopped;
+use crate::talk::ErrorCode;
 
 /// Why a call failed.
 #[derive(Debug)]
@@ -40,11 +40,11 @@ impl Error {
         }
     }
 
-    pub(super) fn rejected(code: Code) -> Error {
+    pub(super) fn rejected(code: ErrorCode) -> Error {
         Error::Rejected { code: code.name(), message: code.to_string() }
     }
 
-    pub(super) fn stopped(cause: Ended) -> Error {
+    pub(super) fn stopped(cause: ClientStopped) -> Error {
         Error::Io(io::Error::other(cause))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use crate::talk::{Amendment, Item, Notice, What};
+use crate::talk::{Amendment, EventKind, Notice, RoomEvent};
 
 /// A change to the messages of a room.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,11 +60,11 @@ pub struct Message {
 
 impl Event {
     /// Returns `None` for room events that the API does not expose, such as joins and reactions.
-    pub(super) fn from_room_event(event: Item<'static>) -> Option<Event> {
+    pub(super) fn from_room_event(event: RoomEvent<'static>) -> Option<Event> {
         let notice = match event.what {
-            What::Message(text) => Notice { text, ..Notice::default() },
-            What::Notice(notice) => *notice,
-            What::Amended(seq, amendment) => {
+            EventKind::Message(text) => Notice { text, ..Notice::default() },
+            EventKind::Notice(notice) => *notice,
+            EventKind::Amended(seq, amendment) => {
                 return match *amendment {
                     Amendment::Text(text) => Some(Event::Edited { seq: seq.0, text: text.into_owned() }),
                     Amendment::Deleted => Some(Event::Deleted { seq: seq.0 }),

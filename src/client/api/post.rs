@@ -2,10 +2,10 @@
 
 use super::error::Error;
 use crate::chat::admission;
-use crate::client::key::dedup_key;
+use crate::client::key::idempotency_key;
 use crate::limits;
-use crate::plain::Plain;
-use crate::talk::{Act, DedupKey, Notice};
+use crate::plain::PlainText;
+use crate::talk::{IdempotencyKey, Notice, Operation};
 use crate::types::RoomId;
 
 /// A message to [send](crate::Client::send). A `&str` or `String` converts into one.
@@ -17,7 +17,7 @@ use crate::types::RoomId;
 #[must_use]
 pub struct Post {
     notice: Notice<'static>,
-    idempotency_key: Option<DedupKey>,
+    idempotency_key: Option<IdempotencyKey>,
 }
 
 /// The acknowledgement of a stored message.
@@ -68,26 +68,26 @@ impl Post {
     /// Makes repeated sends safe, also across restarts: the cluster stores one message per idempotency key and sender,
     /// and acknowledges a repeat with the original [`Receipt`]. It is equivalent to `syncnet send --id`.
     pub fn idempotency_key(mut self, key: &str) -> Post {
-        self.idempotency_key = Some(dedup_key(key, 1));
+        self.idempotency_key = Some(idempotency_key(key, 1));
         self
     }
 
     /// Cleans the text and validates the message. A message that does not fit into a frame must never be submitted:
     /// each server would close the connection.
     pub(super) fn normalize(mut self) -> Result<Post, Error> {
-        let plain = Plain::read(self.notice.text.into_owned().into_bytes());
+        let plain = PlainText::read(self.notice.text.into_owned().into_bytes());
         let plain = plain.map_err(|error| Error::Rejected { code: error.code().name(), message: error.to_string() })?;
         self.notice.text = plain.text.into();
         admission::check_notice(&self.notice, limits::MESSAGE_BYTES_CEILING).map_err(Error::rejected)?;
         Ok(self)
     }
 
-    pub(super) fn into_operation(self, room: RoomId) -> Act<'static> {
+    pub(super) fn into_operation(self, room: RoomId) -> Operation<'static> {
         let Post { notice, idempotency_key: dedup } = self;
-        if notice.len() == notice.text.len() && notice.priority == Notice::ORDINARY {
-            Act::Post { room, text: notice.text, dedup }
+        if notice.len() == notice.text.len() && notice.priority == Notice::DEFAULT_PRIORITY {
+            Operation::Post { room, text: notice.text, dedup }
         } else {
-            Act::Notify { room, notice: Box::new(notice), dedup }
+            Operation::Notify { room, notice: Box::new(notice), dedup }
         }
     }
 }

@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 use super::connection::{Connection, Connector};
 use super::error::Error;
 use super::event::Event;
-use crate::agent::calls::{self, Question};
+use crate::agent::calls::{self, Query};
 use crate::agent::subscriptions;
-use crate::client::link::Ended;
+use crate::client::link::ClientStopped;
 use crate::limits;
-use crate::talk::{Begin, Code, RoomInfo};
+use crate::talk::{ErrorCode, RoomInfo, StartAt};
 use crate::types::Seq;
 
 /// Where a subscription starts.
@@ -41,7 +41,7 @@ impl Subscription {
         let from = match start {
             Start::Now => subscriptions::last(0, &info),
             Start::Last(count) => subscriptions::last(count, &info),
-            Start::After(seq) => Begin::AfterSeq(Seq(seq)),
+            Start::After(seq) => StartAt::AfterSeq(Seq(seq)),
         };
         connection.subscribe(info.room, from)?;
         Ok(Subscription { connection: Some(connection) })
@@ -56,7 +56,7 @@ impl Subscription {
     }
 
     fn receive(&mut self, deadline: Option<Instant>) -> Result<Option<Event>, Error> {
-        let mut connection = self.connection.take().ok_or_else(|| Error::stopped(Ended))?;
+        let mut connection = self.connection.take().ok_or_else(|| Error::stopped(ClientStopped))?;
         let event = loop {
             let event = match connection.next_event(deadline)? {
                 None => break None,
@@ -93,12 +93,12 @@ impl fmt::Debug for Subscription {
 /// Resolves a room name. Retries while there is no quorum, because a stale server may map it to another room.
 fn look_up(connection: &mut Connection, name: &str, deadline: Option<Instant>) -> Result<RoomInfo, Error> {
     loop {
-        match connection.query(Question::Lookup { name: name.to_string(), fresh: true }, deadline)? {
+        match connection.query(Query::Lookup { name: name.to_string(), fresh: true }, deadline)? {
             calls::Event::Room { room, fresh: true, .. } => {
-                return room.ok_or_else(|| Error::rejected(Code::NoSuchRoom));
+                return room.ok_or_else(|| Error::rejected(ErrorCode::NoSuchRoom));
             }
             _ if deadline.is_some_and(|deadline| deadline <= Instant::now()) => return Err(Error::NoQuorum),
-            _ => std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_REST.0)),
+            _ => std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0)),
         }
     }
 }

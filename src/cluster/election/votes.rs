@@ -5,107 +5,107 @@
 use crate::cluster::message::{ClusterMessage, HardState, LogPosition, Record};
 use crate::cluster::role::RoleState;
 use crate::cluster::{Cluster, ClusterOutput};
-use crate::types::{DirectoryId, GroupId, Level, ServerId, Span, Term};
+use crate::types::{DirectoryId, GroupId, LogLevel, ServerId, Span, Term};
 
 impl Cluster {
     /// Returns whether we reject vote requests because there is an active leader: it sent an append within the failure
     /// timeout and its link is up. Datagrams do not count, because they may get through when appends do not. The leader
     /// itself rejects vote requests as long as a quorum responds to it.
-    pub(in crate::cluster) fn is_loyal(&self) -> bool {
+    pub(in crate::cluster) fn has_active_leader(&self) -> bool {
         match &self.role {
             RoleState::Following(following) => {
                 let recent = self.now.tick.since(following.append_at) <= self.config.timing.failure_timeout;
                 recent && self.is_linked(following.leader)
             }
-            RoleState::Leader(_) => self.has_majority(),
-            RoleState::Seeking(_) | RoleState::Candidate(_) => false,
+            RoleState::Leader(_) => self.has_quorum(),
+            RoleState::Leaderless(_) | RoleState::Candidate(_) => false,
         }
     }
 
     /// Sets the current term and vote, and writes both to the log.
     pub(in crate::cluster) fn set_term(&mut self, term: Term, vote: Option<(ServerId, DirectoryId)>) {
         assert!(
-            term > self.hard.term || (term == self.hard.term && self.hard.vote.is_none()),
+            term > self.hard_state.term || (term == self.hard_state.term && self.hard_state.vote.is_none()),
             "the term must not decrease and a vote must not change within a term"
         );
-        self.hard = HardState { term, vote, commit: self.commit };
-        self.owed_vote = None;
-        self.durability.wrote_state(self.hard);
-        self.outputs.push_back(ClusterOutput::Record(Record::State { group: GroupId::ROOT, state: self.hard }));
+        self.hard_state = HardState { term, vote, commit: self.commit };
+        self.pending_vote = None;
+        self.durability.wrote_state(self.hard_state);
+        self.outputs.push_back(ClusterOutput::Record(Record::State { group: GroupId::ROOT, state: self.hard_state }));
     }
 
     /// Moves to a higher term and leaves the current role.
     pub(in crate::cluster) fn adopt_term(&mut self, term: Term, vote: Option<(ServerId, DirectoryId)>) {
         if let RoleState::Leader(_) = &self.role {
             let text = format!("{} stepped down: term {term} has started", self.me);
-            self.event(Level::Info, text);
+            self.log_event(LogLevel::Info, text);
         }
         self.set_term(term, vote);
-        self.become_seeking(false);
+        self.become_leaderless(false);
     }
 
     pub(in crate::cluster) fn on_vote(&mut self, from: ServerId, term: Term, last: LogPosition, transfer: bool) {
         let Some(directory) = self.link_directory(from) else {
             return;
         };
-        if !self.may_vote() || !self.may_lead_us(from) {
+        if !self.may_vote() || !self.accepts_as_leader(from) {
             return;
         }
         if transfer {
-            self.yields_until = self.now.tick.after(self.config.timing.election_timeout);
+            self.defer_campaign_until = self.now.tick.after(self.config.timing.election_timeout);
         }
         let candidate = (from, directory);
-        let loyal = self.is_loyal() && !transfer;
-        if term < self.hard.term || (term > self.hard.term && loyal) {
-            self.refuse_vote(from);
+        let has_leader = self.has_active_leader() && !transfer;
+        if term < self.hard_state.term || (term > self.hard_state.term && has_leader) {
+            self.reject_vote(from);
             return;
         }
         let grant = last >= self.log.last();
-        if term > self.hard.term {
+        if term > self.hard_state.term {
             self.adopt_term(term, grant.then_some(candidate));
-        } else if self.hard.vote.is_none() && grant && matches!(self.role, RoleState::Seeking(_)) {
+        } else if self.hard_state.vote.is_none() && grant && matches!(self.role, RoleState::Leaderless(_)) {
             self.set_term(term, Some(candidate));
         }
-        if self.hard.vote != Some(candidate) {
-            self.refuse_vote(from);
+        if self.hard_state.vote != Some(candidate) {
+            self.reject_vote(from);
             if !grant {
                 // The candidate's log is behind ours, so it cannot win. We may campaign for a higher term immediately.
-                self.encourage();
-                self.consider();
+                self.allow_immediate_campaign();
+                self.maybe_campaign();
             }
             return;
         }
-        if let RoleState::Seeking(seeking) = &mut self.role {
-            seeking.ask = None;
-            seeking.is_prompt = false;
-            self.wait_again();
+        if let RoleState::Leaderless(leaderless) = &mut self.role {
+            leaderless.pre_vote = None;
+            leaderless.may_campaign_now = false;
+            self.reset_election_timer();
         }
-        self.owed_vote = Some(from);
-        self.pay_vote();
+        self.pending_vote = Some(from);
+        self.send_pending_vote();
     }
 
-    fn refuse_vote(&mut self, to: ServerId) {
-        let term = self.hard.term;
+    fn reject_vote(&mut self, to: ServerId) {
+        let term = self.hard_state.term;
         self.send(to, ClusterMessage::VoteAnswer { group: GroupId::ROOT, term, granted: false });
     }
 
     /// Sends the pending vote once it is durable.
-    pub(in crate::cluster) fn pay_vote(&mut self) {
+    pub(in crate::cluster) fn send_pending_vote(&mut self) {
         let durable = self.durability.state();
-        if (durable.term, durable.vote) != (self.hard.term, self.hard.vote) {
+        if (durable.term, durable.vote) != (self.hard_state.term, self.hard_state.vote) {
             return;
         }
-        if let Some(to) = self.owed_vote.take() {
-            let term = self.hard.term;
+        if let Some(to) = self.pending_vote.take() {
+            let term = self.hard_state.term;
             self.send(to, ClusterMessage::VoteAnswer { group: GroupId::ROOT, term, granted: true });
         }
     }
 
-    pub(in crate::cluster) fn on_vote_answer(&mut self, from: ServerId, term: Term, granted: bool) {
+    pub(in crate::cluster) fn on_vote_response(&mut self, from: ServerId, term: Term, granted: bool) {
         if !self.is_link_known(from) {
             return;
         }
-        if term > self.hard.term {
+        if term > self.hard_state.term {
             // A server that rejects us because it has a leader responds with that leader's term, which is not above
             // ours. So this really is a newer term.
             self.adopt_term(term, None);
@@ -114,7 +114,7 @@ impl Cluster {
         let counts = self.is_link_member(from);
         if let RoleState::Candidate(candidate) = &mut self.role
             && granted
-            && term == self.hard.term
+            && term == self.hard_state.term
             && counts
         {
             candidate.votes.insert(from);
@@ -144,8 +144,8 @@ impl Cluster {
         if let RoleState::Candidate(candidate) = &mut self.role
             && now >= candidate.until
         {
-            candidate.tries = candidate.tries.saturating_add(1);
-            self.become_seeking(false);
+            candidate.failed_attempts = candidate.failed_attempts.saturating_add(1);
+            self.become_leaderless(false);
         }
     }
 
@@ -155,22 +155,22 @@ impl Cluster {
         let RoleState::Following(following) = &self.role else {
             return;
         };
-        let heard = following.append_at.max(following.beat_at);
-        let silent = self.now.tick.since(heard);
-        if silent > self.config.timing.failure_timeout && self.now.tick >= self.guard_until {
+        let last_contact = following.append_at.max(following.heartbeat_at);
+        let silent = self.now.tick.since(last_contact);
+        if silent > self.config.timing.failure_timeout && self.now.tick >= self.pause_grace_until {
             self.lose_leader(&format!("no contact for {} ms", silent.as_ms()));
         }
     }
 
     /// Checks a heartbeat from our leader to see whether it still claims leadership.
-    pub(in crate::cluster) fn leader_beat(&mut self, from: ServerId, term: Term, leader: Option<ServerId>) {
-        let (now, current) = (self.now.tick, self.hard.term);
+    pub(in crate::cluster) fn on_leader_heartbeat(&mut self, from: ServerId, term: Term, leader: Option<ServerId>) {
+        let (now, current) = (self.now.tick, self.hard_state.term);
         if let RoleState::Following(following) = &mut self.role
             && following.leader == from
             && term >= current
         {
             if leader == Some(from) {
-                following.beat_at = now;
+                following.heartbeat_at = now;
             } else if now.since(following.append_at) >= self.config.timing.heartbeat_interval {
                 self.lose_leader("it stepped down");
             }
@@ -178,29 +178,29 @@ impl Cluster {
     }
 
     /// Returns whether a quorum has responded to this leader within the election timeout.
-    fn has_majority(&self) -> bool {
+    fn has_quorum(&self) -> bool {
         let RoleState::Leader(leader) = &self.role else {
             return false;
         };
         let timeout = self.config.timing.election_timeout;
         let recent = |at| self.now.tick.since(at) <= timeout;
-        let answered = leader.progress.values().filter(|progress| recent(progress.answered_at));
+        let responsive = leader.progress.values().filter(|progress| recent(progress.last_response_at));
         let own = usize::from(self.is_voter());
-        answered.count() + own >= self.majority()
+        responsive.count() + own >= self.majority()
     }
 
     /// On the leader, steps down if no quorum responds or the local disk has stalled.
-    pub(in crate::cluster) fn check_office(&mut self) {
-        if !matches!(self.role, RoleState::Leader(_)) || self.now.tick < self.guard_until {
+    pub(in crate::cluster) fn check_leadership(&mut self) {
+        if !matches!(self.role, RoleState::Leader(_)) || self.now.tick < self.pause_grace_until {
             return;
         }
         let timing = self.config.timing;
-        let patience = Span(timing.failure_timeout.0.saturating_add(timing.heartbeat_interval.0));
-        if !self.has_majority() {
+        let stall_timeout = Span(timing.failure_timeout.0.saturating_add(timing.heartbeat_interval.0));
+        if !self.has_quorum() {
             let ms = timing.election_timeout.as_ms();
             self.step_down(&format!("no response from a quorum for {ms} ms"));
-        } else if self.durability.is_stalled(self.now.tick, patience) {
-            self.step_down(&format!("its disk has been stalled for {} ms", patience.as_ms()));
+        } else if self.durability.is_stalled(self.now.tick, stall_timeout) {
+            self.step_down(&format!("its disk has been stalled for {} ms", stall_timeout.as_ms()));
         }
     }
 }

@@ -5,16 +5,16 @@
 //! and one that never joined could bootstrap a second cluster next to the first. The author sends the entry only after
 //! it is durable locally, so there can never be two different first entries.
 
-use crate::cluster::members::{configured_digest, difference, encode_members, is_sound};
+use crate::cluster::members::{config_mismatch, configured_digest, encode_members, is_valid};
 use crate::cluster::membership::peer::PeerHello;
 use crate::cluster::message::{ClusterMember, ClusterMembers, ClusterMessage, Entry, EntryKind};
 use crate::cluster::{Cluster, ClusterOutput};
 use crate::limits;
-use crate::types::{Blob, ClusterId, Level, LogIndex, ServerId, Term};
+use crate::types::{Blob, ClusterId, LogIndex, LogLevel, ServerId, Term};
 
 /// The reason why a server with an empty log can still block the bootstrap: servers that hold the old log may be about
 /// to start.
-const REPLACED: &str = "its data directory replaces an earlier one, so it cannot bootstrap a cluster";
+const REPLACED_REASON: &str = "its data directory replaces an earlier one, so it cannot bootstrap a cluster";
 
 impl Cluster {
     /// Returns whether this server knows the cluster to be bootstrapped, that is, the first entry is committed.
@@ -26,17 +26,17 @@ impl Cluster {
     pub(in crate::cluster) fn on_hello(&mut self, from: ServerId, cluster: ClusterId, digest: u64, replaced: bool) {
         if digest != configured_digest(&self.config) {
             let text = format!("{from} has a mismatched configuration (servers or ring positions)");
-            self.event(Level::Error, text);
+            self.log_event(LogLevel::Error, text);
         }
         let ours = self.sender().cluster;
         if cluster.0 != 0 && ours.0 != 0 && cluster != ours {
-            self.event(Level::Error, format!("{from} belongs to another cluster"));
+            self.log_event(LogLevel::Error, format!("{from} belongs to another cluster"));
         }
         if let Some(link) = self.peers.get_mut(&from).and_then(|peer| peer.link.as_mut()) {
             link.hello = Some(PeerHello { cluster, digest, replaced });
         }
-        self.greet(from);
-        self.form();
+        self.send_first_entry(from);
+        self.try_bootstrap();
     }
 
     pub(in crate::cluster) fn send_hello(&mut self, to: ServerId) {
@@ -49,7 +49,7 @@ impl Cluster {
     }
 
     /// Sends the first entry to a member whose log is empty.
-    pub(in crate::cluster) fn greet(&mut self, server: ServerId) {
+    pub(in crate::cluster) fn send_first_entry(&mut self, server: ServerId) {
         let Some(link) = self.peer(server).and_then(|peer| peer.link.as_ref()) else {
             return;
         };
@@ -69,33 +69,33 @@ impl Cluster {
     }
 
     /// Lists the servers that block the bootstrap, each with the reason.
-    fn waits_for(&self) -> Vec<String> {
+    fn bootstrap_blockers(&self) -> Vec<String> {
         let digest = configured_digest(&self.config);
-        let mut waits = Vec::new();
+        let mut blockers = Vec::new();
         for (server, peer) in &self.peers {
             match peer.link.as_ref().map(|link| link.hello) {
-                None => waits.push(format!("{server} (not connected)")),
-                Some(None) => waits.push(format!("{server} (no hello received)")),
+                None => blockers.push(format!("{server} (not connected)")),
+                Some(None) => blockers.push(format!("{server} (no hello received)")),
                 Some(Some(hello)) if hello.cluster.0 != 0 => {
-                    waits.push(format!("{server} (has not sent the membership yet)"))
+                    blockers.push(format!("{server} (has not sent the membership yet)"))
                 }
                 Some(Some(hello)) if hello.digest != digest => {
-                    waits.push(format!("{server} (different configuration)"))
+                    blockers.push(format!("{server} (different configuration)"))
                 }
-                Some(Some(hello)) if hello.replaced => waits.push(format!("{server} ({REPLACED})")),
+                Some(Some(hello)) if hello.replaced => blockers.push(format!("{server} ({REPLACED_REASON})")),
                 Some(Some(_)) => {}
             }
         }
         if self.replaced {
-            waits.push(format!("{} ({REPLACED})", self.me));
+            blockers.push(format!("{} ({REPLACED_REASON})", self.me));
         }
-        waits
+        blockers
     }
 
     /// Bootstraps the cluster if all servers are connected with empty logs and this one has the highest ring position.
-    pub(in crate::cluster) fn form(&mut self) {
+    pub(in crate::cluster) fn try_bootstrap(&mut self) {
         let highest = self.config.servers.iter().max_by_key(|server| server.ring).map(|server| server.id);
-        if !self.is_empty() || highest != Some(self.me) || !self.waits_for().is_empty() {
+        if !self.is_empty() || highest != Some(self.me) || !self.bootstrap_blockers().is_empty() {
             return;
         }
         let mut members = Vec::new();
@@ -109,14 +109,14 @@ impl Cluster {
         }
         members.sort_unstable_by_key(|member| member.id);
         let cluster = ClusterId(self.rng.between(1, u64::MAX - 1));
-        self.event(Level::Info, format!("all {} servers are connected: cluster formed", members.len()));
-        self.take_members(ClusterMembers { cluster, members });
+        self.log_event(LogLevel::Info, format!("all {} servers are connected: cluster formed", members.len()));
+        self.write_first_entry(ClusterMembers { cluster, members });
     }
 
     /// Writes the first entry, which is committed as soon as it is durable locally.
-    fn take_members(&mut self, members: ClusterMembers) {
+    fn write_first_entry(&mut self, members: ClusterMembers) {
         let term = Term(1);
-        if self.hard.term < term {
+        if self.hard_state.term < term {
             self.set_term(term, None);
         }
         let payload = Blob::new(&encode_members(&members));
@@ -125,27 +125,27 @@ impl Cluster {
     }
 
     pub(in crate::cluster) fn on_form(&mut self, from: ServerId, members: ClusterMembers) {
-        if !self.is_empty() || !is_sound(&members) {
+        if !self.is_empty() || !is_valid(&members) {
             return;
         }
-        if let Some(difference) = difference(&members, &self.config) {
-            self.outputs.push_back(ClusterOutput::Misconfigured(difference));
+        if let Some(mismatch) = config_mismatch(&members, &self.config) {
+            self.outputs.push_back(ClusterOutput::Misconfigured(mismatch));
             return;
         }
         let ours = members.members.iter().any(|member| member.id == self.me && member.directory == self.directory);
         if !ours {
             let text =
                 format!("{from} belongs to a cluster in which {} is listed with another data directory", self.me);
-            self.event(Level::Error, text);
+            self.log_event(LogLevel::Error, text);
             return;
         }
-        self.event(Level::Info, format!("cluster formed by {from}"));
-        self.take_members(members);
+        self.log_event(LogLevel::Info, format!("cluster formed by {from}"));
+        self.write_first_entry(members);
     }
 
     /// Commits the first entry as soon as it is durable locally. No quorum is needed, because no other first entry can
     /// exist.
-    pub(in crate::cluster) fn first_entry_durable(&mut self) {
+    pub(in crate::cluster) fn commit_first_entry(&mut self) {
         let ours = self.is_member(self.me, self.directory);
         if ours
             && self.commit.0 == 0
@@ -157,15 +157,15 @@ impl Cluster {
     }
 
     /// Notifies the peers immediately after this server has joined the cluster.
-    pub(in crate::cluster) fn now_formed(&mut self) {
-        self.beat_due = true;
+    pub(in crate::cluster) fn on_cluster_formed(&mut self) {
+        self.heartbeat_due = true;
         let linked: Vec<_> = self.links().collect();
         for server in linked {
             self.send_hello(server);
-            self.greet(server);
+            self.send_first_entry(server);
         }
-        self.wait_again();
-        self.consider();
+        self.reset_election_timer();
+        self.maybe_campaign();
     }
 
     /// Periodically logs which servers block the bootstrap.
@@ -174,9 +174,9 @@ impl Cluster {
             return;
         }
         self.formation_report_at = self.now.tick.after(limits::FORMATION_REPORT_INTERVAL);
-        let waits = self.waits_for();
-        if !waits.is_empty() && self.is_empty() {
-            self.event(Level::Info, format!("cluster bootstrap is waiting for {}", waits.join(", ")));
+        let blockers = self.bootstrap_blockers();
+        if !blockers.is_empty() && self.is_empty() {
+            self.log_event(LogLevel::Info, format!("cluster bootstrap is waiting for {}", blockers.join(", ")));
         }
     }
 }

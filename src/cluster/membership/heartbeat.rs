@@ -8,18 +8,18 @@
 //! - Datagrams show that a server is alive, but leading and following also require a working link. A link that has
 //!   carried nothing for the failure timeout counts as broken, long before the OS would close the connection.
 
-use crate::cluster::membership::peer::{PeerBeat, PeerLink, PeerState};
-use crate::cluster::message::{ClusterMember, ClusterMessage, Datagram, Flags, GroupBeat, Heartbeat};
+use crate::cluster::membership::peer::{PeerHeartbeat, PeerLink, PeerState};
+use crate::cluster::message::{ClusterMember, ClusterMessage, Datagram, GroupHeartbeat, Heartbeat, HeartbeatFlags};
 use crate::cluster::role::RoleState;
 use crate::cluster::{Cluster, quorum};
 use crate::config::{self};
 use crate::limits;
-use crate::types::{Boot, DirectoryId, GroupId, Level, LogIndex, Now, ServerId, Span, Tick};
+use crate::types::{Boot, DirectoryId, GroupId, LogIndex, LogLevel, Now, ServerId, Span, Tick};
 
 impl Cluster {
     /// Registers a newly established link to a server. An existing link to that server is treated as reset.
     pub fn link_up(&mut self, now: Now, server: ServerId, directory: DirectoryId, boot: Boot) {
-        self.wake(now);
+        self.advance_clock(now);
         let at = self.now.tick;
         if !self.peers.contains_key(&server) {
             return;
@@ -28,69 +28,70 @@ impl Cluster {
             self.link_lost(server, "its link was replaced");
         }
         if let Some(peer) = self.peers.get_mut(&server) {
-            peer.link = Some(PeerLink { directory, boot, heard_at: at, is_silent: false, is_busy: true, hello: None });
+            peer.link =
+                Some(PeerLink { directory, boot, last_received_at: at, is_silent: false, is_busy: true, hello: None });
             peer.reset_at = None;
         }
-        self.beat_due = true;
+        self.heartbeat_due = true;
         self.report_peer(server, "");
         self.send_hello(server);
-        self.greet(server);
+        self.send_first_entry(server);
         self.send_committed(server);
-        self.ask_again();
+        self.restart_fetch_round();
         self.replica_link_up(server, directory);
-        self.consider();
+        self.maybe_campaign();
     }
 
     /// Handles a link that was reset or closed.
     pub fn link_down(&mut self, now: Now, server: ServerId) {
-        self.wake(now);
+        self.advance_clock(now);
         if self.peer(server).is_some_and(|peer| peer.link.is_some()) {
             self.link_lost(server, "its link was reset");
         }
     }
 
-    fn link_lost(&mut self, server: ServerId, why: &str) {
+    fn link_lost(&mut self, server: ServerId, reason: &str) {
         let at = self.now.tick;
         if let Some(peer) = self.peers.get_mut(&server) {
             peer.link = None;
             peer.reset_at = Some(at);
         }
-        self.beat_due = true;
-        self.report_peer(server, why);
+        self.heartbeat_due = true;
+        self.report_peer(server, reason);
         self.reads.link_down(server);
         self.repair_link_down(server);
-        self.replica_link_down(server, why);
-        self.consider();
+        self.replica_link_down(server, reason);
+        self.maybe_campaign();
     }
 
     /// Records activity on a link: bytes that are not a complete message yet, or not a consensus message. This matters
     /// on a slow link, where one append can take longer than the failure timeout.
-    pub fn heard(&mut self, now: Now, server: ServerId) {
-        self.wake(now);
-        self.link_spoke(server);
+    pub fn link_activity(&mut self, now: Now, server: ServerId) {
+        self.advance_clock(now);
+        self.record_link_activity(server);
         if let RoleState::Following(following) = &mut self.role
             && following.leader == server
         {
-            following.beat_at = now.tick;
+            following.heartbeat_at = now.tick;
         }
     }
 
-    pub(in crate::cluster) fn link_spoke(&mut self, server: ServerId) {
+    pub(in crate::cluster) fn record_link_activity(&mut self, server: ServerId) {
         let at = self.now.tick;
         let Some(link) = self.peers.get_mut(&server).and_then(|peer| peer.link.as_mut()) else {
             return;
         };
-        link.heard_at = at;
+        link.last_received_at = at;
         if std::mem::take(&mut link.is_silent) {
-            self.event(Level::Info, format!("the link to {server} has recovered"));
-            self.beat_due = true;
-            self.consider();
+            self.log_event(LogLevel::Info, format!("the link to {server} has recovered"));
+            self.heartbeat_due = true;
+            self.maybe_campaign();
         }
     }
 
     /// Handles a datagram that has been authenticated as coming from `from`.
     pub fn datagram(&mut self, now: Now, from: ServerId, directory: DirectoryId, datagram: Datagram) {
-        self.wake(now);
+        self.advance_clock(now);
         if !self.peers.contains_key(&from) {
             return;
         }
@@ -107,8 +108,8 @@ impl Cluster {
 
     /// Handles a heartbeat received over a link.
     pub fn link_heartbeat(&mut self, now: Now, from: ServerId, heartbeat: Heartbeat) {
-        self.wake(now);
-        self.link_spoke(from);
+        self.advance_clock(now);
+        self.record_link_activity(from);
         if let Some(link) = self.peer(from).and_then(|peer| peer.link.as_ref()) {
             self.on_heartbeat(from, link.directory, heartbeat);
         }
@@ -117,7 +118,7 @@ impl Cluster {
     fn on_heartbeat(&mut self, from: ServerId, directory: DirectoryId, heartbeat: Heartbeat) {
         let at = self.now.tick;
         if self.member_count() > 0 && !self.is_known(from, directory) {
-            self.report_stranger(from, directory);
+            self.report_unknown_directory(from, directory);
             return;
         }
         let Some(group) = heartbeat.groups.iter().find(|beat| beat.group == GroupId::ROOT).cloned() else {
@@ -126,9 +127,9 @@ impl Cluster {
         let Some(peer) = self.peers.get_mut(&from) else {
             return;
         };
-        let before = peer.beat.as_ref().map(|beat| (beat.flags.formed, beat.leader));
+        let before = peer.last_heartbeat.as_ref().map(|beat| (beat.flags.formed, beat.leader));
         let formed = heartbeat.flags.formed;
-        peer.beat = Some(PeerBeat {
+        peer.last_heartbeat = Some(PeerHeartbeat {
             at,
             directory,
             flags: heartbeat.flags,
@@ -140,23 +141,23 @@ impl Cluster {
         self.report_peer(from, "");
         self.compare_digests(from, directory, group.digest);
         if !formed {
-            self.greet(from);
+            self.send_first_entry(from);
         }
-        self.leader_beat(from, group.term, group.leader);
+        self.on_leader_heartbeat(from, group.term, group.leader);
         // A server that has just joined or just lost its leader may give us a majority.
         let joined = before.is_none_or(|(formed, leader)| !formed || leader.is_some());
         if joined && formed && group.leader.is_none() {
-            self.encourage();
+            self.allow_immediate_campaign();
         }
-        self.consider();
+        self.maybe_campaign();
     }
 
     /// Builds this server's heartbeat.
     pub(in crate::cluster) fn heartbeat(&self) -> Heartbeat {
-        let flags = Flags { formed: self.formed(), fit: self.could_lead(), stopping: self.stopping.is_some() };
-        let beat = GroupBeat {
+        let flags = HeartbeatFlags { formed: self.formed(), fit: self.could_lead(), stopping: self.stopping.is_some() };
+        let beat = GroupHeartbeat {
             group: GroupId::ROOT,
-            term: self.hard.term,
+            term: self.hard_state.term,
             leader: self.leader(),
             last: self.log.last(),
             commit: self.commit,
@@ -167,8 +168,8 @@ impl Cluster {
     }
 
     /// Runs on every heartbeat interval: schedules a heartbeat and makes sure that no link stays idle.
-    pub(in crate::cluster) fn pulse(&mut self) {
-        self.beat_due = true;
+    pub(in crate::cluster) fn on_heartbeat_tick(&mut self) {
+        self.heartbeat_due = true;
         let mut pings = Vec::new();
         for (&server, peer) in &mut self.peers {
             if let Some(link) = &mut peer.link {
@@ -179,7 +180,7 @@ impl Cluster {
             }
         }
         if let RoleState::Leader(leader) = &mut self.role {
-            leader.pulse();
+            leader.schedule_heartbeats();
             return;
         }
         for server in pings {
@@ -190,55 +191,59 @@ impl Cluster {
         }
     }
 
-    /// Logs when a peer becomes suspected or alive. `why` is the reason for the suspicion, or empty if the peer was
+    /// Logs when a peer becomes suspected or alive. `reason` is the reason for the suspicion, or empty if the peer was
     /// just heard from.
-    pub(in crate::cluster) fn report_peer(&mut self, server: ServerId, why: &str) {
+    pub(in crate::cluster) fn report_peer(&mut self, server: ServerId, reason: &str) {
         let (now, timing) = (self.now.tick, self.config.timing);
         let Some(peer) = self.peers.get_mut(&server) else {
             return;
         };
-        let alive = if why.is_empty() { peer.is_alive(now, &timing) } else { false };
-        let before = peer.reported;
+        let alive = if reason.is_empty() { peer.is_alive(now, &timing) } else { false };
+        let before = peer.reported_alive;
         if before == Some(alive) || (before.is_none() && !alive) {
             return;
         }
-        peer.reported = Some(alive);
+        peer.reported_alive = Some(alive);
         match (before, alive) {
-            (None, _) => self.event(Level::Info, format!("{server} is up")),
-            (_, true) => self.event(Level::Info, format!("{server} is up again")),
-            (_, false) => self.event(Level::Warn, format!("{server} appears to be down: {why}")),
+            (None, _) => self.log_event(LogLevel::Info, format!("{server} is up")),
+            (_, true) => self.log_event(LogLevel::Info, format!("{server} is up again")),
+            (_, false) => self.log_event(LogLevel::Warn, format!("{server} appears to be down: {reason}")),
         }
     }
 
     /// Suspects servers and links that have been silent for the failure timeout.
     pub(in crate::cluster) fn check_silence(&mut self) {
-        if self.now.tick < self.guard_until {
+        if self.now.tick < self.pause_grace_until {
             return;
         }
         let (now, timing) = (self.now.tick, self.config.timing);
-        let over = |link: &PeerLink| !link.is_silent && now.since(link.heard_at) > timing.failure_timeout;
-        let links: Vec<_> =
-            self.peers.iter().filter(|(_, peer)| peer.link.as_ref().is_some_and(over)).map(|(&id, _)| id).collect();
-        self.fell_silent(&links);
-        let silent = |peer: &PeerState| peer.reported == Some(true) && !peer.is_alive(now, &timing);
+        let timed_out = |link: &PeerLink| !link.is_silent && now.since(link.last_received_at) > timing.failure_timeout;
+        let links: Vec<_> = self
+            .peers
+            .iter()
+            .filter(|(_, peer)| peer.link.as_ref().is_some_and(timed_out))
+            .map(|(&id, _)| id)
+            .collect();
+        self.mark_links_silent(&links);
+        let silent = |peer: &PeerState| peer.reported_alive == Some(true) && !peer.is_alive(now, &timing);
         let servers: Vec<_> = self.peers.iter().filter(|(_, peer)| silent(peer)).map(|(&id, _)| id).collect();
         for server in servers {
-            let why = format!("no contact for {} ms", timing.failure_timeout.as_ms());
-            self.report_peer(server, &why);
-            self.consider();
+            let reason = format!("no contact for {} ms", timing.failure_timeout.as_ms());
+            self.report_peer(server, &reason);
+            self.maybe_campaign();
         }
     }
 
     /// Returns when the next link will reach the failure timeout if nothing arrives.
-    pub(in crate::cluster) fn silence_at(&self) -> Option<Tick> {
+    pub(in crate::cluster) fn silence_deadline(&self) -> Option<Tick> {
         let links = self.peers.values().filter_map(|peer| peer.link.as_ref());
-        let heard = links.filter(|link| !link.is_silent).map(|link| link.heard_at).min()?;
-        let silent = heard.after(self.config.timing.failure_timeout).after(Span(1));
-        Some(silent.max(self.guard_until))
+        let last_activity = links.filter(|link| !link.is_silent).map(|link| link.last_received_at).min()?;
+        let silent = last_activity.after(self.config.timing.failure_timeout).after(Span(1));
+        Some(silent.max(self.pause_grace_until))
     }
 
     /// Marks links as silent. If the leader's link is among them, the leader is declared lost.
-    fn fell_silent(&mut self, servers: &[ServerId]) {
+    fn mark_links_silent(&mut self, servers: &[ServerId]) {
         let (now, timing) = (self.now.tick, self.config.timing);
         let ms = timing.failure_timeout.as_ms();
         for &server in servers {
@@ -250,29 +255,29 @@ impl Cluster {
             }
             if peer.is_alive(now, &timing) {
                 let text = format!("the link to {server} has been silent for {ms} ms, although its datagrams arrive");
-                self.event(Level::Warn, text);
+                self.log_event(LogLevel::Warn, text);
             }
-            self.beat_due = true;
+            self.heartbeat_due = true;
         }
         if self.leader().is_some_and(|leader| servers.contains(&leader)) {
             self.lose_leader(&format!("its link has been silent for {ms} ms"));
         } else if !servers.is_empty() {
-            self.consider();
+            self.maybe_campaign();
         }
     }
 
-    /// Records the digest of our state at a multiple of `limits::DIGEST_EVERY`, for comparison with the other servers.
+    /// Records the digest of our state at a multiple of `limits::DIGEST_INTERVAL`, for comparison with the other servers.
     pub fn digest(&mut self, index: LogIndex, value: u64) {
         if self.digests.back().is_some_and(|&(last, _)| last >= index) {
             return;
         }
         self.digests.push_back((index, value));
-        while self.digests.len() > limits::DIGESTS_KEPT {
+        while self.digests.len() > limits::DIGESTS_RETAINED {
             self.digests.pop_front();
         }
-        let beats: Vec<_> = self.peers.keys().copied().collect();
-        for server in beats {
-            if let Some((directory, theirs)) = self.peer(server).and_then(|peer| peer.early_digest) {
+        let peer_ids: Vec<_> = self.peers.keys().copied().collect();
+        for server in peer_ids {
+            if let Some((directory, theirs)) = self.peer(server).and_then(|peer| peer.pending_digest) {
                 self.compare_digests(server, directory, theirs);
             }
         }
@@ -295,8 +300,8 @@ impl Cluster {
                 },
             )
         };
-        let members = self.roster.in_force().map_or(&[][..], |members| &members.members);
-        quorum::reached(members.iter().map(agreed).collect())
+        let members = self.roster.active().map_or(&[][..], |members| &members.members);
+        quorum::quorum_value(members.iter().map(agreed).collect())
     }
 
     fn compare_digests(&mut self, from: ServerId, directory: DirectoryId, (index, theirs): (LogIndex, u64)) {
@@ -304,7 +309,7 @@ impl Cluster {
         let Some(peer) = self.peers.get_mut(&from) else {
             return;
         };
-        peer.early_digest = if ours.is_none() { Some((directory, (index, theirs))) } else { None };
+        peer.pending_digest = if ours.is_none() { Some((directory, (index, theirs))) } else { None };
         if ours == Some(theirs) && peer.agreed.is_none_or(|(of, at)| of != directory || at < index) {
             peer.agreed = Some((directory, index));
         }
@@ -313,23 +318,24 @@ impl Cluster {
         }
         peer.digest_reported = index;
         let text = format!("the state of {from} differs from ours at index {index}: one of the two is corrupt");
-        self.event(Level::Error, text);
+        self.log_event(LogLevel::Error, text);
     }
 
     /// Warns, once per directory, that a server has no vote because its data directory is not the one in the membership
     /// entry.
-    pub(in crate::cluster) fn report_stranger(&mut self, server: ServerId, directory: DirectoryId) {
+    pub(in crate::cluster) fn report_unknown_directory(&mut self, server: ServerId, directory: DirectoryId) {
         let now = self.now.tick;
         if self.leader() == Some(server) {
             return; // A leader is a member; we just do not have its admission entry yet.
         }
-        let quiet = |(known, at): (DirectoryId, Tick)| known == directory || now.since(at) < limits::COMPLAINT_INTERVAL;
+        let is_suppressed =
+            |(known, at): (DirectoryId, Tick)| known == directory || now.since(at) < limits::WARNING_INTERVAL;
         if let Some(peer) = self.peers.get_mut(&server)
-            && !peer.stranger_reported.is_some_and(quiet)
+            && !peer.unknown_directory_reported.is_some_and(is_suppressed)
         {
-            peer.stranger_reported = Some((directory, now));
+            peer.unknown_directory_reported = Some((directory, now));
             let text = format!("{server} has a new data directory and cannot vote until it has caught up");
-            self.event(Level::Warn, text);
+            self.log_event(LogLevel::Warn, text);
         }
     }
 

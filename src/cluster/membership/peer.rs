@@ -1,12 +1,12 @@
 //! Per-peer state, derived from the peer's link and heartbeats.
 
-use crate::cluster::message::{Flags, LogPosition};
+use crate::cluster::message::{HeartbeatFlags, LogPosition};
 use crate::config::Timing;
 use crate::types::{Boot, ClusterId, DirectoryId, LogIndex, RingPosition, ServerId, Span, Term, Tick};
 
 /// The status of a peer as seen by this server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Sight {
+pub struct PeerStatus {
     pub server: ServerId,
     /// Whether the failure detector considers the peer alive.
     pub is_here: bool,
@@ -20,26 +20,26 @@ pub struct Sight {
 pub(in crate::cluster) struct PeerState {
     pub(in crate::cluster) ring: RingPosition,
     pub(in crate::cluster) link: Option<PeerLink>,
-    pub(in crate::cluster) beat: Option<PeerBeat>,
+    pub(in crate::cluster) last_heartbeat: Option<PeerHeartbeat>,
     /// When the last link was reset. `None` while a link is up.
     pub(super) reset_at: Option<Tick>,
     /// Whether the peer was last logged as alive. `None` until it is first heard from.
-    pub(super) reported: Option<bool>,
+    pub(super) reported_alive: Option<bool>,
     /// The last index at which a digest mismatch was logged.
     pub(super) digest_reported: LogIndex,
     /// The peer's data directory and the last index at which its state digest matched ours.
     pub(super) agreed: Option<(DirectoryId, LogIndex)>,
     /// The peer's digest for an index that we have not applied yet.
-    pub(super) early_digest: Option<(DirectoryId, (LogIndex, u64))>,
+    pub(super) pending_digest: Option<(DirectoryId, (LogIndex, u64))>,
     /// The last non-member data directory that was logged for this peer, and when.
-    pub(in crate::cluster) stranger_reported: Option<(DirectoryId, Tick)>,
+    pub(in crate::cluster) unknown_directory_reported: Option<(DirectoryId, Tick)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::cluster) struct PeerLink {
     pub(in crate::cluster) directory: DirectoryId,
     pub(in crate::cluster) boot: Boot,
-    pub(super) heard_at: Tick,
+    pub(super) last_received_at: Tick,
     /// Whether nothing has been received for the failure timeout.
     pub(super) is_silent: bool,
     /// Whether anything was sent since the last heartbeat.
@@ -60,10 +60,10 @@ pub(in crate::cluster) struct PeerHello {
 
 /// A peer's last heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(in crate::cluster) struct PeerBeat {
+pub(in crate::cluster) struct PeerHeartbeat {
     pub(in crate::cluster) at: Tick,
     pub(in crate::cluster) directory: DirectoryId,
-    pub(in crate::cluster) flags: Flags,
+    pub(in crate::cluster) flags: HeartbeatFlags,
     pub(in crate::cluster) links: Vec<ServerId>,
     pub(in crate::cluster) term: Term,
     pub(in crate::cluster) leader: Option<ServerId>,
@@ -75,23 +75,23 @@ impl PeerState {
         PeerState {
             ring,
             link: None,
-            beat: None,
+            last_heartbeat: None,
             reset_at: None,
-            reported: None,
+            reported_alive: None,
             digest_reported: LogIndex(0),
             agreed: None,
-            early_digest: None,
-            stranger_reported: None,
+            pending_digest: None,
+            unknown_directory_reported: None,
         }
     }
 
-    pub(in crate::cluster) fn sight(&self, server: ServerId) -> Sight {
-        let beat = self.beat.as_ref();
-        Sight {
+    pub(in crate::cluster) fn status(&self, server: ServerId) -> PeerStatus {
+        let heartbeat = self.last_heartbeat.as_ref();
+        PeerStatus {
             server,
-            is_here: self.reported == Some(true),
-            is_stopping: beat.is_some_and(|beat| beat.flags.stopping),
-            last: beat.map(|beat| (beat.last.index, beat.at)),
+            is_here: self.reported_alive == Some(true),
+            is_stopping: heartbeat.is_some_and(|heartbeat| heartbeat.flags.stopping),
+            last: heartbeat.map(|heartbeat| (heartbeat.last.index, heartbeat.at)),
         }
     }
 
@@ -100,13 +100,13 @@ impl PeerState {
     /// been queued in our socket.
     pub(in crate::cluster) fn is_alive(&self, now: Tick, timing: &Timing) -> bool {
         let recent = |at: Tick| now.since(at) <= timing.failure_timeout;
-        let rest = Span(timing.heartbeat_interval.0 / 2);
-        let after_reset = |at: Tick| self.reset_at.is_none_or(|reset| at > reset.after(rest));
-        self.link.as_ref().is_some_and(|link| recent(link.heard_at))
-            || self.beat.as_ref().is_some_and(|beat| recent(beat.at) && after_reset(beat.at))
+        let grace = Span(timing.heartbeat_interval.0 / 2);
+        let after_reset = |at: Tick| self.reset_at.is_none_or(|reset| at > reset.after(grace));
+        self.link.as_ref().is_some_and(|link| recent(link.last_received_at))
+            || self.last_heartbeat.as_ref().is_some_and(|heartbeat| recent(heartbeat.at) && after_reset(heartbeat.at))
     }
 
-    pub(in crate::cluster) fn works(&self) -> bool {
+    pub(in crate::cluster) fn has_working_link(&self) -> bool {
         self.link.as_ref().is_some_and(|link| !link.is_silent)
     }
 }

@@ -18,7 +18,7 @@ use crate::cluster::replication::progress::SendMode;
 use crate::cluster::role::RoleState;
 use crate::cluster::{Cluster, ClusterOutput};
 use crate::limits;
-use crate::types::{Blob, DirectoryId, GroupId, Level, LogIndex, ServerId};
+use crate::types::{Blob, DirectoryId, GroupId, LogIndex, LogLevel, ServerId};
 
 /// The active membership entry, followed by any uncommitted ones. The active entry is the last one known to be
 /// committed, or the very first.
@@ -27,12 +27,12 @@ pub(in crate::cluster) struct Roster {
     entries: Vec<(LogIndex, ClusterMembers)>,
     /// Data directories that were replaced while this process was running. A cluster sees only a handful in its
     /// lifetime.
-    former: BTreeSet<DirectoryId>,
+    replaced_directories: BTreeSet<DirectoryId>,
 }
 
 impl Roster {
     /// Returns the active membership, whose votes and responses count.
-    pub(in crate::cluster) fn in_force(&self) -> Option<&ClusterMembers> {
+    pub(in crate::cluster) fn active(&self) -> Option<&ClusterMembers> {
         self.entries.first().map(|(_, members)| members)
     }
 
@@ -49,7 +49,7 @@ impl Roster {
 
     /// Returns whether a member's data directory counts toward a quorum. While a replacement is uncommitted, neither
     /// the old nor the new directory counts.
-    pub(in crate::cluster) fn is_certain(&self, member: &ClusterMember) -> bool {
+    pub(in crate::cluster) fn counts_toward_quorum(&self, member: &ClusterMember) -> bool {
         let same = |(_, members): &(LogIndex, ClusterMembers)| {
             find(members, member.id).is_some_and(|other| other.directory == member.directory)
         };
@@ -57,7 +57,7 @@ impl Roster {
     }
 
     /// Returns whether the server will be a member with this data directory once all entries are committed.
-    pub(in crate::cluster) fn will_have(&self, server: ServerId, directory: DirectoryId) -> bool {
+    pub(in crate::cluster) fn latest_contains(&self, server: ServerId, directory: DirectoryId) -> bool {
         let last = self.entries.last();
         last.and_then(|(_, members)| find(members, server)).is_some_and(|member| member.directory == directory)
     }
@@ -80,7 +80,7 @@ impl Roster {
     }
 
     /// Resets the roster to the membership of an installed checkpoint.
-    pub(in crate::cluster) fn begin_at(&mut self, index: LogIndex, members: ClusterMembers) {
+    pub(in crate::cluster) fn reset_to(&mut self, index: LogIndex, members: ClusterMembers) {
         self.entries = vec![(index, members)];
     }
 
@@ -92,8 +92,8 @@ impl Roster {
             for member in &self.entries[0].1.members {
                 let former = before.members.iter().find(|former| former.id == member.id);
                 if let Some(former) = former.filter(|former| former.directory != member.directory) {
-                    self.former.insert(former.directory);
-                    self.former.remove(&member.directory);
+                    self.replaced_directories.insert(former.directory);
+                    self.replaced_directories.remove(&member.directory);
                     changed.push(*member);
                 }
             }
@@ -104,24 +104,25 @@ impl Roster {
 
 impl Cluster {
     pub(in crate::cluster) fn member(&self, server: ServerId) -> Option<&ClusterMember> {
-        find(self.roster.in_force()?, server)
+        find(self.roster.active()?, server)
     }
 
     pub(in crate::cluster) fn member_count(&self) -> usize {
-        self.roster.in_force().map_or(0, |members| members.members.len())
+        self.roster.active().map_or(0, |members| members.members.len())
     }
 
     /// Returns whether the server is a member with this data directory, so that its votes and responses count.
     pub(in crate::cluster) fn is_member(&self, server: ServerId, directory: DirectoryId) -> bool {
-        self.member(server).is_some_and(|member| member.directory == directory && self.roster.is_certain(member))
+        self.member(server)
+            .is_some_and(|member| member.directory == directory && self.roster.counts_toward_quorum(member))
     }
 
     /// Returns whether any membership entry in our log, committed or not, lists the server with this data directory.
     pub(in crate::cluster) fn is_known(&self, server: ServerId, directory: DirectoryId) -> bool {
-        let names = |(_, members): &(LogIndex, ClusterMembers)| {
+        let lists_server = |(_, members): &(LogIndex, ClusterMembers)| {
             find(members, server).is_some_and(|member| member.directory == directory)
         };
-        self.roster.entries.iter().any(names)
+        self.roster.entries.iter().any(lists_server)
     }
 
     pub(in crate::cluster) fn link_directory(&self, server: ServerId) -> Option<DirectoryId> {
@@ -142,15 +143,16 @@ impl Cluster {
     /// lack the entry that admitted it, which this same leader will send us. Accepting it is safe: a server campaigns
     /// only if it knows that it is a member (Ongaro's thesis, 2014, §4.1), and an elected server has all committed
     /// entries.
-    pub(in crate::cluster) fn may_lead_us(&self, server: ServerId) -> bool {
+    pub(in crate::cluster) fn accepts_as_leader(&self, server: ServerId) -> bool {
         let Some(link) = self.peer(server).and_then(|peer| peer.link.as_ref()) else {
             return false;
         };
-        let Some(ours) = self.roster.in_force() else {
+        let Some(ours) = self.roster.active() else {
             return true;
         };
         let same_cluster = link.hello.is_some_and(|hello| hello.cluster == ours.cluster);
-        self.is_known(server, link.directory) || (same_cluster && !self.roster.former.contains(&link.directory))
+        self.is_known(server, link.directory)
+            || (same_cluster && !self.roster.replaced_directories.contains(&link.directory))
     }
 
     /// Activates membership entries that are now committed.
@@ -167,14 +169,14 @@ impl Cluster {
             } else {
                 format!("this data directory of {} has been replaced by another one and can no longer vote", self.me)
             };
-            self.event(Level::Info, text);
+            self.log_event(LogLevel::Info, text);
         }
         if !self.is_voter() && matches!(self.role, RoleState::Leader(_) | RoleState::Candidate(_)) {
-            self.become_seeking(false);
+            self.become_leaderless(false);
         }
-        self.beat_due = true;
-        self.wait_again();
-        self.encourage();
+        self.heartbeat_due = true;
+        self.reset_election_timer();
+        self.allow_immediate_campaign();
     }
 
     /// Validates a membership entry from the leader and adds it to the roster. Returns whether it may be written to the
@@ -182,35 +184,35 @@ impl Cluster {
     pub(in crate::cluster) fn learn_members(&mut self, entry: &Entry) -> bool {
         let Some(found) = decode_members(&entry.payload).filter(|_| entry.kind == EntryKind::Members) else {
             let text = format!("entry {} from the leader is not a valid membership entry", entry.index);
-            self.event(Level::Error, text);
+            self.log_event(LogLevel::Error, text);
             return false;
         };
-        if let Some(difference) = members::difference(&found, &self.config) {
-            self.outputs.push_back(ClusterOutput::Misconfigured(difference));
+        if let Some(mismatch) = members::config_mismatch(&found, &self.config) {
+            self.outputs.push_back(ClusterOutput::Misconfigured(mismatch));
             return false;
         }
-        if self.roster.in_force().is_some_and(|ours| ours.cluster != found.cluster) && entry.index.0 > 1 {
+        if self.roster.active().is_some_and(|ours| ours.cluster != found.cluster) && entry.index.0 > 1 {
             let text = format!("entry {} from the leader belongs to another cluster", entry.index);
-            self.event(Level::Error, text);
+            self.log_event(LogLevel::Error, text);
             return false;
         }
         let is_first = self.member_count() == 0;
         self.roster.push(entry.index, found);
         if is_first {
-            self.report_filling();
+            self.report_catching_up();
         }
         true
     }
 
     /// Warns that this server has a new data directory and cannot vote yet. `commit_members` logs when it can.
-    pub(in crate::cluster) fn report_filling(&mut self) {
+    pub(in crate::cluster) fn report_catching_up(&mut self) {
         if self.member_count() > 0 && !self.is_known(self.me, self.directory) {
             let text = format!(
                 "{} has a new data directory: it is copying data from its peers and cannot vote until it \
                      has caught up",
                 self.me
             );
-            self.event(Level::Warn, text);
+            self.log_event(LogLevel::Warn, text);
         }
     }
 
@@ -219,8 +221,8 @@ impl Cluster {
         for entry in entries {
             let members = decode_members(&entry.payload)
                 .ok_or_else(|| format!("cannot decode the membership entry at log index {}", entry.index))?;
-            if let Some(difference) = members::difference(&members, &self.config) {
-                return Err(difference);
+            if let Some(mismatch) = members::config_mismatch(&members, &self.config) {
+                return Err(mismatch);
             }
             self.roster.push(entry.index, members);
         }
@@ -240,29 +242,30 @@ impl Cluster {
         let last = self.log.last().index;
         let caught_up = leader.progress.iter().find_map(|(&server, progress)| {
             let directory = self.link_directory(server)?;
-            let replaced = self.member(server)?.directory != directory && !self.roster.former.contains(&directory);
-            let holds = progress.mode == SendMode::Replicate
+            let replaced =
+                self.member(server)?.directory != directory && !self.roster.replaced_directories.contains(&directory);
+            let is_caught_up = progress.mode == SendMode::Replicate
                 && progress.durable.0.saturating_add(limits::CAUGHT_UP_ENTRIES) >= last.0
                 && progress.durable >= leader.term_start;
-            (replaced && holds).then_some((server, directory))
+            (replaced && is_caught_up).then_some((server, directory))
         });
         let Some((server, directory)) = caught_up else {
             return;
         };
         if leader.votes.contains(&server) {
-            if self.stood_again != Some(directory) {
-                self.stood_again = Some(directory);
+            if self.reelected_for != Some(directory) {
+                self.reelected_for = Some(directory);
                 let text = format!(
                     "{} is seeking re-election before admitting {server}, which voted for it with its old \
                          data directory",
                     self.me
                 );
-                self.event(Level::Info, text);
+                self.log_event(LogLevel::Info, text);
                 self.become_candidate(true);
             }
             return;
         }
-        let Some(mut members) = self.roster.in_force().cloned() else {
+        let Some(mut members) = self.roster.active().cloned() else {
             return;
         };
         for member in members.members.iter_mut().filter(|member| member.id == server) {
@@ -273,7 +276,7 @@ impl Cluster {
             self.roster.push(index, members);
             let text =
                 format!("{server} has caught up with its new data directory: admission proposed at index {index}");
-            self.event(Level::Info, text);
+            self.log_event(LogLevel::Info, text);
         }
     }
 
@@ -290,13 +293,13 @@ impl Cluster {
     /// Handles a peer's notice that an entry is committed. If our log has the same entry, it and all earlier entries
     /// are committed here too.
     pub(in crate::cluster) fn on_committed(&mut self, from: ServerId, at: LogPosition) {
-        if self.may_lead_us(from)
+        if self.accepts_as_leader(from)
             && self.formed()
             && at.index > self.commit
             && self.log.term_at(at.index) == Some(at.term)
         {
             self.set_commit(at.index);
-            self.consider();
+            self.maybe_campaign();
         }
     }
 }

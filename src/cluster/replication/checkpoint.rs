@@ -7,11 +7,11 @@
 
 use crate::cluster::members::{self, decode_members};
 use crate::cluster::message::{CheckpointId, ClusterMessage, Entry, LogPosition, Record};
-use crate::cluster::replication::progress::{CheckpointSending, CheckpointStage, SendMode};
+use crate::cluster::replication::progress::{CheckpointStage, CheckpointTransfer, SendMode};
 use crate::cluster::role::RoleState;
 use crate::cluster::{Cluster, ClusterOutput};
 use crate::limits;
-use crate::types::{Blob, GroupId, Level, LogIndex, Now, ServerId, Term, Tick};
+use crate::types::{Blob, GroupId, LogIndex, LogLevel, Now, ServerId, Term, Tick};
 
 impl Cluster {
     // --- Leader -----------------------------------------------------------------------------------
@@ -19,16 +19,17 @@ impl Cluster {
     /// Advances the checkpoint transfer to a follower.
     pub(in crate::cluster) fn flush_checkpoint_to(&mut self, server: ServerId) {
         let now = self.now.tick;
-        let term = self.hard.term;
+        let term = self.hard_state.term;
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
         let Some(progress) = leader.progress.get_mut(&server) else {
             return;
         };
-        let sending = progress.sending.get_or_insert_with(|| CheckpointSending::new(now));
-        if matches!(sending.stage, CheckpointStage::Out { since } if now.since(since) >= limits::CHECKPOINT_TIMEOUT) {
-            sending.stage = CheckpointStage::Ask;
+        let sending = progress.sending.get_or_insert_with(|| CheckpointTransfer::new(now));
+        if matches!(sending.stage, CheckpointStage::AwaitingResponse { since } if now.since(since) >= limits::CHECKPOINT_TIMEOUT)
+        {
+            sending.stage = CheckpointStage::QueryOffset;
         }
         match (sending.stage, sending.id) {
             (CheckpointStage::Due { offset, not_before }, id) if now >= not_before => {
@@ -36,11 +37,11 @@ impl Cluster {
                 let follower = server;
                 self.outputs.push_back(ClusterOutput::ReadCheckpoint { follower, id, offset });
             }
-            (CheckpointStage::Ask, Some(id)) => {
-                sending.stage = CheckpointStage::Out { since: now };
+            (CheckpointStage::QueryOffset, Some(id)) => {
+                sending.stage = CheckpointStage::AwaitingResponse { since: now };
                 let (group, bytes) = (GroupId::ROOT, Blob::empty());
-                let question = ClusterMessage::Checkpoint { group, term, id, offset: 0, bytes };
-                self.send(server, question);
+                let query = ClusterMessage::Checkpoint { group, term, id, offset: 0, bytes };
+                self.send(server, query);
             }
             _ => {}
         }
@@ -48,10 +49,10 @@ impl Cluster {
 
     /// Delivers the result of [`ClusterOutput::ReadCheckpoint`]: id, offset and bytes, or `None` if the checkpoint does
     /// not exist.
-    pub fn checkpoint_read(&mut self, now: Now, follower: ServerId, piece: Option<(CheckpointId, u64, Blob)>) {
-        self.wake(now);
+    pub fn checkpoint_read(&mut self, now: Now, follower: ServerId, chunk: Option<(CheckpointId, u64, Blob)>) {
+        self.advance_clock(now);
         let at = self.now.tick;
-        let (term, group) = (self.hard.term, GroupId::ROOT);
+        let (term, group) = (self.hard_state.term, GroupId::ROOT);
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
@@ -64,38 +65,45 @@ impl Cluster {
         let CheckpointStage::Reading { offset: wanted } = sending.stage else {
             return;
         };
-        match piece {
+        match chunk {
             Some((id, offset, _)) if offset != wanted || sending.id.is_some_and(|ours| ours != id) => {} // Stale read.
             Some((id, ..)) if sending.id.is_none() => {
-                *sending = CheckpointSending { id: Some(id), stage: CheckpointStage::Ask };
+                *sending = CheckpointTransfer { id: Some(id), stage: CheckpointStage::QueryOffset };
                 let text = format!(
                     "{follower} needs trimmed entries: sending the checkpoint at index {} ({} bytes)",
                     id.at.index, id.bytes
                 );
-                self.event(Level::Info, text);
+                self.log_event(LogLevel::Info, text);
             }
             Some((id, offset, bytes)) if !bytes.is_empty() => {
-                sending.stage = CheckpointStage::Out { since: at };
-                let piece = ClusterMessage::Checkpoint { group, term, id, offset, bytes };
-                self.send(follower, piece);
+                sending.stage = CheckpointStage::AwaitingResponse { since: at };
+                let chunk = ClusterMessage::Checkpoint { group, term, id, offset, bytes };
+                self.send(follower, chunk);
             }
-            _ if sending.id.is_some() => *sending = CheckpointSending::new(at), // Superseded by a newer checkpoint.
+            _ if sending.id.is_some() => *sending = CheckpointTransfer::new(at), // Superseded by a newer checkpoint.
             _ => {
-                sending.stage = CheckpointStage::Due { offset: 0, not_before: at.after(limits::CHECKPOINT_REST) };
-                let quiet = |since: Tick| at.since(since) < limits::COMPLAINT_INTERVAL;
-                if !leader.no_checkpoint_at.is_some_and(quiet) {
+                sending.stage =
+                    CheckpointStage::Due { offset: 0, not_before: at.after(limits::CHECKPOINT_RETRY_DELAY) };
+                let is_suppressed = |since: Tick| at.since(since) < limits::WARNING_INTERVAL;
+                if !leader.no_checkpoint_at.is_some_and(is_suppressed) {
                     leader.no_checkpoint_at = Some(at);
                     let text = format!("{follower} needs trimmed entries, but there is no checkpoint to send");
-                    self.event(Level::Error, text);
+                    self.log_event(LogLevel::Error, text);
                 }
             }
         }
     }
 
-    pub(in crate::cluster) fn on_checkpoint_answer(&mut self, from: ServerId, term: Term, id: CheckpointId, next: u64) {
+    pub(in crate::cluster) fn on_checkpoint_response(
+        &mut self,
+        from: ServerId,
+        term: Term,
+        id: CheckpointId,
+        next: u64,
+    ) {
         let now = self.now.tick;
         let counts = self.is_link_member(from);
-        if term != self.hard.term {
+        if term != self.hard_state.term {
             return;
         }
         let RoleState::Leader(leader) = &mut self.role else {
@@ -105,12 +113,12 @@ impl Cluster {
             return;
         };
         if counts {
-            progress.answered_at = now;
+            progress.last_response_at = now;
         }
         let Some(sending) = progress.sending.as_mut().filter(|_| progress.mode == SendMode::Checkpoint) else {
             return;
         };
-        if sending.id != Some(id) || !matches!(sending.stage, CheckpointStage::Out { .. }) {
+        if sending.id != Some(id) || !matches!(sending.stage, CheckpointStage::AwaitingResponse { .. }) {
             return;
         }
         if next >= id.bytes {
@@ -125,19 +133,19 @@ impl Cluster {
 
     /// Returns whether we need the checkpoint. If we do not, it still tells us that its last entry is committed.
     fn needs_checkpoint(&mut self, at: LogPosition) -> bool {
-        let held = self.log.term_at(at.index) == Some(at.term);
-        let damaged = self.repair.is_vain() && self.log.first_hole().is_some_and(|hole| hole <= at.index);
-        if !damaged {
-            if held && at.index > self.commit {
+        let has_entry = self.log.term_at(at.index) == Some(at.term);
+        let has_holes = self.repair.is_exhausted() && self.log.first_hole().is_some_and(|hole| hole <= at.index);
+        if !has_holes {
+            if has_entry && at.index > self.commit {
                 self.set_commit(at.index);
             }
-            return !held && at.index > self.commit;
+            return !has_entry && at.index > self.commit;
         }
-        if self.log.last().index > at.index && (held || at.index <= self.commit) {
+        if self.log.last().index > at.index && (has_entry || at.index <= self.commit) {
             // Installing the checkpoint would drop later entries that we have acknowledged. That is only safe with a
             // new data directory.
             let text = "the log has unreadable entries that no other server still retains".to_owned();
-            self.renounce(text);
+            self.request_quarantine(text);
             return false;
         }
         true
@@ -153,7 +161,7 @@ impl Cluster {
         bytes: Blob,
     ) {
         let now = self.now.tick;
-        let current = self.hard.term;
+        let current = self.hard_state.term;
         let RoleState::Following(following) = &mut self.role else {
             return;
         };
@@ -162,25 +170,25 @@ impl Cluster {
         }
         following.append_at = now;
         let end = offset.checked_add(bytes.len() as u64);
-        let sane = id.at.index.0 > 0 && id.at.term <= term && end.is_some_and(|end| end <= id.bytes);
-        if !sane || id.bytes == 0 || bytes.len() > limits::CHECKPOINT_PIECE_BYTES_MAX {
-            self.event(Level::Error, format!("{from} sent an invalid checkpoint chunk"));
+        let is_valid = id.at.index.0 > 0 && id.at.term <= term && end.is_some_and(|end| end <= id.bytes);
+        if !is_valid || id.bytes == 0 || bytes.len() > limits::CHECKPOINT_CHUNK_BYTES_MAX {
+            self.log_event(LogLevel::Error, format!("{from} sent an invalid checkpoint chunk"));
             return;
         }
         if !self.needs_checkpoint(id.at) {
-            self.answer_checkpoint(id, id.bytes);
+            self.send_checkpoint_response(id, id.bytes);
             return;
         }
-        let waits = |since: Tick| now.since(since) < limits::CHECKPOINT_TIMEOUT;
-        if self.storing_since.is_some_and(waits) {
+        let is_in_progress = |since: Tick| now.since(since) < limits::CHECKPOINT_TIMEOUT;
+        if self.storing_since.is_some_and(is_in_progress) {
             return; // One chunk at a time; the leader will retry.
         }
         self.storing_since = Some(now);
         self.outputs.push_back(ClusterOutput::StoreCheckpoint { id, offset, bytes });
     }
 
-    fn answer_checkpoint(&mut self, id: CheckpointId, next: u64) {
-        let (group, term) = (GroupId::ROOT, self.hard.term);
+    fn send_checkpoint_response(&mut self, id: CheckpointId, next: u64) {
+        let (group, term) = (GroupId::ROOT, self.hard_state.term);
         if let RoleState::Following(following) = &self.role {
             let to = following.leader;
             self.send(to, ClusterMessage::CheckpointAnswer { group, term, id, next });
@@ -190,10 +198,10 @@ impl Cluster {
     /// Reports that the first `next` bytes of a checkpoint are stored. Once it is complete, call
     /// [`checkpoint_installed`](Cluster::checkpoint_installed).
     pub fn checkpoint_stored(&mut self, now: Now, id: CheckpointId, next: u64) {
-        self.wake(now);
+        self.advance_clock(now);
         self.storing_since = None;
         if next < id.bytes {
-            self.answer_checkpoint(id, next);
+            self.send_checkpoint_response(id, next);
         }
     }
 
@@ -201,46 +209,46 @@ impl Cluster {
     /// index. Returns `true` if the log now starts after the checkpoint, in which case the state machine must load it,
     /// or `false` if the checkpoint is no longer needed.
     pub fn checkpoint_installed(&mut self, now: Now, id: CheckpointId, members: Entry) -> bool {
-        self.wake(now);
+        self.advance_clock(now);
         self.storing_since = None;
         if matches!(self.role, RoleState::Leader(_)) || !self.needs_checkpoint(id.at) {
-            self.answer_checkpoint(id, id.bytes);
+            self.send_checkpoint_response(id, id.bytes);
             return false;
         }
         let Some(found) = decode_members(&members.payload).filter(|_| members.index <= id.at.index) else {
-            self.event(Level::Error, "the checkpoint has no valid membership entry".to_owned());
+            self.log_event(LogLevel::Error, "the checkpoint has no valid membership entry".to_owned());
             return false;
         };
-        if let Some(difference) = members::difference(&found, &self.config) {
-            self.outputs.push_back(ClusterOutput::Misconfigured(difference));
+        if let Some(mismatch) = members::config_mismatch(&found, &self.config) {
+            self.outputs.push_back(ClusterOutput::Misconfigured(mismatch));
             return false;
         }
-        if self.hard.term < id.at.term {
+        if self.hard_state.term < id.at.term {
             self.set_term(id.at.term, None);
         }
-        let damaged = self.log.holes() > 0;
-        self.log.begin_at(id.at, id.chain);
+        let has_holes = self.log.holes() > 0;
+        self.log.reset_to(id.at, id.chain);
         let is_first = self.member_count() == 0;
-        self.roster.begin_at(members.index, found);
+        self.roster.reset_to(members.index, found);
         if is_first {
-            self.report_filling();
+            self.report_catching_up();
         }
         self.durability.wrote_base(id.at.index, self.commit);
         let record = Record::Base { group: GroupId::ROOT, at: id.at, chain: id.chain, members };
         self.outputs.push_back(ClusterOutput::Record(record));
         if let RoleState::Following(following) = &mut self.role {
             following.matched = id.at.index;
-            following.is_answer_due = true;
+            following.is_response_due = true;
         }
         self.applied = LogIndex(id.at.index.0.max(self.applied.0));
-        self.event(Level::Info, format!("checkpoint installed: the log now starts after index {}", id.at.index));
+        self.log_event(LogLevel::Info, format!("checkpoint installed: the log now starts after index {}", id.at.index));
         if id.at.index > self.commit {
             self.set_commit(id.at.index);
         }
-        if damaged {
-            self.whole_again();
+        if has_holes {
+            self.finish_repair_if_done();
         }
-        self.answer_checkpoint(id, id.bytes);
+        self.send_checkpoint_response(id, id.bytes);
         true
     }
 }

@@ -9,7 +9,7 @@ impl Cluster {
     /// Appends an entry with the current term.
     pub(in crate::cluster) fn append_own(&mut self, kind: EntryKind, payload: Blob) -> LogIndex {
         let index = self.log.last().index.next();
-        self.write_entry(Entry { index, term: self.hard.term, kind, payload });
+        self.write_entry(Entry { index, term: self.hard_state.term, kind, payload });
         index
     }
 
@@ -29,27 +29,29 @@ impl Cluster {
     /// Reports that all appends up to `id` are durable. Sends the votes and responses that were waiting for them, and
     /// counts our own entries toward the commit index.
     pub fn persisted(&mut self, now: Now, id: AppendId) {
-        self.wake(now);
+        self.advance_clock(now);
         let before = self.durable();
         let filled = self.durability.persisted(id);
         if !filled.is_empty() {
             filled.into_iter().for_each(|index| self.log.filled(index));
-            self.whole_again();
+            self.finish_repair_if_done();
         }
-        self.pay_vote();
-        let is_more = self.durable() > before;
+        self.send_pending_vote();
+        let has_advanced = self.durable() > before;
         let (me, durable) = (self.me, self.durability.state());
-        let own_vote = durable.term == self.hard.term && durable.vote == Some((me, self.directory));
+        let own_vote = durable.term == self.hard_state.term && durable.vote == Some((me, self.directory));
         match &mut self.role {
             RoleState::Candidate(candidate) if own_vote => {
                 candidate.votes.insert(me);
                 self.count_votes();
             }
-            RoleState::Following(following) if is_more && following.matched.0 > 0 => following.is_answer_due = true,
+            RoleState::Following(following) if has_advanced && following.matched.0 > 0 => {
+                following.is_response_due = true
+            }
             RoleState::Leader(_) => self.advance_commit(),
             _ => {}
         }
-        self.first_entry_durable();
+        self.commit_first_entry();
         self.shrink();
     }
 
@@ -65,12 +67,12 @@ impl Cluster {
     }
 
     pub(in crate::cluster) fn shrink(&mut self) {
-        let elsewhere = match &self.role {
+        let durable_everywhere = match &self.role {
             RoleState::Leader(leader) => leader.progress.values().map(|progress| progress.durable).min(),
             _ => None,
         };
         // Not `self.durable()`: entries after an unreadable one can also be read from disk.
-        self.log.shrink(self.durability.index(), self.applied, self.commit, elsewhere.unwrap_or(self.applied));
+        self.log.shrink(self.durability.index(), self.applied, self.commit, durable_everywhere.unwrap_or(self.applied));
     }
 
     pub(in crate::cluster) fn set_commit(&mut self, commit: LogIndex) {
@@ -84,41 +86,41 @@ impl Cluster {
         let bytes = self.log.bytes_between(self.commit, commit);
         let (formed, before) = (self.formed(), self.commit);
         self.commit = commit;
-        self.hard.commit = commit;
+        self.hard_state.commit = commit;
         if let RoleState::Leader(leader) = &mut self.role {
             leader.uncommitted_bytes = leader.uncommitted_bytes.saturating_sub(bytes);
-            leader.untold_since.get_or_insert(self.now.tick);
+            leader.commit_unsent_since.get_or_insert(self.now.tick);
         }
         self.commit_members();
         // Do not restart the repair on every commit. Under load no round of fetches would ever finish, so a leader with
         // an unrecoverable entry would never transfer leadership.
         if self.log.missing_between(before, commit).is_some() {
-            self.ask_again();
+            self.restart_fetch_round();
         }
         if !formed && self.formed() {
-            self.now_formed();
+            self.on_cluster_formed();
         }
     }
 
     /// Handles the leader's notice that our log ends before an entry that we had acknowledged. The disk may also have
     /// lost a vote, so the data directory is quarantined.
     pub(in crate::cluster) fn on_log_lost(&mut self, from: ServerId, term: Term, acknowledged: LogIndex) {
-        let leads = matches!(&self.role, RoleState::Following(following) if following.leader == from);
-        if leads && term == self.hard.term && self.is_voter() {
+        let is_from_leader = matches!(&self.role, RoleState::Following(following) if following.leader == from);
+        if is_from_leader && term == self.hard_state.term && self.is_voter() {
             let text = format!(
                 "the log ends before entry {acknowledged}, which this server had acknowledged to leader {from}: the \
                  disk has lost data"
             );
-            self.renounce(text);
+            self.request_quarantine(text);
         }
     }
 
     /// Requests that this data directory be quarantined. From now on this replica neither votes nor acknowledges
     /// entries.
-    pub(in crate::cluster) fn renounce(&mut self, text: String) {
-        if !self.renounced {
-            self.renounced = true;
-            self.beat_due = true;
+    pub(in crate::cluster) fn request_quarantine(&mut self, text: String) {
+        if !self.is_quarantining {
+            self.is_quarantining = true;
+            self.heartbeat_due = true;
             self.outputs.push_back(ClusterOutput::Renounce(text));
         }
     }

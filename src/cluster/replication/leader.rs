@@ -7,19 +7,19 @@ use crate::cluster::replication::progress::{FollowerProgress, SendMode};
 use crate::cluster::role::RoleState;
 use crate::cluster::{Cluster, ClusterOutput, ReadPurpose, quorum};
 use crate::limits;
-use crate::types::{Blob, GroupId, Level, LogIndex, Now, ServerId, Term};
+use crate::types::{Blob, GroupId, LogIndex, LogLevel, Now, ServerId, Term};
 
 impl Cluster {
     /// Returns whether [`propose`](Cluster::propose) would accept an entry.
     #[must_use]
     pub fn can_propose(&self) -> bool {
-        self.room_for_proposals() > 0
+        self.proposal_budget() > 0
     }
 
     /// Returns how many bytes of entries [`propose`](Cluster::propose) would accept now. Each entry counts as its
     /// payload plus [`limits::ENTRY_OVERHEAD_BYTES`]. The last entry may exceed the budget.
     #[must_use]
-    pub fn room_for_proposals(&self) -> usize {
+    pub fn proposal_budget(&self) -> usize {
         match &self.role {
             RoleState::Leader(leader)
                 if leader.transfer.is_none()
@@ -34,7 +34,7 @@ impl Cluster {
 
     /// Appends a new entry and returns its index, or `None` if we are not the leader or cannot accept it now.
     pub fn propose(&mut self, now: Now, kind: EntryKind, payload: Blob) -> Option<LogIndex> {
-        self.wake(now);
+        self.advance_clock(now);
         if !self.can_propose() || payload.len() > limits::PAYLOAD_BYTES_MAX {
             return None;
         }
@@ -42,7 +42,7 @@ impl Cluster {
         let bytes = self.log.get(index).map_or(0, entry_bytes);
         if let RoleState::Leader(leader) = &mut self.role {
             leader.uncommitted_bytes += bytes;
-            leader.proposes(self.now.tick);
+            leader.record_proposal(self.now.tick);
         }
         Some(index)
     }
@@ -59,7 +59,7 @@ impl Cluster {
     /// Records that a follower forwarded a command. Its client is waiting, so the follower is notified of the commit
     /// immediately.
     pub fn forwarded(&mut self, now: Now, server: ServerId) {
-        self.wake(now);
+        self.advance_clock(now);
         if let RoleState::Leader(leader) = &mut self.role
             && let Some(progress) = leader.progress.get_mut(&server)
         {
@@ -81,10 +81,10 @@ impl Cluster {
         }
         let commit = self.commit;
         if let RoleState::Leader(leader) = &mut self.role {
-            let knows =
+            let is_notified =
                 |progress: &FollowerProgress| progress.mode != SendMode::Replicate || progress.commit_sent >= commit;
-            if leader.progress.values().all(knows) {
-                leader.untold_since = None;
+            if leader.progress.values().all(is_notified) {
+                leader.commit_unsent_since = None;
             }
         }
     }
@@ -92,12 +92,12 @@ impl Cluster {
     fn flush_appends_to(&mut self, server: ServerId) {
         let (start, last) = (self.log.start().index, self.log.last().index);
         let (first, now) = (self.log.first(), self.now.tick);
-        let waiting = self.config.timing.heartbeat_interval;
+        let forward_window = self.config.timing.heartbeat_interval;
         loop {
             let RoleState::Leader(leader) = &mut self.role else {
                 return;
             };
-            let (round, tell_at) = (leader.round, leader.tell_at());
+            let (round, notify_at) = (leader.round, leader.commit_notice_at());
             let Some(progress) = leader.progress.get_mut(&server) else {
                 return;
             };
@@ -106,14 +106,14 @@ impl Cluster {
             }
             let next = progress.next;
             let mode = progress.mode;
-            let wants = next <= last && progress.has_room() && progress.reading.is_none();
-            if wants && next >= first {
-                let entries = self.log.gather(next, limits::APPEND_BYTES_MAX);
+            let can_send = next <= last && progress.can_send() && progress.reading.is_none();
+            if can_send && next >= first {
+                let entries = self.log.batch_from(next, limits::APPEND_BYTES_MAX);
                 self.send_append(server, entries);
                 continue;
             }
             let readable = !self.log.is_hole(next);
-            if wants && readable && progress.mode == SendMode::Replicate && now >= progress.rest_until {
+            if can_send && readable && progress.mode == SendMode::Replicate && now >= progress.retry_read_at {
                 progress.reading = Some(next);
                 let end = self.log.next_hole(next).map_or(first, |hole| hole.min(first));
                 let bytes_max = limits::APPEND_BYTES_MAX;
@@ -127,11 +127,12 @@ impl Cluster {
                 continue;
             }
             // When probing below the in-memory entries, an empty append is enough to find where the logs match.
-            let probes = progress.mode == SendMode::Probe { is_out: false };
-            let waits = progress.forwarded_at.is_some_and(|at| now.since(at) < waiting);
-            let is_time = waits || tell_at.is_none_or(|at| now >= at);
-            let tells = is_time && progress.mode == SendMode::Replicate && progress.commit_sent < self.commit;
-            if probes || tells || progress.is_pulse_due || progress.round_sent < round {
+            let probes = progress.mode == SendMode::Probe { in_flight: false };
+            let client_is_waiting = progress.forwarded_at.is_some_and(|at| now.since(at) < forward_window);
+            let commit_notice_due = client_is_waiting || notify_at.is_none_or(|at| now >= at);
+            let sends_commit =
+                commit_notice_due && progress.mode == SendMode::Replicate && progress.commit_sent < self.commit;
+            if probes || sends_commit || progress.is_heartbeat_due || progress.round_sent < round {
                 self.send_append(server, Vec::new());
             }
             if mode == SendMode::Checkpoint {
@@ -143,7 +144,7 @@ impl Cluster {
 
     /// Sends an append that starts at the follower's next index.
     fn send_append(&mut self, server: ServerId, entries: Vec<Entry>) {
-        let (group, term, commit) = (GroupId::ROOT, self.hard.term, self.commit);
+        let (group, term, commit) = (GroupId::ROOT, self.hard_state.term, self.commit);
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
@@ -159,12 +160,12 @@ impl Cluster {
         let prev_chain = self.log.chain_at(prev.index).unwrap_or(0);
         if let Some(last) = entries.last() {
             progress.sent(last.index, entries.iter().map(entry_bytes).sum());
-        } else if let SendMode::Probe { is_out } = &mut progress.mode {
+        } else if let SendMode::Probe { in_flight: is_out } = &mut progress.mode {
             *is_out = true;
         }
         progress.round_sent = round;
         progress.commit_sent = commit;
-        progress.is_pulse_due = false;
+        progress.is_heartbeat_due = false;
         self.send(server, ClusterMessage::Append { group, term, prev, prev_chain, commit, round, entries });
     }
 
@@ -177,7 +178,7 @@ impl Cluster {
         from: LogIndex,
         entries: Vec<Entry>,
     ) {
-        self.wake(now);
+        self.advance_clock(now);
         match purpose {
             ReadPurpose::Append => self.append_read(follower, from, entries),
             ReadPurpose::Fetch => self.fetch_read(follower, from, entries),
@@ -185,7 +186,7 @@ impl Cluster {
     }
 
     fn append_read(&mut self, follower: ServerId, from: LogIndex, entries: Vec<Entry>) {
-        let rest_until = self.now.tick.after(self.config.timing.heartbeat_interval);
+        let retry_at = self.now.tick.after(self.config.timing.heartbeat_interval);
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
@@ -203,24 +204,24 @@ impl Cluster {
         let ours =
             |(entry, index): &(Entry, LogIndex)| entry.index == *index && self.log.term_at(*index) == Some(entry.term);
         let mut bytes = 0;
-        let mut sound = Vec::new();
+        let mut valid = Vec::new();
         for (entry, _) in entries.into_iter().zip(indexes).take_while(ours) {
             bytes += entry_bytes(&entry);
-            if !sound.is_empty() && bytes > limits::APPEND_BYTES_MAX {
+            if !valid.is_empty() && bytes > limits::APPEND_BYTES_MAX {
                 break;
             }
-            sound.push(entry);
+            valid.push(entry);
         }
-        if sound.is_empty() {
-            progress.rest_until = rest_until;
+        if valid.is_empty() {
+            progress.retry_read_at = retry_at;
             return;
         }
         if self.is_linked(follower) {
-            self.send_append(follower, sound);
+            self.send_append(follower, valid);
         }
     }
 
-    pub(in crate::cluster) fn on_append_answer(
+    pub(in crate::cluster) fn on_append_response(
         &mut self,
         from: ServerId,
         term: Term,
@@ -229,7 +230,7 @@ impl Cluster {
     ) {
         let at = self.now.tick;
         let mut counts = self.is_link_member(from);
-        if term > self.hard.term {
+        if term > self.hard_state.term {
             if counts || self.is_link_known(from) {
                 self.adopt_term(term, None);
             }
@@ -242,40 +243,43 @@ impl Cluster {
         let Some(progress) = leader.progress.get_mut(&from) else {
             return;
         };
-        if term < self.hard.term {
+        if term < self.hard_state.term {
             return;
         }
         // On the first response over a new link, verify that the follower still has what it acknowledged. A `Matched`
         // with a lower index does not prove a loss, because it covers only what was sent. A rejection does report the
         // end of the log.
-        let is_fresh = progress.verify.is_some_and(|verify| round >= verify);
-        let (is_first, held) = match result {
+        let is_fresh = progress.verify_round.is_some_and(|verify| round >= verify);
+        let (is_first, follower_last) = match result {
             AppendResult::Matched { received, .. } => (is_fresh && received >= progress.acknowledged, received),
             AppendResult::Mismatch { hint, .. } => (is_fresh, hint.index),
             AppendResult::Damaged { .. } => (is_fresh, progress.acknowledged),
         };
         if is_first {
-            progress.verify = None;
-            progress.has_lost |= counts && held < progress.acknowledged;
-            if progress.has_lost {
+            progress.verify_round = None;
+            progress.lost_data |= counts && follower_last < progress.acknowledged;
+            if progress.lost_data {
                 let acknowledged = progress.acknowledged;
-                self.lost_log(from, held, acknowledged);
+                self.on_follower_data_loss(from, follower_last, acknowledged);
                 return;
             }
         }
-        counts &= !progress.has_lost;
+        counts &= !progress.lost_data;
         if counts {
-            progress.answered_at = at;
+            progress.last_response_at = at;
             progress.round = progress.round.max(round.min(leader.round));
         }
         match result {
             AppendResult::Matched { received, durable } => {
                 if received > last || durable > received {
-                    self.event(Level::Error, format!("{from} acknowledged entries that {} does not have", self.me));
+                    self.log_event(
+                        LogLevel::Error,
+                        format!("{from} acknowledged entries that {} does not have", self.me),
+                    );
                     return;
                 }
                 if is_first {
-                    progress.vouches_to(durable); // It may have found unreadable entries since.
+                    progress.limit_durable_to(durable); // It may have found unreadable entries since.
                 }
                 progress.matched(received, durable);
                 if counts {
@@ -284,12 +288,12 @@ impl Cluster {
                 }
             }
             AppendResult::Mismatch { refused, hint } => {
-                if refused.0 == 0 || refused > last || !progress.is_news(refused) {
+                if refused.0 == 0 || refused > last || !progress.is_new_rejection(refused) {
                     return;
                 }
-                let place = self.log.agreeable(hint.index.min(refused.previous()), hint.term);
-                progress.probe(place.index.next());
-                progress.received = progress.received.min(place.index);
+                let common = self.log.last_possible_match(hint.index.min(refused.previous()), hint.term);
+                progress.probe(common.index.next());
+                progress.received = progress.received.min(common.index);
             }
             AppendResult::Damaged { from } => {
                 let known =
@@ -297,7 +301,7 @@ impl Cluster {
                 if from.0 == 0 || from > last || known {
                     return;
                 }
-                progress.vouches_to(from.previous());
+                progress.limit_durable_to(from.previous());
                 progress.probe(from);
                 progress.received = progress.received.min(from.previous());
             }
@@ -306,20 +310,20 @@ impl Cluster {
 
     /// Handles a follower whose log ends before an entry that it had acknowledged as durable. Its disk may also have
     /// lost a vote, so its responses do not count until it restarts with an empty data directory.
-    fn lost_log(&mut self, server: ServerId, held: LogIndex, acknowledged: LogIndex) {
-        let (group, term, next) = (GroupId::ROOT, self.hard.term, held.next());
+    fn on_follower_data_loss(&mut self, server: ServerId, follower_last: LogIndex, acknowledged: LogIndex) {
+        let (group, term, next) = (GroupId::ROOT, self.hard_state.term, follower_last.next());
         if let RoleState::Leader(leader) = &mut self.role
             && let Some(progress) = leader.progress.get_mut(&server)
         {
-            progress.vouches_to(LogIndex(0));
+            progress.limit_durable_to(LogIndex(0));
             progress.received = LogIndex(0);
             progress.probe(next);
         }
         let text = format!(
-            "the log of {server} ends at {held}, but it had acknowledged {acknowledged}: its disk has lost data. \
+            "the log of {server} ends at {follower_last}, but it had acknowledged {acknowledged}: its disk has lost data. \
              Its responses are ignored until it restarts with an empty data directory"
         );
-        self.event(Level::Error, text);
+        self.log_event(LogLevel::Error, text);
         self.send(server, ClusterMessage::LogLost { group, term, acknowledged });
     }
 
@@ -335,13 +339,13 @@ impl Cluster {
             Some(progress) => progress.counted,
             None => LogIndex(0),
         };
-        let Some(members) = self.roster.in_force() else {
+        let Some(members) = self.roster.active() else {
             return;
         };
-        let certain = |member: &ClusterMember| {
-            if self.roster.is_certain(member) { durable(member.id) } else { LogIndex(0) }
+        let counted_index = |member: &ClusterMember| {
+            if self.roster.counts_toward_quorum(member) { durable(member.id) } else { LogIndex(0) }
         };
-        let reached = quorum::reached(members.members.iter().map(certain).collect());
+        let reached = quorum::quorum_value(members.members.iter().map(counted_index).collect());
         if reached >= leader.term_start && reached > self.commit {
             self.set_commit(reached);
         }

@@ -29,7 +29,7 @@ pub(in crate::cluster) struct MemoryLog {
     last: LogPosition,
     /// The chain checksum of the entry before the first cached one. `None` after truncating to an entry that is only on
     /// disk, until the leader's next append supplies it.
-    edge: Option<u32>,
+    chain_before_cache: Option<u32>,
     /// Entries after `start` that should be on disk but cannot be read.
     holes: BTreeMap<LogIndex, HoleState>,
 }
@@ -57,14 +57,14 @@ impl MemoryLog {
             start_chain,
             terms: recovered.terms.clone(),
             last: recovered.last.max(start),
-            edge: known(recovered.last_chain),
+            chain_before_cache: known(recovered.last_chain),
             holes: BTreeMap::new(),
         };
         if log.last == start {
-            log.edge = start_chain;
+            log.chain_before_cache = start_chain;
         }
-        log.forget_terms();
-        log.lose(&recovered.holes);
+        log.prune_terms();
+        log.mark_unreadable(&recovered.holes);
         log
     }
 
@@ -121,21 +121,21 @@ impl MemoryLog {
             return self.start_chain;
         }
         if index.next() == self.first() {
-            return self.edge;
+            return self.chain_before_cache;
         }
         self.cached(index)?.1
     }
 
     /// Adopts the chain checksum for the end of the log from a leader whose log matches ours at that index.
-    pub(in crate::cluster) fn adopt_chain(&mut self, at: LogIndex, check: u32) {
-        if at == self.last.index && self.cache.is_empty() && self.edge.is_none() && check != 0 {
-            self.edge = Some(check);
+    pub(in crate::cluster) fn adopt_chain(&mut self, at: LogIndex, checksum: u32) {
+        if at == self.last.index && self.cache.is_empty() && self.chain_before_cache.is_none() && checksum != 0 {
+            self.chain_before_cache = Some(checksum);
         }
     }
 
     /// Returns the last position at or before `index` whose term is at most `term`. This is the last point at which two
     /// logs that differ at `index` can still match. Returns position 0 if it precedes our first entry.
-    pub(in crate::cluster) fn agreeable(&self, index: LogIndex, term: Term) -> LogPosition {
+    pub(in crate::cluster) fn last_possible_match(&self, index: LogIndex, term: Term) -> LogPosition {
         let mut at = index.min(self.last.index);
         for &(first, run) in self.terms.iter().rev() {
             if first > at {
@@ -153,15 +153,15 @@ impl MemoryLog {
     pub(in crate::cluster) fn append(&mut self, entry: Entry) -> u32 {
         assert!(entry.index == self.last.index.next(), "entries must be appended without gaps");
         assert!(entry.term >= self.last.term, "terms must not decrease within a log");
-        let check =
+        let checksum =
             self.chain_at(self.last.index).map(|prev| chain(prev, entry.term, entry.index, entry.kind, &entry.payload));
         if self.terms.last().is_none_or(|&(_, term)| term != entry.term) {
             self.terms.push((entry.index, entry.term));
         }
         self.last = LogPosition { term: entry.term, index: entry.index };
         self.bytes += entry_bytes(&entry);
-        self.cache.push_back((entry, check));
-        check.unwrap_or(0)
+        self.cache.push_back((entry, checksum));
+        checksum.unwrap_or(0)
     }
 
     /// Removes all entries after `to`, which must not be before `start`.
@@ -171,7 +171,7 @@ impl MemoryLog {
         }
         let term = self.term_at(to).or(self.run_at(to)).unwrap_or_default();
         if to.next() < self.first() {
-            self.edge = if to == self.start.index { self.start_chain } else { None };
+            self.chain_before_cache = if to == self.start.index { self.start_chain } else { None };
             self.cache.clear();
             self.bytes = 0;
         }
@@ -186,7 +186,7 @@ impl MemoryLog {
     }
 
     /// Records that the on-disk log was trimmed and now starts at `first`. Returns whether the start moved.
-    pub(in crate::cluster) fn kept_from(&mut self, first: LogIndex) -> bool {
+    pub(in crate::cluster) fn trim_before(&mut self, first: LogIndex) -> bool {
         let at = first.previous();
         if at <= self.start.index {
             return false;
@@ -197,21 +197,21 @@ impl MemoryLog {
         self.start_chain = self.chain_at(at);
         self.start = start;
         while self.cache.front().is_some_and(|(entry, _)| entry.index <= at) {
-            if let Some((entry, check)) = self.cache.pop_front() {
+            if let Some((entry, checksum)) = self.cache.pop_front() {
                 self.bytes -= entry_bytes(&entry);
-                self.edge = check;
+                self.chain_before_cache = checksum;
             }
         }
-        self.forget_terms();
+        self.prune_terms();
         self.holes.retain(|&index, _| index > at);
         true
     }
 
-    pub(in crate::cluster) fn begin_at(&mut self, at: LogPosition, chain: u32) {
+    pub(in crate::cluster) fn reset_to(&mut self, at: LogPosition, chain: u32) {
         *self = MemoryLog::new(&Recovered { base: at, base_chain: chain, last: at, ..Recovered::default() });
     }
 
-    fn forget_terms(&mut self) {
+    fn prune_terms(&mut self) {
         let start = self.start;
         if start.index.0 > 0 {
             self.terms.retain(|&(first, _)| first > start.index);
@@ -224,7 +224,7 @@ impl MemoryLog {
     // --- Unreadable entries -----------------------------------------------------------------------
 
     /// Marks entries as unreadable. Returns how many were newly marked.
-    pub(in crate::cluster) fn lose(&mut self, holes: &[Hole]) -> usize {
+    pub(in crate::cluster) fn mark_unreadable(&mut self, holes: &[Hole]) -> usize {
         let before = self.holes.len();
         for hole in holes {
             if hole.index > self.start.index && hole.index <= self.last.index && !self.holes.contains_key(&hole.index) {
@@ -263,7 +263,7 @@ impl MemoryLog {
     }
 
     /// Returns the index and term of the first entry at or after `index` whose term is known.
-    pub(in crate::cluster) fn certain_from(&self, index: LogIndex) -> (LogIndex, Term) {
+    pub(in crate::cluster) fn next_known_term(&self, index: LogIndex) -> (LogIndex, Term) {
         let mut at = index;
         for (&hole, gap) in self.holes.range(index..) {
             if hole != at || gap.term.is_some() {
@@ -364,7 +364,7 @@ impl MemoryLog {
     }
 
     /// Evicts durable entries from the front of the cache. Which ones depends on the cache size:
-    /// - Normally, entries that are applied locally and durable on all followers (`elsewhere`).
+    /// - Normally, entries that are applied locally and durable on all followers (`durable_everywhere`).
     /// - Above the limit, entries that are applied locally. A slow follower is then served from disk.
     /// - Above twice the limit, committed entries. A slow state machine then reads them from disk too.
     pub(in crate::cluster) fn shrink(
@@ -372,22 +372,22 @@ impl MemoryLog {
         durable: LogIndex,
         applied: LogIndex,
         commit: LogIndex,
-        elsewhere: LogIndex,
+        durable_everywhere: LogIndex,
     ) {
         let max = limits::ENTRY_CACHE_BYTES_MAX;
         while self.bytes > limits::ENTRY_CACHE_SPARE_BYTES_MAX {
             let keep = match self.bytes {
                 bytes if bytes > 2 * max => commit,
                 bytes if bytes > max => applied,
-                _ => applied.min(elsewhere),
+                _ => applied.min(durable_everywhere),
             };
             match self.cache.front() {
                 Some((entry, _)) if entry.index <= keep.min(durable) => {}
                 _ => break,
             }
-            if let Some((entry, check)) = self.cache.pop_front() {
+            if let Some((entry, checksum)) = self.cache.pop_front() {
                 self.bytes -= entry_bytes(&entry);
-                self.edge = check;
+                self.chain_before_cache = checksum;
             }
         }
         // Otherwise the queue would keep its peak capacity forever.
@@ -398,17 +398,17 @@ impl MemoryLog {
 
     /// Evicts all entries up to and including `to`.
     #[cfg(test)]
-    pub(in crate::cluster) fn forget(&mut self, to: LogIndex) {
+    pub(in crate::cluster) fn evict_through(&mut self, to: LogIndex) {
         while self.cache.front().is_some_and(|(entry, _)| entry.index <= to) {
-            if let Some((entry, check)) = self.cache.pop_front() {
+            if let Some((entry, checksum)) = self.cache.pop_front() {
                 self.bytes -= entry_bytes(&entry);
-                self.edge = check;
+                self.chain_before_cache = checksum;
             }
         }
     }
 
     /// Returns as many cached entries starting at `from` as fit into one append.
-    pub(in crate::cluster) fn gather(&self, from: LogIndex, bytes_max: usize) -> Vec<Entry> {
+    pub(in crate::cluster) fn batch_from(&self, from: LogIndex, max_bytes: usize) -> Vec<Entry> {
         if from < self.first() {
             return Vec::new();
         }
@@ -416,7 +416,7 @@ impl MemoryLog {
         let mut entries = Vec::new();
         for (entry, _) in self.cached_from(from) {
             bytes += entry_bytes(entry);
-            if entries.len() >= limits::APPEND_ENTRIES_MAX || (bytes > bytes_max && !entries.is_empty()) {
+            if entries.len() >= limits::APPEND_ENTRIES_MAX || (bytes > max_bytes && !entries.is_empty()) {
                 break;
             }
             entries.push(entry.clone());

@@ -12,7 +12,7 @@ pub(in crate::cluster) enum SendMode {
     /// every heartbeat.
     Probe {
         /// Whether an append is awaiting a response.
-        is_out: bool,
+        in_flight: bool,
     },
     /// The logs match up to `received`. Appends are pipelined without waiting for responses.
     Replicate,
@@ -43,17 +43,17 @@ pub(in crate::cluster) struct FollowerProgress {
     pub(in crate::cluster) acknowledged: LogIndex,
     /// Set when a link comes up, until an append from this round or later gets a response. That response shows whether
     /// the follower still has what it acknowledged.
-    pub(in crate::cluster) verify: Option<u64>,
+    pub(in crate::cluster) verify_round: Option<u64>,
     /// Whether the follower lost acknowledged entries, in which case its responses no longer count.
-    pub(in crate::cluster) has_lost: bool,
-    pub(in crate::cluster) sending: Option<CheckpointSending>,
+    pub(in crate::cluster) lost_data: bool,
+    pub(in crate::cluster) sending: Option<CheckpointTransfer>,
     inflight_bytes: usize,
     /// The first index of the outstanding disk read.
     pub(in crate::cluster) reading: Option<LogIndex>,
     /// The earliest time for the next disk read, after a read that returned nothing.
-    pub(in crate::cluster) rest_until: Tick,
+    pub(in crate::cluster) retry_read_at: Tick,
     /// When the follower last responded to an append of this term as a member.
-    pub(in crate::cluster) answered_at: Tick,
+    pub(in crate::cluster) last_response_at: Tick,
     /// The highest round that the follower has acknowledged as a member.
     pub(in crate::cluster) round: u64,
     /// The highest round sent to the follower.
@@ -63,15 +63,15 @@ pub(in crate::cluster) struct FollowerProgress {
     /// The last commit index sent to the follower.
     pub(in crate::cluster) commit_sent: LogIndex,
     /// Whether an append is due, even if it is empty.
-    pub(in crate::cluster) is_pulse_due: bool,
+    pub(in crate::cluster) is_heartbeat_due: bool,
     /// After a failed leadership transfer, the follower is skipped as a target. Holds the end of that backoff and its
     /// length, which doubles each time.
-    passed_over: (Tick, Span),
+    transfer_backoff: (Tick, Span),
 }
 
 /// The state of a checkpoint transfer to a follower.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(in crate::cluster) struct CheckpointSending {
+pub(in crate::cluster) struct CheckpointTransfer {
     /// `None` until the first read has identified the oldest checkpoint.
     pub(super) id: Option<CheckpointId>,
     pub(super) stage: CheckpointStage,
@@ -80,27 +80,27 @@ pub(in crate::cluster) struct CheckpointSending {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum CheckpointStage {
     /// The follower must be asked how many bytes it already has.
-    Ask,
+    QueryOffset,
     /// The chunk at `offset` must be read.
     Due { offset: u64, not_before: Tick },
     /// The chunk is being read.
     Reading { offset: u64 },
     /// Waiting for the follower's response.
-    Out { since: Tick },
+    AwaitingResponse { since: Tick },
 }
 
-impl CheckpointSending {
-    pub(super) fn new(now: Tick) -> CheckpointSending {
+impl CheckpointTransfer {
+    pub(super) fn new(now: Tick) -> CheckpointTransfer {
         let stage = CheckpointStage::Due { offset: 0, not_before: now };
-        CheckpointSending { id: None, stage }
+        CheckpointTransfer { id: None, stage }
     }
 
     /// Returns the state to resume from after a link reset. The follower keeps the chunks it received, so it is asked
     /// how many bytes it has.
-    pub(super) fn again(&self, now: Tick) -> CheckpointSending {
+    pub(super) fn resumed(&self, now: Tick) -> CheckpointTransfer {
         match self.id {
-            Some(_) => CheckpointSending { id: self.id, stage: CheckpointStage::Ask },
-            None => CheckpointSending::new(now),
+            Some(_) => CheckpointTransfer { id: self.id, stage: CheckpointStage::QueryOffset },
+            None => CheckpointTransfer::new(now),
         }
     }
 }
@@ -110,38 +110,38 @@ impl FollowerProgress {
     pub(in crate::cluster) fn new(next: LogIndex, now: Tick) -> FollowerProgress {
         FollowerProgress {
             directory: None,
-            mode: SendMode::Probe { is_out: false },
+            mode: SendMode::Probe { in_flight: false },
             next,
             received: LogIndex(0),
             durable: LogIndex(0),
             counted: LogIndex(0),
             inflight: VecDeque::new(),
             acknowledged: LogIndex(0),
-            verify: None,
-            has_lost: false,
+            verify_round: None,
+            lost_data: false,
             sending: None,
             inflight_bytes: 0,
             reading: None,
-            rest_until: now,
-            answered_at: now,
+            retry_read_at: now,
+            last_response_at: now,
             round: 0,
             round_sent: 0,
             forwarded_at: None,
             commit_sent: LogIndex(0),
-            is_pulse_due: true,
-            passed_over: (now, Span(0)),
+            is_heartbeat_due: true,
+            transfer_backoff: (now, Span(0)),
         }
     }
 
     /// Starts a backoff after the follower failed to take over leadership.
-    pub(in crate::cluster) fn pass_over(&mut self, now: Tick) {
-        let (least, most) = limits::PASSED_OVER;
-        let span = self.passed_over.1.times(2).clamp(least, most);
-        self.passed_over = (now.after(span), span);
+    pub(in crate::cluster) fn back_off_transfer(&mut self, now: Tick) {
+        let (min, max) = limits::TRANSFER_BACKOFF;
+        let span = self.transfer_backoff.1.times(2).clamp(min, max);
+        self.transfer_backoff = (now.after(span), span);
     }
 
-    pub(in crate::cluster) fn is_passed_over(&self, now: Tick) -> bool {
-        now < self.passed_over.0
+    pub(in crate::cluster) fn in_transfer_backoff(&self, now: Tick) -> bool {
+        now < self.transfer_backoff.0
     }
 
     /// Discards the appends that were in flight on a lost link. Entries that were durable on the follower remain so.
@@ -151,11 +151,11 @@ impl FollowerProgress {
             directory: self.directory,
             durable: self.durable,
             counted: self.counted,
-            answered_at: self.answered_at,
+            last_response_at: self.last_response_at,
             round: self.round,
             acknowledged: self.acknowledged,
-            has_lost: self.has_lost,
-            sending: self.sending.as_ref().map(|sending| sending.again(now)),
+            lost_data: self.lost_data,
+            sending: self.sending.as_ref().map(|sending| sending.resumed(now)),
             ..fresh
         };
     }
@@ -166,30 +166,30 @@ impl FollowerProgress {
         self.disconnect(next, now);
         if self.directory.is_some_and(|before| before != directory) {
             let fresh = FollowerProgress::new(next, now);
-            *self = FollowerProgress { answered_at: self.answered_at, ..fresh };
+            *self = FollowerProgress { last_response_at: self.last_response_at, ..fresh };
         }
         self.directory = Some(directory);
-        self.verify = (self.acknowledged.0 > 0).then_some(round);
+        self.verify_round = (self.acknowledged.0 > 0).then_some(round);
     }
 
     /// Switches to checkpoint transfer. A chunk read for an earlier transfer was never sent, so the follower is queried
     /// again.
     pub(in crate::cluster) fn send_checkpoint(&mut self, now: Tick) {
         self.mode = SendMode::Checkpoint;
-        self.sending = self.sending.as_ref().map(|sending| sending.again(now));
+        self.sending = self.sending.as_ref().map(|sending| sending.resumed(now));
         self.reading = None;
         self.inflight.clear();
         self.inflight_bytes = 0;
     }
 
     /// Records that the follower no longer guarantees the entries after `index`.
-    pub(in crate::cluster) fn vouches_to(&mut self, index: LogIndex) {
+    pub(in crate::cluster) fn limit_durable_to(&mut self, index: LogIndex) {
         self.durable = self.durable.min(index);
         self.counted = self.counted.min(index);
     }
 
     pub(in crate::cluster) fn probe(&mut self, next: LogIndex) {
-        self.mode = SendMode::Probe { is_out: false };
+        self.mode = SendMode::Probe { in_flight: false };
         self.next = next;
         self.reading = None;
         self.inflight.clear();
@@ -197,9 +197,9 @@ impl FollowerProgress {
     }
 
     /// Returns whether another non-empty append may be sent.
-    pub(in crate::cluster) fn has_room(&self) -> bool {
+    pub(in crate::cluster) fn can_send(&self) -> bool {
         match self.mode {
-            SendMode::Probe { is_out } => !is_out,
+            SendMode::Probe { in_flight } => !in_flight,
             SendMode::Replicate => self.inflight_bytes < limits::INFLIGHT_BYTES_MAX,
             SendMode::Checkpoint => false,
         }
@@ -207,7 +207,7 @@ impl FollowerProgress {
 
     pub(in crate::cluster) fn sent(&mut self, last: LogIndex, bytes: usize) {
         match &mut self.mode {
-            SendMode::Probe { is_out } => *is_out = true,
+            SendMode::Probe { in_flight } => *in_flight = true,
             SendMode::Replicate => {
                 self.next = last.next();
                 self.inflight.push_back((last, bytes));
@@ -241,10 +241,10 @@ impl FollowerProgress {
 
     /// Returns whether a rejection carries new information. Pipelined appends are all rejected for the same reason, and
     /// only the first rejection matters.
-    pub(in crate::cluster) fn is_news(&self, refused: LogIndex) -> bool {
+    pub(in crate::cluster) fn is_new_rejection(&self, rejected: LogIndex) -> bool {
         match self.mode {
-            SendMode::Probe { .. } => refused.next() == self.next,
-            SendMode::Replicate => refused > self.received,
+            SendMode::Probe { .. } => rejected.next() == self.next,
+            SendMode::Replicate => rejected > self.received,
             SendMode::Checkpoint => false,
         }
     }
@@ -257,9 +257,9 @@ mod tests {
     #[test]
     fn probe_sends_one_append_then_pipelines() {
         let mut progress = FollowerProgress::new(LogIndex(5), Tick(0));
-        assert!(progress.has_room());
+        assert!(progress.can_send());
         progress.sent(LogIndex(7), 10);
-        assert!(!progress.has_room());
+        assert!(!progress.can_send());
         assert_eq!(progress.next, LogIndex(5));
         progress.matched(LogIndex(7), LogIndex(4));
         assert_eq!((progress.mode, progress.next), (SendMode::Replicate, LogIndex(8)));
@@ -271,18 +271,18 @@ mod tests {
         progress.matched(LogIndex(0), LogIndex(0));
         progress.sent(LogIndex(9), limits::INFLIGHT_BYTES_MAX);
         progress.matched(LogIndex(9), LogIndex(8));
-        assert!(!progress.has_room());
+        assert!(!progress.can_send());
         progress.matched(LogIndex(9), LogIndex(9));
-        assert!(progress.has_room());
+        assert!(progress.can_send());
     }
 
     #[test]
     fn stale_rejection_is_ignored() {
         let mut progress = FollowerProgress::new(LogIndex(10), Tick(0));
-        assert!(progress.is_news(LogIndex(9)));
+        assert!(progress.is_new_rejection(LogIndex(9)));
         progress.probe(LogIndex(4));
-        assert!(!progress.is_news(LogIndex(9)));
+        assert!(!progress.is_new_rejection(LogIndex(9)));
         progress.matched(LogIndex(3), LogIndex(3));
-        assert!(!progress.is_news(LogIndex(3)));
+        assert!(!progress.is_new_rejection(LogIndex(3)));
     }
 }

@@ -7,7 +7,7 @@
 use std::collections::VecDeque;
 
 use crate::cluster::message::{ClusterMember, ClusterMessage};
-use crate::cluster::role::{ReadQuestion, RoleState};
+use crate::cluster::role::{ReadIndexRequest, RoleState};
 use crate::cluster::{Cluster, ClusterOutput, quorum};
 use crate::limits;
 use crate::types::{GroupId, LogIndex, Now, ServerId, Span, Tick};
@@ -18,31 +18,31 @@ pub(in crate::cluster) struct Reads {
     last_token: u64,
     last_id: u64,
     /// Oldest first.
-    waiting: VecDeque<Waiting>,
+    waiting: VecDeque<PendingReadIndex>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Waiting {
+struct PendingReadIndex {
     token: u64,
     since: Tick,
     /// The recipient and time of the last request that covered this read.
-    asked: Option<(ServerId, Tick)>,
+    last_request: Option<(ServerId, Tick)>,
     /// The id of the first request that covered this read. A response to that request or any later one completes the
     /// read.
-    first: Option<u64>,
+    first_request_id: Option<u64>,
 }
 
 impl Reads {
     pub(in crate::cluster) fn leader_changed(&mut self) {
         for waiting in &mut self.waiting {
-            waiting.asked = None;
+            waiting.last_request = None;
         }
     }
 
     pub(in crate::cluster) fn link_down(&mut self, server: ServerId) {
         for waiting in &mut self.waiting {
-            if waiting.asked.is_some_and(|(to, _)| to == server) {
-                waiting.asked = None;
+            if waiting.last_request.is_some_and(|(to, _)| to == server) {
+                waiting.last_request = None;
             }
         }
     }
@@ -57,13 +57,18 @@ impl Cluster {
     /// Requests an index that covers everything committed so far. Returns the token for the matching
     /// [`ClusterOutput::ReadDone`], or `None` if too many reads are pending.
     pub fn read(&mut self, now: Now) -> Option<u64> {
-        self.wake(now);
+        self.advance_clock(now);
         if self.reads.waiting.len() >= limits::READS_WAITING_MAX {
             return None;
         }
         self.reads.last_token += 1;
         let token = self.reads.last_token;
-        self.reads.waiting.push_back(Waiting { token, since: self.now.tick, asked: None, first: None });
+        self.reads.waiting.push_back(PendingReadIndex {
+            token,
+            since: self.now.tick,
+            last_request: None,
+            first_request_id: None,
+        });
         Some(token)
     }
 
@@ -73,15 +78,16 @@ impl Cluster {
         let Some(leader) = self.leader() else {
             return;
         };
-        if (leader != me && !self.is_linked(leader)) || self.reads.waiting.iter().all(|waiting| waiting.asked.is_some())
+        if (leader != me && !self.is_linked(leader))
+            || self.reads.waiting.iter().all(|waiting| waiting.last_request.is_some())
         {
             return;
         }
         self.reads.last_id += 1;
         let id = self.reads.last_id;
         for waiting in &mut self.reads.waiting {
-            waiting.asked.get_or_insert((leader, at));
-            waiting.first.get_or_insert(id);
+            waiting.last_request.get_or_insert((leader, at));
+            waiting.first_request_id.get_or_insert(id);
         }
         if leader == me {
             self.on_read_index(me, id);
@@ -93,24 +99,24 @@ impl Cluster {
     pub(in crate::cluster) fn on_read_index(&mut self, from: ServerId, id: u64) {
         let (since, commit) = (self.now.tick, self.commit);
         match &mut self.role {
-            RoleState::Leader(leader) if leader.questions.len() < limits::READS_WAITING_MAX => {
+            RoleState::Leader(leader) if leader.read_requests.len() < limits::READS_WAITING_MAX => {
                 // A round that has not been sent yet also starts after this request, so it can be shared.
                 if !leader.is_round_open {
                     leader.is_round_open = true;
                     leader.round += 1;
                 }
-                leader.questions.push_back(ReadQuestion { from, id, since, round: leader.round, commit });
+                leader.read_requests.push_back(ReadIndexRequest { from, id, since, round: leader.round, commit });
             }
-            _ => self.answer_question(from, id, None),
+            _ => self.send_read_index(from, id, None),
         }
     }
 
     /// Responds to the requests whose round a quorum has acknowledged.
-    pub(in crate::cluster) fn flush_questions(&mut self) {
+    pub(in crate::cluster) fn flush_read_requests(&mut self) {
         let RoleState::Leader(leader) = &mut self.role else {
             return;
         };
-        if self.commit < leader.term_start || leader.questions.is_empty() {
+        if self.commit < leader.term_start || leader.read_requests.is_empty() {
             return;
         }
         let rounds = |server: ServerId| match leader.progress.get(&server) {
@@ -118,51 +124,52 @@ impl Cluster {
             Some(progress) => progress.round,
             None => 0,
         };
-        let Some(members) = self.roster.in_force() else {
+        let Some(members) = self.roster.active() else {
             return;
         };
-        let certain = |member: &ClusterMember| {
-            if self.roster.is_certain(member) { rounds(member.id) } else { 0 }
+        let counted_round = |member: &ClusterMember| {
+            if self.roster.counts_toward_quorum(member) { rounds(member.id) } else { 0 }
         };
-        let confirmed = quorum::reached(members.members.iter().map(certain).collect());
+        let confirmed = quorum::quorum_value(members.members.iter().map(counted_round).collect());
         let mut done = Vec::new();
-        while let Some(question) = leader.questions.front().filter(|question| question.round <= confirmed) {
+        while let Some(request) = leader.read_requests.front().filter(|request| request.round <= confirmed) {
             // Everything committed by earlier leaders precedes the first entry of our term.
-            done.push((question.from, question.id, question.commit.max(leader.term_start)));
-            leader.questions.pop_front();
+            done.push((request.from, request.id, request.commit.max(leader.term_start)));
+            leader.read_requests.pop_front();
         }
         for (from, id, index) in done {
-            self.answer_question(from, id, Some(index));
+            self.send_read_index(from, id, Some(index));
         }
     }
 
-    fn answer_question(&mut self, to: ServerId, id: u64, index: Option<LogIndex>) {
+    fn send_read_index(&mut self, to: ServerId, id: u64, index: Option<LogIndex>) {
         if to == self.me {
-            self.on_read_index_answer(id, index);
+            self.on_read_index_response(id, index);
         } else {
             self.send(to, ClusterMessage::ReadIndexAnswer { group: GroupId::ROOT, id, index });
         }
     }
 
     /// Rejects all pending requests because this server is no longer the leader.
-    pub(in crate::cluster) fn drop_questions(&mut self, questions: VecDeque<ReadQuestion>) {
-        for question in questions {
-            self.answer_question(question.from, question.id, None);
+    pub(in crate::cluster) fn reject_read_requests(&mut self, requests: VecDeque<ReadIndexRequest>) {
+        for request in requests {
+            self.send_read_index(request.from, request.id, None);
         }
     }
 
     /// Handles the leader's response, which may be for an earlier request than the latest. `index` is `None` if the
     /// responder is not the leader.
-    pub(in crate::cluster) fn on_read_index_answer(&mut self, id: u64, index: Option<LogIndex>) {
-        let asked = id <= self.reads.last_id;
-        let ours = |waiting: &Waiting| asked && waiting.first.is_some_and(|first| first <= id);
+    pub(in crate::cluster) fn on_read_index_response(&mut self, id: u64, index: Option<LogIndex>) {
+        let was_requested = id <= self.reads.last_id;
+        let ours =
+            |waiting: &PendingReadIndex| was_requested && waiting.first_request_id.is_some_and(|first| first <= id);
         let Some(index) = index else {
             return; // `check_reads` retries later, because two servers can disagree about the leader for a while.
         };
-        let answered: Vec<_> =
+        let completed: Vec<_> =
             self.reads.waiting.iter().filter(|waiting| ours(waiting)).map(|waiting| waiting.token).collect();
         self.reads.waiting.retain(|waiting| !ours(waiting));
-        for token in answered {
+        for token in completed {
             self.outputs.push_back(ClusterOutput::ReadDone { token, index: Some(index) });
         }
     }
@@ -170,25 +177,25 @@ impl Cluster {
     /// Retries requests that got no response, and fails reads that have timed out.
     pub(in crate::cluster) fn check_reads(&mut self) {
         let now = self.now.tick;
-        let again = Span(self.config.timing.heartbeat_interval.0.saturating_mul(3));
-        let mut dead = Vec::new();
+        let retry_after = Span(self.config.timing.heartbeat_interval.0.saturating_mul(3));
+        let mut expired = Vec::new();
         while let Some(waiting) = self.reads.waiting.front() {
             if now.since(waiting.since) < limits::READ_TIMEOUT {
                 break;
             }
-            dead.push(waiting.token);
+            expired.push(waiting.token);
             self.reads.waiting.pop_front();
         }
         for waiting in &mut self.reads.waiting {
-            if waiting.asked.is_some_and(|(_, at)| now.since(at) >= again) {
-                waiting.asked = None;
+            if waiting.last_request.is_some_and(|(_, at)| now.since(at) >= retry_after) {
+                waiting.last_request = None;
             }
         }
-        for token in dead {
+        for token in expired {
             self.outputs.push_back(ClusterOutput::ReadDone { token, index: None });
         }
         if let RoleState::Leader(leader) = &mut self.role {
-            leader.questions.retain(|question| now.since(question.since) < limits::READ_TIMEOUT);
+            leader.read_requests.retain(|request| now.since(request.since) < limits::READ_TIMEOUT);
         }
     }
 }

@@ -11,19 +11,19 @@ use crate::cluster::message::{ClusterMessage, Entry, EntryKind, Hole, Record};
 use crate::cluster::replication::memory_log::entry_bytes;
 use crate::cluster::{Cluster, ClusterOutput, ReadPurpose};
 use crate::limits;
-use crate::types::{GroupId, Level, LogIndex, Now, ServerId, Term, Tick};
+use crate::types::{GroupId, LogIndex, LogLevel, Now, ServerId, Term, Tick};
 
 /// The state of fetching our unreadable entries, and of disk reads for peers that are repairing theirs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::cluster) struct Repair {
     /// The outstanding request: server, first index and time sent.
-    asked: Option<(ServerId, LogIndex, Tick)>,
+    outstanding: Option<(ServerId, LogIndex, Tick)>,
     /// Servers that do not have the entry.
     tried: BTreeSet<ServerId>,
     /// The earliest time for the next attempt, after no server had the entry.
-    rest_until: Option<Tick>,
+    retry_at: Option<Tick>,
     /// The number of rounds in which all connected servers were asked without success, since the last repaired entry.
-    vain: u32,
+    failed_rounds: u32,
     /// When it was last logged that no server has the entry.
     reported_at: Option<Tick>,
     /// The first index of the disk read in progress for each peer.
@@ -33,13 +33,13 @@ pub(in crate::cluster) struct Repair {
 impl Repair {
     /// Returns whether no connected server has the missing entry. One round is not enough to conclude that, because
     /// servers connect one by one at startup.
-    pub(in crate::cluster) fn is_vain(&self) -> bool {
-        self.vain > 1
+    pub(in crate::cluster) fn is_exhausted(&self) -> bool {
+        self.failed_rounds > 1
     }
 
     pub(in crate::cluster) fn deadline(&self) -> Option<Tick> {
-        let timeout = self.asked.map(|(_, _, at)| at.after(limits::FETCH_TIMEOUT));
-        timeout.or(self.rest_until)
+        let timeout = self.outstanding.map(|(_, _, at)| at.after(limits::FETCH_TIMEOUT));
+        timeout.or(self.retry_at)
     }
 }
 
@@ -59,15 +59,15 @@ impl Cluster {
     /// a learner.
     #[must_use]
     pub fn is_repairing(&self) -> bool {
-        self.log.holes() > 0 || self.is_out_of_step() || (self.formed() && !self.is_voter())
+        self.log.holes() > 0 || self.has_diverged() || (self.formed() && !self.is_voter())
     }
 
     /// Returns the highest index up to which our log is durable and readable.
     #[must_use]
     pub fn durable(&self) -> LogIndex {
         let durable = self.durability.index();
-        let whole = self.log.first_hole().map_or(durable, LogIndex::previous);
-        durable.min(whole)
+        let readable = self.log.first_hole().map_or(durable, LogIndex::previous);
+        durable.min(readable)
     }
 
     /// Returns the highest index that may be applied. Like [`durable`](Cluster::durable), but ignores unreadable
@@ -81,16 +81,16 @@ impl Cluster {
 
     /// Reports entries that were found to be unreadable. Those still in memory are rewritten immediately, and the
     /// others are fetched from peers.
-    pub fn damaged(&mut self, now: Now, holes: &[Hole]) {
-        self.wake(now);
+    pub fn mark_unreadable(&mut self, now: Now, holes: &[Hole]) {
+        self.advance_clock(now);
         let known: Vec<_> =
             holes.iter().map(|hole| Hole { term: self.log.term_at(hole.index).or(hole.term), ..*hole }).collect();
-        if self.log.lose(&known) == 0 {
+        if self.log.mark_unreadable(&known) == 0 {
             return;
         }
-        self.beat_due = true;
+        self.heartbeat_due = true;
         self.report_holes();
-        self.give_up_standing();
+        self.abort_campaign();
         for hole in &known {
             if self.log.is_missing(hole.index)
                 && let Some(entry) = self.log.get(hole.index).cloned()
@@ -102,19 +102,19 @@ impl Cluster {
 
     /// Reports that the log was trimmed. It now holds the entries from `first` on, and a checkpoint covers the earlier
     /// ones.
-    pub fn kept_from(&mut self, now: Now, first: LogIndex) {
-        self.wake(now);
+    pub fn trim_before(&mut self, now: Now, first: LogIndex) {
+        self.advance_clock(now);
         let had = self.log.holes();
         let first = first.min(self.commit.next()).min(self.applied.next());
-        if self.log.kept_from(first) && had > 0 {
-            self.whole_again();
+        if self.log.trim_before(first) && had > 0 {
+            self.finish_repair_if_done();
         }
     }
 
     pub(in crate::cluster) fn report_holes(&mut self) {
         if let (Some(first), Some(last)) = (self.log.first_hole(), self.log.last_hole()) {
             let holes = self.log.holes();
-            let what = if first == last {
+            let summary = if first == last {
                 format!("log entry {first} is unreadable")
             } else {
                 format!("{holes} log entries between {first} and {last} are unreadable")
@@ -122,25 +122,25 @@ impl Cluster {
             if self.peers.is_empty() {
                 self.repair.reported_at = Some(self.now.tick);
                 let text = format!(
-                    "{what}, and there is no other server to fetch from: later messages are unavailable and new \
+                    "{summary}, and there is no other server to fetch from: later messages are unavailable and new \
                      writes are rejected; restore the file from an intact copy and restart"
                 );
-                self.event(Level::Error, text);
+                self.log_event(LogLevel::Error, text);
             } else {
-                self.event(Level::Warn, format!("{what}: fetching the missing data from peers"));
+                self.log_event(LogLevel::Warn, format!("{summary}: fetching the missing data from peers"));
             }
         }
     }
 
     /// Finishes the repair if no entry is missing anymore.
-    pub(in crate::cluster) fn whole_again(&mut self) {
+    pub(in crate::cluster) fn finish_repair_if_done(&mut self) {
         if self.log.holes() == 0 {
             self.repair = Repair { reading: std::mem::take(&mut self.repair.reading), ..Repair::default() };
-            self.event(Level::Info, "log repair complete: all entries are readable".to_owned());
-            self.beat_due = true;
-            self.wait_again();
-            self.encourage();
-            self.consider();
+            self.log_event(LogLevel::Info, "log repair complete: all entries are readable".to_owned());
+            self.heartbeat_due = true;
+            self.reset_election_timer();
+            self.allow_immediate_campaign();
+            self.maybe_campaign();
         }
     }
 
@@ -162,84 +162,84 @@ impl Cluster {
     /// until the previously fetched entries are durable.
     pub(in crate::cluster) fn flush_repair(&mut self) {
         let now = self.now.tick;
-        let resting = self.repair.rest_until.is_some_and(|until| now < until);
-        if self.log.holes() == 0 || self.repair.asked.is_some() || resting || self.log.is_filling() {
+        let is_backing_off = self.repair.retry_at.is_some_and(|until| now < until);
+        if self.log.holes() == 0 || self.repair.outstanding.is_some() || is_backing_off || self.log.is_filling() {
             return;
         }
         let Some((from, to)) = self.log.missing(self.commit) else {
             // The missing entries are not known to be committed, so only a leader can send them.
             if let Some(hole) = self.log.first_hole().filter(|_| self.leader().is_none()) {
-                self.asked_in_vain(hole);
+                self.on_fetch_round_failed(hole);
             }
             return;
         };
-        self.repair.rest_until = None;
-        let Some(server) = self.next_to_ask() else {
-            self.asked_in_vain(from);
+        self.repair.retry_at = None;
+        let Some(server) = self.next_fetch_source() else {
+            self.on_fetch_round_failed(from);
             return;
         };
-        self.repair.asked = Some((server, from, now));
+        self.repair.outstanding = Some((server, from, now));
         let group = GroupId::ROOT;
         self.send(server, ClusterMessage::Fetch { group, from, to });
     }
 
     /// Returns the next server to fetch from, starting with the leader.
-    fn next_to_ask(&self) -> Option<ServerId> {
+    fn next_fetch_source(&self) -> Option<ServerId> {
         let mut servers = self.linked_members();
         servers.retain(|server| !self.repair.tried.contains(server));
         let leader = self.leader().filter(|leader| servers.contains(leader));
         leader.or(servers.first().copied())
     }
 
-    fn asked_in_vain(&mut self, index: LogIndex) {
+    fn on_fetch_round_failed(&mut self, index: LogIndex) {
         let now = self.now.tick;
         self.repair.tried.clear();
-        self.repair.vain = self.repair.vain.saturating_add(1);
-        self.repair.rest_until = Some(now.after(limits::FETCH_REST));
-        let quiet = |at: Tick| now.since(at) < limits::COMPLAINT_INTERVAL;
-        if self.repair.is_vain() && !self.repair.reported_at.is_some_and(quiet) {
+        self.repair.failed_rounds = self.repair.failed_rounds.saturating_add(1);
+        self.repair.retry_at = Some(now.after(limits::FETCH_RETRY_DELAY));
+        let is_suppressed = |at: Tick| now.since(at) < limits::WARNING_INTERVAL;
+        if self.repair.is_exhausted() && !self.repair.reported_at.is_some_and(is_suppressed) {
             if self.peers.is_empty() {
                 return self.report_holes();
             }
             self.repair.reported_at = Some(now);
             let text = format!("log entry {index} is unreadable, and no connected server has it");
-            self.event(Level::Error, text);
+            self.log_event(LogLevel::Error, text);
         }
     }
 
     /// Makes all servers available for fetching again. Called when a server connects or the commit index passes a
     /// missing entry.
-    pub(in crate::cluster) fn ask_again(&mut self) {
+    pub(in crate::cluster) fn restart_fetch_round(&mut self) {
         self.repair.tried.clear();
-        self.repair.rest_until = None;
+        self.repair.retry_at = None;
     }
 
     pub(in crate::cluster) fn repair_link_down(&mut self, server: ServerId) {
-        if self.repair.asked.is_some_and(|(asked, _, _)| asked == server) {
-            self.repair.asked = None;
+        if self.repair.outstanding.is_some_and(|(source, _, _)| source == server) {
+            self.repair.outstanding = None;
         }
     }
 
     /// Abandons a request that has timed out, so that the next server is tried.
     pub(in crate::cluster) fn check_repair(&mut self) {
         let now = self.now.tick;
-        if let Some((server, _, at)) = self.repair.asked
+        if let Some((server, _, at)) = self.repair.outstanding
             && now.since(at) >= limits::FETCH_TIMEOUT
         {
-            self.repair.asked = None;
+            self.repair.outstanding = None;
             self.repair.tried.insert(server);
         }
-        if self.repair.rest_until.is_some_and(|until| now >= until) {
-            self.repair.rest_until = None;
+        if self.repair.retry_at.is_some_and(|until| now >= until) {
+            self.repair.retry_at = None;
         }
     }
 
     pub(in crate::cluster) fn on_fetched(&mut self, server: ServerId, from: LogIndex, entries: Vec<Entry>) {
-        if !matches!(self.repair.asked, Some((asked, first, _)) if (asked, first) == (server, from)) {
+        if !matches!(self.repair.outstanding, Some((source, first, _)) if (source, first) == (server, from)) {
             return;
         }
-        self.repair.asked = None;
-        let mut came = false;
+        self.repair.outstanding = None;
+        let mut repaired_any = false;
         let mut index = from;
         let mut ahead = (LogIndex(0), Term(0));
         for entry in entries {
@@ -248,21 +248,21 @@ impl Cluster {
             }
             let low = self.log.term_at(index.previous()).unwrap_or_default();
             if ahead.0 < index {
-                ahead = self.log.certain_from(index);
+                ahead = self.log.next_known_term(index);
             }
             let term = self.log.term_at(index);
             if term.is_some_and(|term| term != entry.term) || entry.term < low || entry.term > ahead.1 {
                 let text = format!("our log differs from that of {server} at index {index}: rejecting its entries");
-                self.event(Level::Error, text);
+                self.log_event(LogLevel::Error, text);
                 break;
             }
             self.write_fill(entry);
-            came = true;
+            repaired_any = true;
             index = index.next();
         }
-        if came {
+        if repaired_any {
             self.repair.tried.clear();
-            self.repair.vain = 0;
+            self.repair.failed_rounds = 0;
         } else {
             self.repair.tried.insert(server);
         }
@@ -281,7 +281,7 @@ impl Cluster {
             return;
         }
         if first >= self.log.first() {
-            let mut entries = self.log.gather(first, limits::FETCH_BYTES_MAX);
+            let mut entries = self.log.batch_from(first, limits::FETCH_BYTES_MAX);
             entries.retain(|entry| entry.index <= last);
             self.send_fetched(from, first, entries);
             return;
@@ -311,15 +311,15 @@ impl Cluster {
         }
         self.repair.reading.remove(&to);
         let mut bytes = 0;
-        let mut sound = Vec::new();
+        let mut valid = Vec::new();
         for (entry, index) in entries.into_iter().zip((from.0..).map(LogIndex)) {
             bytes += entry_bytes(&entry);
             let ours = entry.index == index && index <= self.commit && self.log.term_at(index) == Some(entry.term);
-            if !ours || (bytes > limits::FETCH_BYTES_MAX && !sound.is_empty()) {
+            if !ours || (bytes > limits::FETCH_BYTES_MAX && !valid.is_empty()) {
                 break;
             }
-            sound.push(entry);
+            valid.push(entry);
         }
-        self.send_fetched(to, from, sound);
+        self.send_fetched(to, from, valid);
     }
 }

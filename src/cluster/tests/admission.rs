@@ -1,7 +1,7 @@
 //! Replaced data directories: catching up, admission and regaining the vote.
 
 use super::harness::{World, id};
-use super::repair::{say, settled};
+use super::repair::{propose_many, settled};
 use crate::cluster::ReplicaRole;
 use crate::types::Span;
 
@@ -10,14 +10,14 @@ fn server_with_replaced_disk_catches_up_and_regains_its_vote() {
     for servers in [3, 5] {
         for seed in 0..8 {
             let mut world = settled(servers, seed);
-            say(&mut world, 40);
+            propose_many(&mut world, 40);
             world.kill(id(1));
             let former = world.servers[&id(1)].directory;
             world.replace_disk(id(1));
             world.start(id(1));
             assert_eq!(world.cluster(id(1)).role(), ReplicaRole::Learner);
             world.run_ms(4000);
-            assert_eq!(world.cluster(id(1)).role(), ReplicaRole::Follower, "{:#?}", world.tail());
+            assert_eq!(world.cluster(id(1)).role(), ReplicaRole::Follower, "{:#?}", world.recent_events());
             assert!(!world.cluster(id(1)).is_repairing());
             for n in 1..=servers {
                 let cluster = world.cluster(id(n));
@@ -32,7 +32,7 @@ fn server_with_replaced_disk_catches_up_and_regains_its_vote() {
             }
             let index = world.propose(leader, "with the new disk").unwrap();
             world.run_ms(500);
-            assert!(world.cluster(leader).commit() >= index, "{:#?}", world.tail());
+            assert!(world.cluster(leader).commit() >= index, "{:#?}", world.recent_events());
             world.check_same_logs();
         }
     }
@@ -54,18 +54,18 @@ fn admission_requires_reelection_if_the_old_directory_voted_for_the_leader() {
     world.replace_disk(id(1));
     world.start(id(1));
     world.run_ms(4000);
-    assert!(world.said("is seeking re-election before admitting s1"), "{:#?}", world.tail());
+    assert!(world.logged("is seeking re-election before admitting s1"), "{:#?}", world.recent_events());
     assert!(world.cluster(id(3)).term() > term);
-    assert_eq!(world.cluster(id(1)).role(), ReplicaRole::Follower, "{:#?}", world.tail());
+    assert_eq!(world.cluster(id(1)).role(), ReplicaRole::Follower, "{:#?}", world.recent_events());
     // Both the start and the end of catching up are logged.
-    assert!(world.said("s1 has a new data directory: it is copying data from its peers"));
-    assert!(world.said("s1 has caught up and can vote again"));
+    assert!(world.logged("s1 has a new data directory: it is copying data from its peers"));
+    assert!(world.logged("s1 has caught up and can vote again"));
 }
 
 #[test]
 fn admission_needs_a_majority_of_the_other_members() {
     let mut world = settled(3, 47);
-    say(&mut world, 10);
+    propose_many(&mut world, 10);
     world.kill(id(1));
     world.replace_disk(id(1));
     world.start(id(1));
@@ -90,7 +90,7 @@ fn admission_needs_a_majority_of_the_other_members() {
 #[test]
 fn truncated_admission_restores_the_previous_membership() {
     let mut world = settled(3, 48);
-    say(&mut world, 10);
+    propose_many(&mut world, 10);
     world.kill(id(1));
     let (former, disk) = (world.servers[&id(1)].directory, world.servers[&id(1)].disk.clone());
     world.replace_disk(id(1));
@@ -105,16 +105,16 @@ fn truncated_admission_restores_the_previous_membership() {
         return;
     }
     world.kill(id(3));
-    let it = world.servers.get_mut(&id(1)).unwrap();
-    (it.directory, it.disk, it.replaced) = (former, disk, false);
+    let node = world.servers.get_mut(&id(1)).unwrap();
+    (node.directory, node.disk, node.replaced) = (former, disk, false);
     world.start(id(1));
     world.run_until(5000, |world| world.leader().is_some());
-    say(&mut world, 5);
+    propose_many(&mut world, 5);
     world.heal();
     world.start(id(3));
     world.run_ms(3000);
     assert_eq!(world.cluster(id(1)).role(), ReplicaRole::Follower);
-    assert!(world.cluster(id(3)).is_member(id(1), former), "{:#?}", world.tail());
+    assert!(world.cluster(id(3)).is_member(id(1), former), "{:#?}", world.recent_events());
     world.check_same_logs();
 }
 
@@ -123,25 +123,25 @@ fn cluster_survives_replacing_disks_one_at_a_time() {
     for servers in [3, 5] {
         let mut world = settled(servers, 49);
         for n in (1..=servers).rev() {
-            say(&mut world, 10);
+            propose_many(&mut world, 10);
             world.kill(id(n));
             world.run_until(3000, |world| world.leader().is_some());
             world.replace_disk(id(n));
             world.start(id(n));
             world.run_ms(5000);
             assert_eq!(world.cluster(id(n)).holes(), 0);
-            assert_ne!(world.cluster(id(n)).role(), ReplicaRole::Learner, "{n}: {:#?}", world.tail());
+            assert_ne!(world.cluster(id(n)).role(), ReplicaRole::Learner, "{n}: {:#?}", world.recent_events());
         }
         // A server that had been down throughout would now have to follow a leader with an unknown directory.
-        say(&mut world, 10);
+        propose_many(&mut world, 10);
         world.check_same_logs();
     }
 }
 
 /// Creates five servers, of which s1 is down and has missed the admission of s5 and s4 with new disks.
-fn away_while_disks_are_replaced(seed: u64) -> World {
+fn replace_disks_while_one_is_down(seed: u64) -> World {
     let mut world = settled(5, seed);
-    say(&mut world, 10);
+    propose_many(&mut world, 10);
     world.kill(id(1));
     for n in [5, 4] {
         world.kill(id(n));
@@ -155,53 +155,53 @@ fn away_while_disks_are_replaced(seed: u64) -> World {
 }
 
 /// Checks that the running servers elect a leader and make progress.
-fn go_on(world: &mut World) {
+fn assert_progress(world: &mut World) {
     world.run_until(10_000, |world| world.leader().is_some());
-    say(world, 10);
+    propose_many(world, 10);
     world.run_ms(1000);
     world.check_same_logs();
 }
 
 #[test]
 fn returning_server_follows_a_leader_admitted_in_its_absence() {
-    let mut world = away_while_disks_are_replaced(50);
+    let mut world = replace_disks_while_one_is_down(50);
     // Move leadership to one of the newly admitted servers before s1 returns.
-    let heir = id(5);
+    let target = id(5);
     for n in [2, 3, 4] {
         world.run_until(5000, |world| world.leader().is_some());
         if world.leader() == Some(id(n)) {
-            world.act(id(n), |cluster, now| cluster.stop(now));
+            world.with_cluster(id(n), |cluster, now| cluster.stop(now));
             world.run_ms(500);
             world.kill(id(n));
             world.start(id(n));
             world.run_ms(500);
         }
     }
-    assert_eq!(world.leader(), Some(heir), "{:#?}", world.tail());
+    assert_eq!(world.leader(), Some(target), "{:#?}", world.recent_events());
     world.start(id(1));
     world.run_ms(2000);
-    assert_eq!(world.cluster(id(1)).leader(), Some(heir));
-    assert_eq!(world.cluster(id(1)).last(), world.cluster(heir).last());
+    assert_eq!(world.cluster(id(1)).leader(), Some(target));
+    assert_eq!(world.cluster(id(1)).last(), world.cluster(target).last());
 }
 
 #[test]
 fn returning_server_votes_for_a_candidate_admitted_in_its_absence() {
     for seed in 60..68 {
-        let mut world = away_while_disks_are_replaced(seed);
-        say(&mut world, 10);
+        let mut world = replace_disks_while_one_is_down(seed);
+        propose_many(&mut world, 10);
         // Three of five servers remain, and one of them knows neither of the other two directories.
         world.kill(id(2));
         world.kill(id(3));
         world.run_ms(3000);
         assert_eq!(world.leader(), None);
         world.start(id(1));
-        go_on(&mut world);
+        assert_progress(&mut world);
     }
 }
 
 /// Gives s1 a new disk and lets it receive its admission entry, then partitions it from `cut` so that it never learns
 /// that the entry is committed.
-fn admit_unheard(world: &mut World, servers: usize, cut: &[usize]) {
+fn admit_without_commit_notice(world: &mut World, servers: usize, cut: &[usize]) {
     world.kill(id(1));
     world.replace_disk(id(1));
     world.start(id(1));
@@ -218,10 +218,10 @@ fn admit_unheard(world: &mut World, servers: usize, cut: &[usize]) {
 fn server_votes_before_learning_that_its_admission_is_committed() {
     for seed in 70..78 {
         let mut world = settled(3, seed);
-        say(&mut world, 10);
-        admit_unheard(&mut world, 3, &[3]);
+        propose_many(&mut world, 10);
+        admit_without_commit_notice(&mut world, 3, &[3]);
         world.kill(id(3));
-        go_on(&mut world);
+        assert_progress(&mut world);
     }
 }
 
@@ -229,8 +229,8 @@ fn server_votes_before_learning_that_its_admission_is_committed() {
 fn server_with_unconfirmed_admission_votes_for_one_admitted_later() {
     for seed in 80..88 {
         let mut world = settled(5, seed);
-        say(&mut world, 10);
-        admit_unheard(&mut world, 5, &[2, 3, 4, 5]);
+        propose_many(&mut world, 10);
+        admit_without_commit_notice(&mut world, 5, &[2, 3, 4, 5]);
         world.kill(id(1));
         world.kill(id(2));
         world.replace_disk(id(2));
@@ -243,7 +243,7 @@ fn server_with_unconfirmed_admission_votes_for_one_admitted_later() {
         assert_eq!(world.leader(), None);
         world.heal();
         world.start(id(1));
-        go_on(&mut world);
+        assert_progress(&mut world);
     }
 }
 
@@ -257,5 +257,5 @@ fn replaced_disks_do_not_bootstrap_a_cluster() {
     (1..=3).for_each(|n| world.start(id(n)));
     world.run_ms(10_000);
     assert!((1..=3).all(|n| !world.cluster(id(n)).formed()));
-    assert!(world.said("its data directory replaces an earlier one"));
+    assert!(world.logged("its data directory replaces an earlier one"));
 }

@@ -7,39 +7,39 @@ use crate::cluster::members::encode_members;
 use crate::cluster::message::{AppendResult, ClusterMessage, Entry, EntryKind, LogPosition};
 use crate::cluster::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
 use crate::config::{Election, LeaderMode};
-use crate::types::{AppendId, Blob, DirectoryId, GroupId, Level, LogIndex, Now, ServerId, Span, Term, Tick};
+use crate::types::{AppendId, Blob, DirectoryId, GroupId, LogIndex, LogLevel, Now, ServerId, Span, Term, Tick};
 
 /// A leaderless member with links to two silent peers. Its appends get ids but become durable only on request.
-struct ByHand {
+struct ScriptedServer {
     cluster: Cluster,
     now: Now,
     appends: u64,
 }
 
-impl ByHand {
-    fn new(world: &World, server: ServerId) -> ByHand {
-        let it = &world.servers[&server];
+impl ScriptedServer {
+    fn new(world: &World, server: ServerId) -> ScriptedServer {
+        let node = &world.servers[&server];
         let now = Now { tick: Tick::from_ms(1), wall_ms: 0 };
         let config = world.config.clone();
         let cluster = Cluster::new(
             config,
-            ReplicaIdentity { server, directory: it.directory, boot: it.boot.next(), replaced: false },
-            it.disk.recovered(),
+            ReplicaIdentity { server, directory: node.directory, boot: node.boot.next(), replaced: false },
+            node.disk.recovered(),
             now,
             1,
         )
         .unwrap();
-        let mut hand = ByHand { cluster, now, appends: 0 };
-        for (&other, it) in &world.servers {
+        let mut scripted = ScriptedServer { cluster, now, appends: 0 };
+        for (&other, node) in &world.servers {
             if other != server {
-                hand.cluster.link_up(now, other, it.directory, it.boot);
+                scripted.cluster.link_up(now, other, node.directory, node.boot);
             }
         }
-        hand.sent();
-        hand
+        scripted.sent();
+        scripted
     }
 
-    fn say(&mut self, from: usize, message: ClusterMessage) -> Vec<(ServerId, ClusterMessage)> {
+    fn deliver(&mut self, from: usize, message: ClusterMessage) -> Vec<(ServerId, ClusterMessage)> {
         self.cluster.message(self.now, id(from), message);
         self.sent()
     }
@@ -80,15 +80,15 @@ fn empty_append(prev: LogPosition) -> ClusterMessage {
 #[test]
 fn vote_is_durable_before_it_is_sent_and_is_granted_once() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 20);
-    let mut hand = ByHand::new(&world, id(1));
-    let last = hand.cluster.last();
+    let mut scripted = ScriptedServer::new(&world, id(1));
+    let last = scripted.cluster.last();
     let vote = |transfer| ClusterMessage::Vote { group: GROUP, term: Term(9), last, transfer };
-    assert_eq!(hand.say(2, vote(false)), []);
-    let refused = ClusterMessage::VoteAnswer { group: GROUP, term: Term(9), granted: false };
-    assert_eq!(hand.say(3, vote(true)), [(id(3), refused)]);
+    assert_eq!(scripted.deliver(2, vote(false)), []);
+    let rejected = ClusterMessage::VoteAnswer { group: GROUP, term: Term(9), granted: false };
+    assert_eq!(scripted.deliver(3, vote(true)), [(id(3), rejected)]);
     let granted = ClusterMessage::VoteAnswer { group: GROUP, term: Term(9), granted: true };
-    assert_eq!(hand.persisted(), [(id(2), granted.clone())]);
-    assert_eq!(hand.say(2, vote(false)), [(id(2), granted)]);
+    assert_eq!(scripted.persisted(), [(id(2), granted.clone())]);
+    assert_eq!(scripted.deliver(2, vote(false)), [(id(2), granted)]);
 }
 
 #[test]
@@ -96,41 +96,41 @@ fn silent_leader_is_lost_with_a_timeout_of_two_heartbeats() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 20);
     let timing = &mut Arc::make_mut(&mut world.config).timing;
     timing.failure_timeout = timing.heartbeat_interval.times(2);
-    let patience = timing.failure_timeout.times(2);
-    let mut hand = ByHand::new(&world, id(1));
-    hand.say(2, empty_append(hand.cluster.last()));
-    assert_eq!(hand.cluster.leader(), Some(id(2)));
-    let heard = hand.now.tick;
-    while hand.cluster.leader().is_some() {
-        assert!(hand.now.tick.since(heard) <= patience, "the leader was never suspected");
+    let limit = timing.failure_timeout.times(2);
+    let mut scripted = ScriptedServer::new(&world, id(1));
+    scripted.deliver(2, empty_append(scripted.cluster.last()));
+    assert_eq!(scripted.cluster.leader(), Some(id(2)));
+    let last_contact = scripted.now.tick;
+    while scripted.cluster.leader().is_some() {
+        assert!(scripted.now.tick.since(last_contact) <= limit, "the leader was never suspected");
         // Real timers fire slightly late.
-        hand.now.tick = hand.cluster.deadline().unwrap().after(Span::from_ms(1));
-        hand.cluster.timer(hand.now);
-        hand.sent();
+        scripted.now.tick = scripted.cluster.deadline().unwrap().after(Span::from_ms(1));
+        scripted.cluster.timer(scripted.now);
+        scripted.sent();
     }
 }
 
 #[test]
 fn server_with_holes_still_votes() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 30);
-    world.damage(id(1), LogIndex(2), false);
-    let mut hand = ByHand::new(&world, id(1));
-    assert_eq!(hand.cluster.holes(), 1);
-    let last = hand.cluster.last();
+    world.corrupt_entry(id(1), LogIndex(2), false);
+    let mut scripted = ScriptedServer::new(&world, id(1));
+    assert_eq!(scripted.cluster.holes(), 1);
+    let last = scripted.cluster.last();
     let vote = ClusterMessage::Vote { group: GROUP, term: Term(9), last, transfer: false };
-    hand.say(2, vote);
+    scripted.deliver(2, vote);
     let granted = ClusterMessage::VoteAnswer { group: GROUP, term: Term(9), granted: true };
-    assert!(hand.persisted().contains(&(id(2), granted)));
+    assert!(scripted.persisted().contains(&(id(2), granted)));
 }
 
 #[test]
 fn uncommitted_admission_counts_neither_directory() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 31);
-    let mut hand = ByHand::new(&world, id(2));
+    let mut scripted = ScriptedServer::new(&world, id(2));
     let (former, new) = (world.servers[&id(1)].directory, DirectoryId(4711));
-    let mut members = hand.cluster.roster.in_force().unwrap().clone();
+    let mut members = scripted.cluster.roster.active().unwrap().clone();
     members.members[0].directory = new;
-    let prev = hand.cluster.last();
+    let prev = scripted.cluster.last();
     let entry = Entry {
         index: prev.index.next(),
         term: Term(9),
@@ -146,67 +146,71 @@ fn uncommitted_admission_counts_neither_directory() {
         round: 1,
         entries,
     };
-    hand.say(3, append(prev.index, vec![entry.clone()], prev));
-    let cluster = &hand.cluster;
+    scripted.deliver(3, append(prev.index, vec![entry.clone()], prev));
+    let cluster = &scripted.cluster;
     assert!(!cluster.is_member(id(1), former) && !cluster.is_member(id(1), new));
     assert!(cluster.is_known(id(1), former) && cluster.is_known(id(1), new), "either directory may request a vote");
-    hand.persisted();
+    scripted.persisted();
     let at = LogPosition { term: Term(9), index: entry.index };
-    hand.say(3, append(entry.index, Vec::new(), at));
-    let cluster = &hand.cluster;
+    scripted.deliver(3, append(entry.index, Vec::new(), at));
+    let cluster = &scripted.cluster;
     assert!(cluster.is_member(id(1), new) && !cluster.is_known(id(1), former));
 }
 
 #[test]
 fn candidate_does_not_lead_before_its_own_vote_is_durable() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 29);
-    let mut hand = ByHand::new(&world, id(3));
-    let prev = hand.cluster.last();
+    let mut scripted = ScriptedServer::new(&world, id(3));
+    let prev = scripted.cluster.last();
     let append = empty_append(prev);
-    hand.say(2, append);
-    hand.say(2, ClusterMessage::TransferNow { group: GROUP, term: Term(9) });
+    scripted.deliver(2, append);
+    scripted.deliver(2, ClusterMessage::TransferNow { group: GROUP, term: Term(9) });
     for voter in [1, 2] {
-        hand.say(voter, ClusterMessage::VoteAnswer { group: GROUP, term: Term(10), granted: true });
+        scripted.deliver(voter, ClusterMessage::VoteAnswer { group: GROUP, term: Term(10), granted: true });
     }
-    assert_eq!(hand.cluster.role(), ReplicaRole::Candidate, "a crash could still erase its candidacy for this term");
-    hand.persisted();
-    assert_eq!(hand.cluster.role(), ReplicaRole::Leader);
+    assert_eq!(
+        scripted.cluster.role(),
+        ReplicaRole::Candidate,
+        "a crash could still erase its candidacy for this term"
+    );
+    scripted.persisted();
+    assert_eq!(scripted.cluster.role(), ReplicaRole::Leader);
 }
 
 #[test]
 fn vote_is_granted_only_to_an_up_to_date_log() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 26);
-    let mut hand = ByHand::new(&world, id(1));
-    let last = hand.cluster.last();
+    let mut scripted = ScriptedServer::new(&world, id(1));
+    let last = scripted.cluster.last();
     let shorter = LogPosition { index: last.index.previous(), ..last };
     let vote = |last| ClusterMessage::Vote { group: GROUP, term: Term(9), last, transfer: true };
-    let answer = |granted| ClusterMessage::VoteAnswer { group: GROUP, term: Term(9), granted };
-    assert_eq!(hand.say(3, vote(shorter)).first(), Some(&(id(3), answer(false))));
-    assert_eq!(hand.persisted(), []);
-    assert_eq!(hand.say(2, vote(last)), []);
-    assert_eq!(hand.persisted(), [(id(2), answer(true))]);
+    let response = |granted| ClusterMessage::VoteAnswer { group: GROUP, term: Term(9), granted };
+    assert_eq!(scripted.deliver(3, vote(shorter)).first(), Some(&(id(3), response(false))));
+    assert_eq!(scripted.persisted(), []);
+    assert_eq!(scripted.deliver(2, vote(last)), []);
+    assert_eq!(scripted.persisted(), [(id(2), response(true))]);
 }
 
 #[test]
 fn read_index_needs_a_response_sent_after_the_request() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 27);
-    let mut hand = ByHand::new(&world, id(3));
-    let prev = hand.cluster.last();
+    let mut scripted = ScriptedServer::new(&world, id(3));
+    let prev = scripted.cluster.last();
     let append = empty_append(prev);
-    hand.say(2, append);
-    hand.say(2, ClusterMessage::TransferNow { group: GROUP, term: Term(9) });
-    hand.persisted();
-    hand.say(1, ClusterMessage::VoteAnswer { group: GROUP, term: Term(10), granted: true });
-    hand.persisted();
-    let own = hand.cluster.term_start();
-    let ask = |id| ClusterMessage::ReadIndex { group: GROUP, id };
-    let answer = |index, round| {
+    scripted.deliver(2, append);
+    scripted.deliver(2, ClusterMessage::TransferNow { group: GROUP, term: Term(9) });
+    scripted.persisted();
+    scripted.deliver(1, ClusterMessage::VoteAnswer { group: GROUP, term: Term(10), granted: true });
+    scripted.persisted();
+    let own = scripted.cluster.term_start();
+    let request = |id| ClusterMessage::ReadIndex { group: GROUP, id };
+    let response = |index, round| {
         let result = AppendResult::Matched { received: index, durable: index };
         ClusterMessage::AppendAnswer { group: GROUP, term: Term(10), round, result }
     };
     let position = |sent: &[(ServerId, ClusterMessage)], id| {
         sent.iter().find_map(|(_, message)| match message {
-            ClusterMessage::ReadIndexAnswer { id: answered, index, .. } if *answered == id => Some(*index),
+            ClusterMessage::ReadIndexAnswer { id: response_id, index, .. } if *response_id == id => Some(*index),
             _ => None,
         })
     };
@@ -216,59 +220,67 @@ fn read_index_needs_a_response_sent_after_the_request() {
             _ => None,
         })
     };
-    let asked = round(&hand.say(2, ask(7))).unwrap();
+    let requested_round = round(&scripted.deliver(2, request(7))).unwrap();
     assert_eq!(
-        position(&hand.say(1, answer(prev.index, asked)), 7),
+        position(&scripted.deliver(1, response(prev.index, requested_round)), 7),
         None,
         "no entry from its own term is committed yet"
     );
-    assert_eq!(position(&hand.say(1, answer(own, asked)), 7), Some(Some(own)));
-    let next = round(&hand.say(2, ask(8))).unwrap();
-    assert!(next > asked);
-    assert_eq!(position(&hand.say(1, answer(own, asked)), 8), None, "this response may predate the request");
-    assert_eq!(position(&hand.say(1, answer(own, next)), 8), Some(Some(own)));
+    assert_eq!(position(&scripted.deliver(1, response(own, requested_round)), 7), Some(Some(own)));
+    let next = round(&scripted.deliver(2, request(8))).unwrap();
+    assert!(next > requested_round);
+    assert_eq!(
+        position(&scripted.deliver(1, response(own, requested_round)), 8),
+        None,
+        "this response may predate the request"
+    );
+    assert_eq!(position(&scripted.deliver(1, response(own, next)), 8), Some(Some(own)));
 }
 
 #[test]
 fn read_index_response_is_accepted_after_a_retry() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 32);
-    let mut hand = ByHand::new(&world, id(1));
-    let (prev, commit) = (hand.cluster.last(), hand.cluster.last().index);
+    let mut scripted = ScriptedServer::new(&world, id(1));
+    let (prev, commit) = (scripted.cluster.last(), scripted.cluster.last().index);
     let append = empty_append(prev);
-    let asked = |sent: &[(ServerId, ClusterMessage)]| {
+    let request_id = |sent: &[(ServerId, ClusterMessage)]| {
         sent.iter().find_map(|(_, message)| match message {
             ClusterMessage::ReadIndex { id, .. } => Some(*id),
             _ => None,
         })
     };
-    hand.say(3, append.clone());
-    let early = hand.cluster.read(hand.now).unwrap();
-    let first = asked(&hand.sent()).unwrap();
-    hand.now.tick = hand.now.tick.after(Span::from_ms(400));
-    let late = hand.cluster.read(hand.now).unwrap();
-    hand.cluster.timer(hand.now);
-    let second = asked(&hand.say(3, append)).unwrap();
+    scripted.deliver(3, append.clone());
+    let early = scripted.cluster.read(scripted.now).unwrap();
+    let first = request_id(&scripted.sent()).unwrap();
+    scripted.now.tick = scripted.now.tick.after(Span::from_ms(400));
+    let late = scripted.cluster.read(scripted.now).unwrap();
+    scripted.cluster.timer(scripted.now);
+    let second = request_id(&scripted.deliver(3, append)).unwrap();
     assert!(second > first);
-    let mut answer = |id| {
+    let mut response = |id| {
         let (group, index) = (GROUP, Some(commit));
-        hand.cluster.message(hand.now, super::harness::id(3), ClusterMessage::ReadIndexAnswer { group, id, index });
+        scripted.cluster.message(
+            scripted.now,
+            super::harness::id(3),
+            ClusterMessage::ReadIndexAnswer { group, id, index },
+        );
         let mut done = Vec::new();
-        while let Some(output) = hand.cluster.poll() {
+        while let Some(output) = scripted.cluster.poll() {
             if let ClusterOutput::ReadDone { token, .. } = output {
                 done.push(token);
             }
         }
         done
     };
-    assert_eq!(answer(first), [early], "the second read started after this request");
-    assert_eq!(answer(second), [late]);
+    assert_eq!(response(first), [early], "the second read started after this request");
+    assert_eq!(response(second), [late]);
 }
 
 #[test]
 fn append_is_acknowledged_on_receipt_and_again_when_durable() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 21);
-    let mut hand = ByHand::new(&world, id(1));
-    let prev = hand.cluster.last();
+    let mut scripted = ScriptedServer::new(&world, id(1));
+    let prev = scripted.cluster.last();
     let index = prev.index.next();
     let entry =
         crate::cluster::message::Entry { index, term: Term(9), kind: EntryKind::Command, payload: Blob::new(b"x") };
@@ -281,19 +293,19 @@ fn append_is_acknowledged_on_receipt_and_again_when_durable() {
         round: 5,
         entries: vec![entry],
     };
-    let answer = |durable| {
+    let response = |durable| {
         let result = AppendResult::Matched { received: index, durable };
         ClusterMessage::AppendAnswer { group: GROUP, term: Term(9), round: 5, result }
     };
-    assert_eq!(hand.say(3, append), [(id(3), answer(prev.index))]);
-    assert_eq!(hand.persisted(), [(id(3), answer(index))]);
+    assert_eq!(scripted.deliver(3, append), [(id(3), response(prev.index))]);
+    assert_eq!(scripted.persisted(), [(id(3), response(index))]);
 }
 
 #[test]
 fn divergent_log_is_rejected_and_reported() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 22);
-    let mut hand = ByHand::new(&world, id(1));
-    let prev = hand.cluster.last();
+    let mut scripted = ScriptedServer::new(&world, id(1));
+    let prev = scripted.cluster.last();
     let append = ClusterMessage::Append {
         group: GROUP,
         term: Term(9),
@@ -303,26 +315,26 @@ fn divergent_log_is_rejected_and_reported() {
         round: 1,
         entries: Vec::new(),
     };
-    hand.cluster.message(hand.now, id(3), append);
-    let mut said = false;
-    while let Some(output) = hand.cluster.poll() {
+    scripted.cluster.message(scripted.now, id(3), append);
+    let mut reported = false;
+    while let Some(output) = scripted.cluster.poll() {
         match output {
-            ClusterOutput::Event { level: Level::Error, text } => said |= text.contains("differs"),
+            ClusterOutput::Event { level: LogLevel::Error, text } => reported |= text.contains("differs"),
             ClusterOutput::Send(_, ClusterMessage::AppendAnswer { .. }) => {
                 panic!("a divergent append must not get a response")
             }
             _ => {}
         }
     }
-    assert!(said);
+    assert!(reported);
 }
 
 #[test]
 fn entry_from_an_older_term_is_not_committed_by_counting_replicas() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 23);
-    let mut hand = ByHand::new(&world, id(3));
+    let mut scripted = ScriptedServer::new(&world, id(3));
     // The server has an entry from term 9 that no other server has, and is elected in term 10.
-    let prev = hand.cluster.last();
+    let prev = scripted.cluster.last();
     let old = prev.index.next();
     let entry =
         crate::cluster::message::Entry { index: old, term: Term(9), kind: EntryKind::Noop, payload: Blob::empty() };
@@ -336,60 +348,60 @@ fn entry_from_an_older_term_is_not_committed_by_counting_replicas() {
         round: 1,
         entries: vec![entry],
     };
-    hand.say(2, append);
-    hand.persisted();
-    hand.say(2, ClusterMessage::TransferNow { group: GROUP, term: Term(9) });
-    hand.persisted();
-    hand.say(1, ClusterMessage::VoteAnswer { group: GROUP, term: Term(10), granted: true });
-    assert_eq!(hand.cluster.role(), ReplicaRole::Leader);
-    let own = hand.cluster.term_start();
+    scripted.deliver(2, append);
+    scripted.persisted();
+    scripted.deliver(2, ClusterMessage::TransferNow { group: GROUP, term: Term(9) });
+    scripted.persisted();
+    scripted.deliver(1, ClusterMessage::VoteAnswer { group: GROUP, term: Term(10), granted: true });
+    assert_eq!(scripted.cluster.role(), ReplicaRole::Leader);
+    let own = scripted.cluster.term_start();
     assert_eq!(own, old.next());
-    let answer = |index| {
+    let response = |index| {
         let result = AppendResult::Matched { received: index, durable: index };
         ClusterMessage::AppendAnswer { group: GROUP, term: Term(10), round: 0, result }
     };
-    hand.say(1, answer(old));
-    hand.persisted();
-    assert_eq!(hand.cluster.commit(), commit, "the entry is on a majority but is from an older term");
-    hand.say(1, answer(own));
-    assert_eq!(hand.cluster.commit(), own);
+    scripted.deliver(1, response(old));
+    scripted.persisted();
+    assert_eq!(scripted.cluster.commit(), commit, "the entry is on a majority but is from an older term");
+    scripted.deliver(1, response(own));
+    assert_eq!(scripted.cluster.commit(), own);
 }
 
 #[test]
 fn pre_vote_is_rejected_until_the_leader_link_is_reset() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 24);
-    let mut hand = ByHand::new(&world, id(1));
-    let prev = hand.cluster.last();
+    let mut scripted = ScriptedServer::new(&world, id(1));
+    let prev = scripted.cluster.last();
     let append = empty_append(prev);
-    hand.say(3, append);
+    scripted.deliver(3, append);
     let ring = crate::types::RingPosition(2);
-    let ask = ClusterMessage::PreVote { group: GROUP, term: Term(10), last: prev, ring, transfer: false };
+    let request = ClusterMessage::PreVote { group: GROUP, term: Term(10), last: prev, ring, transfer: false };
     let granted = |sent: &[(ServerId, ClusterMessage)]| {
         sent.iter().any(|(to, message)| {
             *to == id(2) && matches!(message, ClusterMessage::PreVoteAnswer { granted: true, term: Term(10), .. })
         })
     };
-    assert!(!granted(&hand.say(2, ask)));
-    hand.cluster.link_down(hand.now, id(3));
-    assert!(granted(&hand.sent()), "a recently rejected pre-vote must be granted without a new request");
+    assert!(!granted(&scripted.deliver(2, request)));
+    scripted.cluster.link_down(scripted.now, id(3));
+    assert!(granted(&scripted.sent()), "a recently rejected pre-vote must be granted without a new request");
 }
 
 #[test]
 fn no_peer_is_suspected_after_a_pause_until_queued_messages_are_read() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 28);
-    let mut hand = ByHand::new(&world, id(1));
-    let prev = hand.cluster.last();
+    let mut scripted = ScriptedServer::new(&world, id(1));
+    let prev = scripted.cluster.last();
     let append = empty_append(prev);
-    hand.say(3, append);
-    hand.now.tick = hand.now.tick.after(Span::from_ms(3000));
+    scripted.deliver(3, append);
+    scripted.now.tick = scripted.now.tick.after(Span::from_ms(3000));
     for wait in [199, 2] {
-        hand.cluster.timer(hand.now);
-        hand.sent();
-        assert_eq!(hand.cluster.leader(), Some(id(3)));
-        hand.now.tick = hand.now.tick.after(Span::from_ms(wait));
+        scripted.cluster.timer(scripted.now);
+        scripted.sent();
+        assert_eq!(scripted.cluster.leader(), Some(id(3)));
+        scripted.now.tick = scripted.now.tick.after(Span::from_ms(wait));
     }
-    hand.cluster.timer(hand.now);
-    assert_eq!(hand.cluster.leader(), None);
+    scripted.cluster.timer(scripted.now);
+    assert_eq!(scripted.cluster.leader(), None);
 }
 
 #[test]
@@ -397,18 +409,18 @@ fn arbitrary_peer_messages_do_not_panic() {
     let world = World::settled(3, Election::Highest, LeaderMode::Sticky, 25);
     let mut rng = crate::rng::Rng::new(1);
     for _ in 0..300 {
-        let mut hand = ByHand::new(&world, id(1));
+        let mut scripted = ScriptedServer::new(&world, id(1));
         for _ in 0..20 {
             let message = super::nonsense::message(&mut rng);
             let from = 2 + rng.below(2) as usize;
-            hand.now.tick = hand.now.tick.after(Span::from_ms(rng.below(200)));
-            hand.say(from, message);
+            scripted.now.tick = scripted.now.tick.after(Span::from_ms(rng.below(200)));
+            scripted.deliver(from, message);
             if rng.chance(30) {
-                hand.persisted();
+                scripted.persisted();
             }
             if rng.chance(30) {
-                hand.cluster.timer(hand.now);
-                hand.sent();
+                scripted.cluster.timer(scripted.now);
+                scripted.sent();
             }
         }
     }

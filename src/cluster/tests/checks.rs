@@ -6,7 +6,7 @@ use super::harness::{World, id};
 use crate::cluster::ReplicaRole;
 use crate::cluster::message::Hole;
 use crate::config::{Election, LeaderMode};
-use crate::types::{Level, LogIndex, ServerId, Tick};
+use crate::types::{LogIndex, LogLevel, ServerId, Tick};
 
 impl World {
     /// Starts all servers and runs until the one with the highest ring position has been leader for a while.
@@ -18,33 +18,38 @@ impl World {
     }
 
     pub(super) fn check(&mut self, server: ServerId) {
-        let it = &self.servers[&server];
-        let cluster = it.cluster.as_ref().unwrap();
+        let node = &self.servers[&server];
+        let cluster = node.cluster.as_ref().unwrap();
         if cluster.role() == ReplicaRole::Leader {
-            let vote = (it.disk.state.term, it.disk.state.vote);
-            let own = (cluster.term(), Some((server, it.directory)));
+            let vote = (node.disk.state.term, node.disk.state.vote);
+            let own = (cluster.term(), Some((server, node.directory)));
             assert_eq!(vote, own, "{server} is leader but its own vote is not durable");
             let leader = *self.leaders.entry(cluster.term()).or_insert(server);
             assert_eq!(leader, server, "two leaders in term {}", cluster.term());
         }
-        let (commit, seen) = (cluster.commit(), it.commit_seen);
+        let (commit, seen) = (cluster.commit(), node.commit_seen);
         assert!(commit >= seen, "the commit index of {server} decreased");
-        assert!(cluster.durable() <= cluster.last().index && cluster.durable() <= it.disk.last().index);
+        assert!(cluster.durable() <= cluster.last().index && cluster.durable() <= node.disk.last().index);
         for index in (seen.0 + 1..=commit.0).map(LogIndex) {
-            let entry = cluster.entry(index).or(it.disk.log.get(&index).map(|(entry, _)| entry)).cloned();
+            let entry = cluster.entry(index).or(node.disk.log.get(&index).map(|(entry, _)| entry)).cloned();
             let Some(entry) = entry else {
                 assert!(index <= cluster.base().index, "committed entry {index} is missing on {server}");
                 continue;
             };
             match self.committed.get(&index) {
                 Some(known) => {
-                    assert_eq!(*known, entry, "{server} committed a different entry at {index}: {:#?}", self.tail())
+                    assert_eq!(
+                        *known,
+                        entry,
+                        "{server} committed a different entry at {index}: {:#?}",
+                        self.recent_events()
+                    )
                 }
                 None => {
                     let held = self
                         .servers
                         .iter()
-                        .filter(|&(&other, it)| it.disk.holds(&entry) || self.victim == Some(other))
+                        .filter(|&(&other, node)| node.disk.holds(&entry) || self.victim == Some(other))
                         .count();
                     let needed = if index.0 == 1 { 1 } else { self.servers.len() / 2 + 1 };
                     assert!(held >= needed, "entry {index} is committed but is on only {held} disks");
@@ -53,12 +58,12 @@ impl World {
             }
         }
         let end = commit.min(cluster.applicable());
-        let mut applied = it.applied;
+        let mut applied = node.applied;
         let mut found = None;
         while applied < end {
             let index = applied.next();
-            let Some(entry) = cluster.entry(index).or(it.disk.entry(index)) else {
-                assert!(it.disk.bad.contains_key(&index), "{server} cannot apply entry {index}");
+            let Some(entry) = cluster.entry(index).or(node.disk.entry(index)) else {
+                assert!(node.disk.corrupt.contains_key(&index), "{server} cannot apply entry {index}");
                 found = Some(Hole { index, term: None });
                 break;
             };
@@ -66,19 +71,19 @@ impl World {
             applied = index;
         }
         let now = self.now();
-        let it = self.servers.get_mut(&server).unwrap();
-        it.commit_seen = commit;
-        it.applied = applied;
-        let cluster = it.cluster.as_mut().unwrap();
+        let node = self.servers.get_mut(&server).unwrap();
+        node.commit_seen = commit;
+        node.applied = applied;
+        let cluster = node.cluster.as_mut().unwrap();
         cluster.applied(applied);
         if let Some(hole) = found {
-            cluster.damaged(now, &[hole]);
+            cluster.mark_unreadable(now, &[hole]);
         }
     }
 
     /// Asserts that all running servers have identical logs.
     pub fn check_same_logs(&self) {
-        let mut logs = self.servers.iter().filter(|(_, it)| it.cluster.is_some());
+        let mut logs = self.servers.iter().filter(|(_, node)| node.cluster.is_some());
         let Some((first, one)) = logs.next() else {
             return;
         };
@@ -98,19 +103,19 @@ impl World {
                 "the logs of {first} and {server} end at different positions"
             );
         }
-        for (server, it) in &self.servers {
-            assert_eq!(it.disk.broken_chains(), BTreeSet::new(), "the checksum chain of {server} is broken");
+        for (server, node) in &self.servers {
+            assert_eq!(node.disk.broken_chains(), BTreeSet::new(), "the checksum chain of {server} is broken");
         }
     }
 
-    pub fn said(&self, text: &str) -> bool {
-        self.events.iter().any(|(_, _, _, said)| said.contains(text))
+    pub fn logged(&self, text: &str) -> bool {
+        self.events.iter().any(|(_, _, _, message)| message.contains(text))
     }
 
     /// Returns the most recent events, for failure messages.
-    pub fn tail(&self) -> Vec<String> {
+    pub fn recent_events(&self) -> Vec<String> {
         let from = self.events.len().saturating_sub(60);
-        let line = |(tick, server, level, text): &(Tick, ServerId, Level, String)| {
+        let line = |(tick, server, level, text): &(Tick, ServerId, LogLevel, String)| {
             format!("{:>9} {server} {level:?} {text}", tick.0)
         };
         self.events[from..].iter().map(line).collect()

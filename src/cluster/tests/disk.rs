@@ -6,7 +6,7 @@ use super::harness::id;
 use crate::cluster::chain::chain;
 use crate::cluster::message::{CheckpointId, Entry, EntryKind, HardState, Hole, LogPosition, Record, Recovered};
 use crate::config::{ChatConfig, Config, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing};
-use crate::talk::Auth;
+use crate::talk::AuthMode;
 use crate::types::{Blob, LogIndex, RingPosition, Span, Term};
 
 /// A test checkpoint. There is no state machine, so only the parts that the consensus core sees are realistic.
@@ -23,7 +23,7 @@ pub struct Disk {
     pub state: HardState,
     pub log: BTreeMap<LogIndex, (Entry, u32)>,
     /// The unreadable entries of `log`, and for each whether its term is still readable.
-    pub bad: BTreeMap<LogIndex, bool>,
+    pub corrupt: BTreeMap<LogIndex, bool>,
     /// The position before the first entry.
     pub base: LogPosition,
     pub base_chain: u32,
@@ -44,7 +44,7 @@ impl Disk {
             }
             Record::Entry { entry, chain, .. } => {
                 self.log.retain(|&index, _| index < entry.index);
-                self.bad.retain(|&index, _| index < entry.index);
+                self.corrupt.retain(|&index, _| index < entry.index);
                 assert_eq!(self.last().index.next(), entry.index, "the log must have no gaps");
                 self.log.insert(entry.index, (entry.clone(), *chain));
             }
@@ -55,11 +55,11 @@ impl Disk {
                 let old = self.log.insert(entry.index, (entry.clone(), *chain));
                 let (old, _) = old.expect("a fill must replace an existing entry");
                 assert_eq!(&old, entry, "a fill must restore the original entry");
-                self.bad.remove(&entry.index);
+                self.corrupt.remove(&entry.index);
             }
             Record::Base { at, chain, members, .. } => {
                 self.log.clear();
-                self.bad.clear();
+                self.corrupt.clear();
                 (self.base, self.base_chain) = (*at, *chain);
                 self.members = Some(members.clone());
                 self.state.commit = self.state.commit.max(at.index);
@@ -68,7 +68,7 @@ impl Disk {
     }
 
     /// Records the commit index carried by a batch.
-    pub fn knows(&mut self, commit: LogIndex) {
+    pub fn record_commit(&mut self, commit: LogIndex) {
         self.state.commit = self.state.commit.max(commit);
     }
 
@@ -79,7 +79,7 @@ impl Disk {
 
     /// Returns the entry if it is readable.
     pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
-        let (entry, _) = self.log.get(&index).filter(|_| !self.bad.contains_key(&index))?;
+        let (entry, _) = self.log.get(&index).filter(|_| !self.corrupt.contains_key(&index))?;
         Some(entry)
     }
 
@@ -90,22 +90,23 @@ impl Disk {
 
     /// Creates a checkpoint at an existing entry and trims the log up to it.
     pub fn trim(&mut self, index: LogIndex) {
-        if index <= self.base.index || (self.base.index.0..=index.0).any(|at| self.bad.contains_key(&LogIndex(at))) {
+        if index <= self.base.index || (self.base.index.0..=index.0).any(|at| self.corrupt.contains_key(&LogIndex(at)))
+        {
             return;
         }
-        let Some((entry, check)) = self.log.get(&index).cloned() else {
+        let Some((entry, checksum)) = self.log.get(&index).cloned() else {
             return;
         };
         let mut members = self.log.range(..=index).map(|(_, (entry, _))| entry);
         let last = members.rfind(|entry| entry.kind == EntryKind::Members);
         self.members = last.or(self.members.as_ref()).cloned();
         self.base = LogPosition { term: entry.term, index };
-        self.base_chain = check;
+        self.base_chain = checksum;
         self.log.retain(|&at, _| at > index);
         let size = 1000 + index.0 * 7;
         let bytes: Vec<u8> = (0..size).map(|at| (at % 251) as u8 ^ index.0 as u8).collect();
         self.checkpoint = Some(Checkpoint {
-            id: CheckpointId { at: self.base, chain: check, digest: index.0, bytes: size, check: 1 },
+            id: CheckpointId { at: self.base, chain: checksum, digest: index.0, bytes: size, check: 1 },
             members: self.members.clone().expect("the first entry is a membership entry"),
             bytes,
         });
@@ -118,12 +119,13 @@ impl Disk {
         }
         for (entry, _) in self.log.values() {
             // A completely unreadable record does not reveal its term.
-            let silent = self.bad.get(&entry.index) == Some(&false) && entry.index != self.last().index;
-            if !silent && terms.last().is_none_or(|&(_, term)| term != entry.term) {
+            let is_term_lost = self.corrupt.get(&entry.index) == Some(&false) && entry.index != self.last().index;
+            if !is_term_lost && terms.last().is_none_or(|&(_, term)| term != entry.term) {
                 terms.push((entry.index, entry.term));
             }
         }
-        let hole = |(&index, &says): (&LogIndex, &bool)| Hole { index, term: says.then(|| self.log[&index].0.term) };
+        let hole =
+            |(&index, &has_term): (&LogIndex, &bool)| Hole { index, term: has_term.then(|| self.log[&index].0.term) };
         let members = self.log.values().map(|(entry, _)| entry);
         let members = members.filter(|entry| entry.kind == EntryKind::Members && self.entry(entry.index).is_some());
         Recovered {
@@ -134,7 +136,7 @@ impl Disk {
             last_chain: self.log.last_key_value().map_or(self.base_chain, |(_, &(_, chain))| chain),
             terms,
             members: self.members.iter().chain(members).cloned().collect(),
-            holes: self.bad.iter().map(hole).collect(),
+            holes: self.corrupt.iter().map(hole).collect(),
         }
     }
 
@@ -142,12 +144,12 @@ impl Disk {
     pub fn broken_chains(&self) -> BTreeSet<LogIndex> {
         let mut prev = self.base_chain;
         let mut broken = BTreeSet::new();
-        for (entry, check) in self.log.values() {
+        for (entry, checksum) in self.log.values() {
             let next = chain(prev, entry.term, entry.index, entry.kind, &entry.payload);
-            if prev != 0 && *check != 0 && next != *check && entry.index.0 > 1 {
+            if prev != 0 && *checksum != 0 && next != *checksum && entry.index.0 > 1 {
                 broken.insert(entry.index);
             }
-            prev = *check;
+            prev = *checksum;
         }
         broken
     }
@@ -195,7 +197,7 @@ pub fn config(servers: usize, election: Election, leader: LeaderMode) -> Config 
         log: LogConfig {
             segment_size: 1 << 20,
             checkpoint_every: 1000,
-            digest_every: crate::limits::DIGEST_EVERY,
+            digest_every: crate::limits::DIGEST_INTERVAL,
             retention: Retention::Forever,
         },
         chat: ChatConfig {
@@ -205,7 +207,7 @@ pub fn config(servers: usize, election: Election, leader: LeaderMode) -> Config 
             session_expiry: Span::from_ms(1000),
             name_release: Span::from_ms(1000),
             touch_interval: Span::from_ms(300),
-            auth: Auth::Open,
+            auth: AuthMode::Open,
         },
         servers: (1..=servers).map(server).collect(),
     }

@@ -10,11 +10,11 @@ use crate::cluster::message::{CheckpointId, ClusterMessage, Datagram, Entry, Ent
 use crate::cluster::{Cluster, ReadPurpose, ReplicaIdentity, ReplicaRole};
 use crate::config::{Config, Election, LeaderMode};
 use crate::rng::Rng;
-use crate::types::{AppendId, Blob, Boot, DirectoryId, Level, LogIndex, Now, ServerId, Span, Term, Tick};
+use crate::types::{AppendId, Blob, Boot, DirectoryId, LogIndex, LogLevel, Now, ServerId, Span, Term, Tick};
 
 /// Probabilities of random faults, in percent.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Chances {
+pub struct FaultRates {
     /// A frame is lost although its link stays up.
     pub lose_message: u64,
     /// A datagram is lost.
@@ -40,7 +40,7 @@ pub struct Server {
     /// Whether the data directory replaces an earlier one.
     pub replaced: bool,
     /// The reason given when the server requested quarantine.
-    pub renounced: Option<String>,
+    pub quarantine_reason: Option<String>,
     /// The number of checkpoints installed.
     pub installed: u64,
     /// The last index applied by the state machine.
@@ -48,7 +48,7 @@ pub struct Server {
 }
 
 #[derive(Debug)]
-pub(super) enum Happening {
+pub(super) enum SimEvent {
     Message {
         from: ServerId,
         to: ServerId,
@@ -82,13 +82,13 @@ pub(super) enum Happening {
         purpose: ReadPurpose,
         from: LogIndex,
         entries: Vec<Entry>,
-        damaged: Option<Hole>,
+        hole: Option<Hole>,
     },
-    Piece {
+    Chunk {
         at: ServerId,
         boot: Boot,
         follower: ServerId,
-        piece: Option<(CheckpointId, u64, Blob)>,
+        chunk: Option<(CheckpointId, u64, Blob)>,
     },
     Store {
         at: ServerId,
@@ -103,9 +103,9 @@ pub struct World {
     pub config: Arc<Config>,
     pub now: Tick,
     pub rng: Rng,
-    pub chances: Chances,
+    pub fault_rates: FaultRates,
     pub servers: BTreeMap<ServerId, Server>,
-    happenings: BTreeMap<(Tick, u64), Happening>,
+    queue: BTreeMap<(Tick, u64), SimEvent>,
     counter: u64,
     /// The links that are up, each with its epoch.
     pub(super) links: BTreeMap<(ServerId, ServerId), u64>,
@@ -116,12 +116,12 @@ pub struct World {
     pub committed: BTreeMap<LogIndex, Entry>,
     pub(super) leaders: BTreeMap<Term, ServerId>,
     /// The log messages of all servers.
-    pub events: Vec<(Tick, ServerId, Level, String)>,
+    pub events: Vec<(Tick, ServerId, LogLevel, String)>,
     pub misconfigured: Vec<(ServerId, String)>,
     /// The server whose disk may lose acknowledged entries.
     pub victim: Option<ServerId>,
     /// Every checkpoint from which a chunk was read, so that a complete transfer can be matched to its contents.
-    pub(super) handed_out: Vec<Checkpoint>,
+    pub(super) served_checkpoints: Vec<Checkpoint>,
 }
 
 pub fn id(n: usize) -> ServerId {
@@ -148,7 +148,7 @@ impl World {
             reads: BTreeMap::new(),
             reads_done: 0,
             replaced: false,
-            renounced: None,
+            quarantine_reason: None,
             installed: 0,
             applied: LogIndex(0),
         };
@@ -157,8 +157,8 @@ impl World {
             config,
             now: Tick::from_ms(1000),
             rng: Rng::new(seed),
-            chances: Chances::default(),
-            happenings: BTreeMap::new(),
+            fault_rates: FaultRates::default(),
+            queue: BTreeMap::new(),
             counter: 0,
             links: BTreeMap::new(),
             cuts: BTreeSet::new(),
@@ -168,7 +168,7 @@ impl World {
             events: Vec::new(),
             misconfigured: Vec::new(),
             victim: None,
-            handed_out: Vec::new(),
+            served_checkpoints: Vec::new(),
         }
     }
 
@@ -210,15 +210,15 @@ impl World {
     pub fn try_start(&mut self, server: ServerId) -> Result<(), String> {
         let seed = self.rng.draw();
         let (now, config) = (self.now(), self.config.clone());
-        let it = self.servers.get_mut(&server).unwrap();
-        assert!(it.cluster.is_none());
-        it.boot = it.boot.next();
-        it.commit_seen = it.disk.base.index;
-        it.applied = it.disk.base.index;
-        it.renounced = None;
-        let recovered = it.disk.recovered();
-        let identity = ReplicaIdentity { server, directory: it.directory, boot: it.boot, replaced: it.replaced };
-        it.cluster = Some(Cluster::new(config, identity, recovered, now, seed)?);
+        let node = self.servers.get_mut(&server).unwrap();
+        assert!(node.cluster.is_none());
+        node.boot = node.boot.next();
+        node.commit_seen = node.disk.base.index;
+        node.applied = node.disk.base.index;
+        node.quarantine_reason = None;
+        let recovered = node.disk.recovered();
+        let identity = ReplicaIdentity { server, directory: node.directory, boot: node.boot, replaced: node.replaced };
+        node.cluster = Some(Cluster::new(config, identity, recovered, now, seed)?);
         self.drain(server);
         for other in self.ids() {
             self.connect(server, other);
@@ -234,19 +234,19 @@ impl World {
         let free = a != b && self.is_up(a) && self.is_up(b) && !self.links.contains_key(&pair(a, b));
         if free && !self.cuts.contains(&pair(a, b)) {
             let delay = Span(self.rng.between(200, 3000));
-            self.later(delay, Happening::LinkUp { a, b });
+            self.schedule_in(delay, SimEvent::LinkUp { a, b });
         }
     }
 
     /// Kills the process. A random prefix of the unsynced appends survives, and the rest is lost.
     pub fn kill(&mut self, server: ServerId) {
-        let it = self.servers.get_mut(&server).unwrap();
-        it.cluster = None;
-        it.reads.clear();
-        let kept = self.rng.below(it.unsynced.len() as u64 + 1);
-        for (_, commit, records) in it.unsynced.drain(..).take(kept as usize) {
-            records.iter().for_each(|record| it.disk.write(record));
-            it.disk.knows(commit);
+        let node = self.servers.get_mut(&server).unwrap();
+        node.cluster = None;
+        node.reads.clear();
+        let kept = self.rng.below(node.unsynced.len() as u64 + 1);
+        for (_, commit, records) in node.unsynced.drain(..).take(kept as usize) {
+            records.iter().for_each(|record| node.disk.write(record));
+            node.disk.record_commit(commit);
         }
         for other in self.ids() {
             self.reset(server, other);
@@ -256,36 +256,36 @@ impl World {
     /// Replaces the disk with an empty one. The server must not be running.
     pub fn replace_disk(&mut self, server: ServerId) {
         let directory = DirectoryId(self.rng.between(1000, u64::MAX));
-        let it = self.servers.get_mut(&server).unwrap();
-        assert!(it.cluster.is_none());
-        it.disk = Disk::default();
-        it.directory = directory;
-        it.replaced = true;
+        let node = self.servers.get_mut(&server).unwrap();
+        assert!(node.cluster.is_none());
+        node.disk = Disk::default();
+        node.directory = directory;
+        node.replaced = true;
     }
 
-    /// Makes an entry on a server's disk unreadable. If `says` is set, its term remains readable.
-    pub fn damage(&mut self, server: ServerId, index: LogIndex, says: bool) {
-        let it = self.servers.get_mut(&server).unwrap();
-        if it.disk.log.contains_key(&index) {
-            it.disk.bad.insert(index, says);
+    /// Makes an entry on a server's disk unreadable. If `keeps_term` is set, its term remains readable.
+    pub fn corrupt_entry(&mut self, server: ServerId, index: LogIndex, keeps_term: bool) {
+        let node = self.servers.get_mut(&server).unwrap();
+        if node.disk.log.contains_key(&index) {
+            node.disk.corrupt.insert(index, keeps_term);
         }
     }
 
     /// Simulates the scrubber finding unreadable entries.
-    pub fn find(&mut self, server: ServerId, indexes: &[LogIndex]) {
+    pub fn scrub(&mut self, server: ServerId, indexes: &[LogIndex]) {
         let disk = &self.servers[&server].disk;
-        let bad = |index: &&LogIndex| disk.bad.contains_key(index);
+        let bad = |index: &&LogIndex| disk.corrupt.contains_key(index);
         let hole = |&index: &LogIndex| Hole { index, term: None };
         let holes: Vec<_> = indexes.iter().filter(bad).map(hole).collect();
-        self.act(server, |cluster, now| cluster.damaged(now, &holes));
+        self.with_cluster(server, |cluster, now| cluster.mark_unreadable(now, &holes));
     }
 
     /// Trims a server's log up to `index`, replacing it with a checkpoint.
     pub fn trim(&mut self, server: ServerId, index: LogIndex) {
-        let it = self.servers.get_mut(&server).unwrap();
-        it.disk.trim(index);
-        let first = it.disk.base.index.next();
-        self.act(server, |cluster, now| cluster.kept_from(now, first));
+        let node = self.servers.get_mut(&server).unwrap();
+        node.disk.trim(index);
+        let first = node.disk.base.index.next();
+        self.with_cluster(server, |cluster, now| cluster.trim_before(now, first));
     }
 
     /// Returns the last index applied by a server's state machine.
@@ -302,14 +302,14 @@ impl World {
         self.arrivals.remove(&(b, a));
         for (at, other) in [(a, b), (b, a)] {
             let delay = Span(self.rng.between(50, 1000));
-            self.later(delay, Happening::LinkDown { at, other, epoch });
+            self.schedule_in(delay, SimEvent::LinkDown { at, other, epoch });
         }
         self.connect_later(a, b);
     }
 
     fn connect_later(&mut self, a: ServerId, b: ServerId) {
         let delay = Span(self.rng.between(100_000, 200_000));
-        self.later(delay, Happening::LinkUp { a, b });
+        self.schedule_in(delay, SimEvent::LinkUp { a, b });
     }
 
     /// Partitions two servers from each other.
@@ -335,40 +335,40 @@ impl World {
     }
 
     pub fn propose(&mut self, server: ServerId, text: &str) -> Option<LogIndex> {
-        self.act(server, |cluster, now| cluster.propose(now, EntryKind::Command, Blob::new(text.as_bytes())))?
+        self.with_cluster(server, |cluster, now| cluster.propose(now, EntryKind::Command, Blob::new(text.as_bytes())))?
     }
 
     pub fn read(&mut self, server: ServerId) {
         let committed = self.committed.keys().next_back().copied().unwrap_or_default();
         let now = self.now();
-        let it = self.servers.get_mut(&server).unwrap();
-        if self.now < it.hung_until || it.cluster.is_none() {
+        let node = self.servers.get_mut(&server).unwrap();
+        if self.now < node.hung_until || node.cluster.is_none() {
             return;
         }
-        if let Some(token) = it.cluster.as_mut().and_then(|cluster| cluster.read(now)) {
-            it.reads.insert(token, committed);
+        if let Some(token) = node.cluster.as_mut().and_then(|cluster| cluster.read(now)) {
+            node.reads.insert(token, committed);
         }
         self.drain(server);
     }
 
     /// Calls into a running server and processes its outputs.
-    pub fn act<T>(&mut self, server: ServerId, call: impl FnOnce(&mut Cluster, Now) -> T) -> Option<T> {
+    pub fn with_cluster<T>(&mut self, server: ServerId, call: impl FnOnce(&mut Cluster, Now) -> T) -> Option<T> {
         let now = self.now();
-        let it = self.servers.get_mut(&server).unwrap();
-        let result = call(it.cluster.as_mut()?, now);
+        let node = self.servers.get_mut(&server).unwrap();
+        let result = call(node.cluster.as_mut()?, now);
         self.drain(server);
         Some(result)
     }
 
     // --- Time -------------------------------------------------------------------------------------
 
-    pub(super) fn later(&mut self, span: Span, happening: Happening) {
-        self.at(self.now.after(span), happening);
+    pub(super) fn schedule_in(&mut self, span: Span, sim_event: SimEvent) {
+        self.schedule_at(self.now.after(span), sim_event);
     }
 
-    pub(super) fn at(&mut self, tick: Tick, happening: Happening) {
+    pub(super) fn schedule_at(&mut self, tick: Tick, sim_event: SimEvent) {
         self.counter += 1;
-        self.happenings.insert((tick, self.counter), happening);
+        self.queue.insert((tick, self.counter), sim_event);
     }
 
     pub fn run_ms(&mut self, ms: u64) {
@@ -378,49 +378,49 @@ impl World {
     }
 
     /// Runs until the condition holds. Returns the elapsed time.
-    pub fn run_until(&mut self, ms_max: u64, mut holds: impl FnMut(&World) -> bool) -> Span {
-        let begin = self.now;
-        let end = begin.after(Span::from_ms(ms_max));
-        while !holds(self) {
-            assert!(self.step(end), "condition not met within {ms_max} ms: {:#?}", self.events);
+    pub fn run_until(&mut self, max_ms: u64, mut condition: impl FnMut(&World) -> bool) -> Span {
+        let started = self.now;
+        let end = started.after(Span::from_ms(max_ms));
+        while !condition(self) {
+            assert!(self.step(end), "condition not met within {max_ms} ms: {:#?}", self.events);
         }
-        self.now.since(begin)
+        self.now.since(started)
     }
 
     fn step(&mut self, end: Tick) -> bool {
-        let happening = self.happenings.first_key_value().map(|(&(tick, _), _)| tick);
+        let sim_event = self.queue.first_key_value().map(|(&(tick, _), _)| tick);
         let timer = self
             .servers
             .iter()
-            .filter_map(|(&server, it)| {
-                let deadline = it.cluster.as_ref()?.deadline()?;
-                Some((deadline.max(it.hung_until).max(self.now), server))
+            .filter_map(|(&server, node)| {
+                let deadline = node.cluster.as_ref()?.deadline()?;
+                Some((deadline.max(node.hung_until).max(self.now), server))
             })
             .min();
-        match (happening, timer) {
+        match (sim_event, timer) {
             (Some(tick), timer) if tick <= end && timer.is_none_or(|(deadline, _)| tick <= deadline) => {
                 self.now = tick.max(self.now);
-                if let Some((_, happening)) = self.happenings.pop_first() {
-                    self.happen(happening);
+                if let Some((_, sim_event)) = self.queue.pop_first() {
+                    self.dispatch(sim_event);
                 }
                 true
             }
             (_, Some((deadline, server))) if deadline <= end => {
                 self.now = deadline;
-                self.act(server, |cluster, now| cluster.timer(now));
+                self.with_cluster(server, |cluster, now| cluster.timer(now));
                 true
             }
             _ => false,
         }
     }
 
-    fn happen(&mut self, happening: Happening) {
+    fn dispatch(&mut self, sim_event: SimEvent) {
         let hung = |world: &World, server: ServerId| {
             let until = world.servers[&server].hung_until;
             (until > world.now).then_some(until)
         };
-        match happening {
-            Happening::LinkUp { a, b } => {
+        match sim_event {
+            SimEvent::LinkUp { a, b } => {
                 let free = self.is_up(a) && self.is_up(b) && !self.links.contains_key(&pair(a, b));
                 if !free {
                     return;
@@ -433,64 +433,64 @@ impl World {
                 self.links.insert(pair(a, b), self.counter);
                 for (at, other) in [(a, b), (b, a)] {
                     let (directory, boot) = (self.servers[&other].directory, self.servers[&other].boot);
-                    self.act(at, |cluster, now| cluster.link_up(now, other, directory, boot));
+                    self.with_cluster(at, |cluster, now| cluster.link_up(now, other, directory, boot));
                 }
             }
-            Happening::LinkDown { at, other, epoch } => {
+            SimEvent::LinkDown { at, other, epoch } => {
                 if let Some(until) = hung(self, at) {
-                    self.at(until, Happening::LinkDown { at, other, epoch });
+                    self.schedule_at(until, SimEvent::LinkDown { at, other, epoch });
                 } else if self.links.get(&pair(at, other)).is_none_or(|&link| link == epoch) {
-                    self.act(at, |cluster, now| cluster.link_down(now, other));
+                    self.with_cluster(at, |cluster, now| cluster.link_down(now, other));
                 }
             }
-            Happening::Message { from, to, epoch, message } => {
+            SimEvent::Message { from, to, epoch, message } => {
                 if self.links.get(&pair(from, to)) != Some(&epoch) || self.cuts.contains(&pair(from, to)) {
                     return;
                 }
                 if let Some(until) = hung(self, to) {
-                    self.at(until, Happening::Message { from, to, epoch, message });
+                    self.schedule_at(until, SimEvent::Message { from, to, epoch, message });
                     return;
                 }
-                self.act(to, |cluster, now| cluster.message(now, from, message));
+                self.with_cluster(to, |cluster, now| cluster.message(now, from, message));
             }
-            Happening::Datagram { from, to, directory, datagram } => {
+            SimEvent::Datagram { from, to, directory, datagram } => {
                 if let Some(until) = hung(self, to) {
-                    self.at(until, Happening::Datagram { from, to, directory, datagram });
+                    self.schedule_at(until, SimEvent::Datagram { from, to, directory, datagram });
                 } else if !self.cuts.contains(&pair(from, to)) {
-                    self.act(to, |cluster, now| cluster.datagram(now, from, directory, datagram));
+                    self.with_cluster(to, |cluster, now| cluster.datagram(now, from, directory, datagram));
                 }
             }
-            Happening::Persisted { at, boot, id } => {
-                let it = self.servers.get_mut(&at).unwrap();
-                if it.boot != boot || it.cluster.is_none() {
+            SimEvent::Persisted { at, boot, id } => {
+                let node = self.servers.get_mut(&at).unwrap();
+                if node.boot != boot || node.cluster.is_none() {
                     return;
                 }
-                let wait = it.stalled_until.max(it.hung_until);
+                let wait = node.stalled_until.max(node.hung_until);
                 if wait > self.now {
-                    self.at(wait, Happening::Persisted { at, boot, id });
+                    self.schedule_at(wait, SimEvent::Persisted { at, boot, id });
                     return;
                 }
-                while it.unsynced.front().is_some_and(|&(first, ..)| first <= id) {
-                    let (_, commit, records) = it.unsynced.pop_front().unwrap();
-                    records.iter().for_each(|record| it.disk.write(record));
-                    it.disk.knows(commit);
+                while node.unsynced.front().is_some_and(|&(first, ..)| first <= id) {
+                    let (_, commit, records) = node.unsynced.pop_front().unwrap();
+                    records.iter().for_each(|record| node.disk.write(record));
+                    node.disk.record_commit(commit);
                 }
-                self.act(at, |cluster, now| cluster.persisted(now, id));
+                self.with_cluster(at, |cluster, now| cluster.persisted(now, id));
             }
-            Happening::Entries { at, boot, follower, purpose, from, entries, damaged } => {
+            SimEvent::Entries { at, boot, follower, purpose, from, entries, hole } => {
                 if self.servers[&at].boot == boot {
-                    self.act(at, |cluster, now| {
-                        cluster.damaged(now, damaged.as_slice());
+                    self.with_cluster(at, |cluster, now| {
+                        cluster.mark_unreadable(now, hole.as_slice());
                         cluster.entries_read(now, follower, purpose, from, entries);
                     });
                 }
             }
-            Happening::Piece { at, boot, follower, piece } => {
+            SimEvent::Chunk { at, boot, follower, chunk } => {
                 if self.servers[&at].boot == boot {
-                    self.act(at, |cluster, now| cluster.checkpoint_read(now, follower, piece));
+                    self.with_cluster(at, |cluster, now| cluster.checkpoint_read(now, follower, chunk));
                 }
             }
-            Happening::Store { at, boot, id, offset, bytes } => {
+            SimEvent::Store { at, boot, id, offset, bytes } => {
                 if self.servers[&at].boot == boot && self.is_up(at) {
                     self.store(at, id, offset, &bytes);
                 }

@@ -1,7 +1,7 @@
 //! Arbitrary messages that a correct server would never send.
 
 use crate::cluster::message::{
-    AppendResult, CheckpointId, ClusterMembers, ClusterMessage, Entry, EntryKind, LogPosition, PreVoteRefusal,
+    AppendResult, CheckpointId, ClusterMembers, ClusterMessage, Entry, EntryKind, LogPosition, PreVoteRejection,
 };
 use crate::rng::Rng;
 use crate::types::{Blob, ClusterId, GroupId, LogIndex, RingPosition, Term};
@@ -30,7 +30,7 @@ pub fn message(rng: &mut Rng) -> ClusterMessage {
     let granted = rng.chance(50);
     match rng.below(18) {
         0 => ClusterMessage::PreVote { group, term, last, ring: RingPosition(1), transfer: granted },
-        1 => ClusterMessage::PreVoteAnswer { group, term, granted, refusal: PreVoteRefusal::TermBehind },
+        1 => ClusterMessage::PreVoteAnswer { group, term, granted, refusal: PreVoteRejection::TermBehind },
         2 => ClusterMessage::Vote { group, term, last, transfer: granted },
         3 => ClusterMessage::VoteAnswer { group, term, granted },
         4 | 5 => {

@@ -1,7 +1,7 @@
 //! Randomized tests: inject faults by seed, heal, and check that no committed entry was lost or changed and that all
 //! servers converge. `CLUSTER_SEED` selects a single seed, and `CLUSTER_SEEDS` sets the number of seeds.
 
-use super::harness::{Chances, Server, World, id};
+use super::harness::{FaultRates, Server, World, id};
 use crate::cluster::ReplicaRole;
 use crate::config::{Election, LeaderMode};
 use crate::types::{LogIndex, ServerId, Span};
@@ -16,7 +16,7 @@ enum Faults {
 }
 
 /// Injects a random disk fault on `victim`, or trims a random log.
-fn harm(world: &mut World, victim: ServerId) {
+fn inject_disk_fault(world: &mut World, victim: ServerId) {
     match world.rng.below(5) {
         0 if world.is_up(victim) => world.kill(victim),
         0 if world.rng.chance(40) => {
@@ -32,15 +32,15 @@ fn harm(world: &mut World, victim: ServerId) {
                 let any = world.rng.between(first, last.max(first));
                 bad.push(if world.rng.chance(50) { near } else { any });
             }
-            let says = world.rng.chance(50);
+            let keeps_term = world.rng.chance(50);
             // Otherwise it is found at the next start, or when the entry is read for a peer.
             let is_now = world.is_up(victim) && world.rng.chance(50);
             for &index in &bad {
-                world.damage(victim, LogIndex(index), says);
+                world.corrupt_entry(victim, LogIndex(index), keeps_term);
             }
             if is_now {
                 let bad: Vec<_> = bad.into_iter().map(LogIndex).collect();
-                world.find(victim, &bad);
+                world.scrub(victim, &bad);
             }
         }
         2 => {
@@ -57,22 +57,22 @@ fn harm(world: &mut World, victim: ServerId) {
 }
 
 /// Runs one randomized simulation.
-fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
+fn simulate(servers: usize, election: Election, faults: Faults, seed: u64) {
     let leader = if seed.is_multiple_of(2) { LeaderMode::Preferred } else { LeaderMode::Sticky };
     let mut world = World::formed(servers, election, leader, seed);
-    world.chances = match seed % 4 {
-        0 => Chances::default(),
-        1 => Chances { lose_message: 2, lose_datagram: 20, reorder: 2 },
-        2 => Chances { lose_message: 0, lose_datagram: 100, reorder: 0 },
-        _ => Chances { lose_message: 10, lose_datagram: 50, reorder: 20 },
+    world.fault_rates = match seed % 4 {
+        0 => FaultRates::default(),
+        1 => FaultRates { lose_message: 2, lose_datagram: 20, reorder: 2 },
+        2 => FaultRates { lose_message: 0, lose_datagram: 100, reorder: 0 },
+        _ => FaultRates { lose_message: 10, lose_datagram: 50, reorder: 20 },
     };
-    let mut said = 0;
+    let mut proposals = 0;
     let victim = id(1 + world.rng.below(servers as u64) as usize);
     world.victim = Some(victim).filter(|_| faults == Faults::Losses);
     for _ in 0..150 {
         if faults == Faults::Losses {
-            harm(&mut world, victim);
-            begin_anew(&mut world, victim);
+            inject_disk_fault(&mut world, victim);
+            restart_quarantined(&mut world, victim);
         }
         let pick = |world: &mut World| id(1 + world.rng.below(servers as u64) as usize);
         let (one, other) = (pick(&mut world), pick(&mut world));
@@ -98,10 +98,10 @@ fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
             _ => {}
         }
         for _ in 0..world.rng.below(6) {
-            said += 1;
+            proposals += 1;
             let to = if world.rng.chance(70) { world.leader().unwrap_or(one) } else { one };
             if world.is_up(to) {
-                world.propose(to, &format!("{said}"));
+                world.propose(to, &format!("{proposals}"));
                 world.read(other);
             }
             let ms = world.rng.below(3);
@@ -110,7 +110,7 @@ fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
         let ms = if world.rng.chance(20) { world.rng.below(2500) } else { world.rng.below(120) };
         world.run_ms(ms);
     }
-    world.chances = Chances { lose_datagram: world.chances.lose_datagram, ..Chances::default() };
+    world.fault_rates = FaultRates { lose_datagram: world.fault_rates.lose_datagram, ..FaultRates::default() };
     world.heal();
     for server in world.ids() {
         if !world.is_up(server) {
@@ -120,25 +120,25 @@ fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
     if faults == Faults::Losses {
         for _ in 0..10 {
             world.run_ms(1000);
-            begin_anew(&mut world, victim);
+            restart_quarantined(&mut world, victim);
         }
     }
     world.run_ms(6000);
-    let leader = world.leader().unwrap_or_else(|| panic!("no leader after healing: {:#?}", world.tail()));
+    let leader = world.leader().unwrap_or_else(|| panic!("no leader after healing: {:#?}", world.recent_events()));
     let last = world.propose(leader, "peace");
     world.run_ms(1000);
     let Some(last) = last.filter(|last| world.committed.contains_key(last)) else {
-        panic!("nothing was committed after healing: {:#?}", world.tail());
+        panic!("nothing was committed after healing: {:#?}", world.recent_events());
     };
     for server in world.ids() {
-        assert_eq!(world.cluster(server).leader(), Some(leader), "{:#?}", world.tail());
+        assert_eq!(world.cluster(server).leader(), Some(leader), "{:#?}", world.recent_events());
         assert!(world.cluster(server).commit() >= last);
-        assert_ne!(world.cluster(server).role(), ReplicaRole::Learner, "{server}: {:#?}", world.tail());
-        assert!(!world.cluster(server).is_repairing(), "{server}: {:#?}", world.tail());
+        assert_ne!(world.cluster(server).role(), ReplicaRole::Learner, "{server}: {:#?}", world.recent_events());
+        assert!(!world.cluster(server).is_repairing(), "{server}: {:#?}", world.recent_events());
         assert_eq!(world.applied(server), world.cluster(server).commit());
     }
     world.check_same_logs();
-    let wrong = [
+    let forbidden = [
         "differ",
         "another cluster",
         "claims",
@@ -147,9 +147,9 @@ fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
         "sent an invalid",
     ];
     for (at, event) in world.events.iter().enumerate() {
-        let is_wrong = wrong.iter().any(|wrong| event.3.contains(wrong));
+        let is_forbidden = forbidden.iter().any(|forbidden| event.3.contains(forbidden));
         assert!(
-            !is_wrong,
+            !is_forbidden,
             "{:#?}",
             world.events[at.saturating_sub(40)..=at]
                 .iter()
@@ -158,16 +158,21 @@ fn history(servers: usize, election: Election, faults: Faults, seed: u64) {
         );
     }
     if leader != id(servers) {
-        assert_ne!(seed % 2, 0, "in preferred mode, the highest server must end up as leader: {:#?}", world.tail());
+        assert_ne!(
+            seed % 2,
+            0,
+            "in preferred mode, the highest server must end up as leader: {:#?}",
+            world.recent_events()
+        );
     }
 }
 
 /// Restarts servers that requested quarantine with an empty data directory, as the real process does.
-fn begin_anew(world: &mut World, victim: ServerId) {
-    let renounced = |(&server, it): (&ServerId, &Server)| it.renounced.is_some().then_some(server);
-    let renounced: Vec<_> = world.servers.iter().filter_map(renounced).collect();
-    for server in renounced {
-        assert_eq!(server, victim, "quarantine was requested on a healthy disk: {:#?}", world.tail());
+fn restart_quarantined(world: &mut World, victim: ServerId) {
+    let quarantined = |(&server, node): (&ServerId, &Server)| node.quarantine_reason.is_some().then_some(server);
+    let quarantined: Vec<_> = world.servers.iter().filter_map(quarantined).collect();
+    for server in quarantined {
+        assert_eq!(server, victim, "quarantine was requested on a healthy disk: {:#?}", world.recent_events());
         if world.is_up(server) {
             world.kill(server);
         }
@@ -176,7 +181,7 @@ fn begin_anew(world: &mut World, victim: ServerId) {
     }
 }
 
-fn histories(servers: usize, election: Election, faults: Faults, seeds: std::ops::Range<u64>) {
+fn simulate_seeds(servers: usize, election: Election, faults: Faults, seeds: std::ops::Range<u64>) {
     let named = |name| std::env::var(name).ok().and_then(|text| text.parse::<u64>().ok());
     let seeds = match (named("CLUSTER_SEED"), named("CLUSTER_SEEDS")) {
         (Some(seed), _) => seed..seed + 1,
@@ -184,7 +189,7 @@ fn histories(servers: usize, election: Election, faults: Faults, seeds: std::ops
         (None, None) => seeds,
     };
     for seed in seeds {
-        let run = std::panic::catch_unwind(|| history(servers, election, faults, seed));
+        let run = std::panic::catch_unwind(|| simulate(servers, election, faults, seed));
         assert!(run.is_ok(), "failed with CLUSTER_SEED={seed}");
     }
 }
@@ -196,46 +201,46 @@ fn regression_seeds_pass() {
     for (servers, election, seed) in
         [(3, Election::Lcr, 511), (3, Election::Lcr, 774), (3, Election::Highest, 782), (5, Election::Highest, 922)]
     {
-        histories(servers, election, Faults::Losses, seed..seed + 1);
+        simulate_seeds(servers, election, Faults::Losses, seed..seed + 1);
     }
 }
 
 #[test]
 fn one_server_loses_no_committed_entries() {
-    histories(1, Election::Highest, Faults::Crashes, 0..4);
+    simulate_seeds(1, Election::Highest, Faults::Crashes, 0..4);
 }
 
 #[test]
 fn three_servers_lose_no_committed_entries() {
-    histories(3, Election::Highest, Faults::Crashes, 0..24);
+    simulate_seeds(3, Election::Highest, Faults::Crashes, 0..24);
 }
 
 #[test]
 fn three_servers_with_ring_election_lose_no_committed_entries() {
-    histories(3, Election::Lcr, Faults::Crashes, 100..116);
+    simulate_seeds(3, Election::Lcr, Faults::Crashes, 100..116);
 }
 
 #[test]
 fn five_servers_lose_no_committed_entries() {
-    histories(5, Election::Highest, Faults::Crashes, 200..212);
+    simulate_seeds(5, Election::Highest, Faults::Crashes, 200..212);
 }
 
 #[test]
 fn five_servers_with_ring_election_lose_no_committed_entries() {
-    histories(5, Election::Lcr, Faults::Crashes, 300..308);
+    simulate_seeds(5, Election::Lcr, Faults::Crashes, 300..308);
 }
 
 #[test]
 fn three_servers_tolerate_one_faulty_disk() {
-    histories(3, Election::Highest, Faults::Losses, 400..424);
+    simulate_seeds(3, Election::Highest, Faults::Losses, 400..424);
 }
 
 #[test]
 fn three_servers_with_ring_election_tolerate_one_faulty_disk() {
-    histories(3, Election::Lcr, Faults::Losses, 500..512);
+    simulate_seeds(3, Election::Lcr, Faults::Losses, 500..512);
 }
 
 #[test]
 fn five_servers_tolerate_one_faulty_disk() {
-    histories(5, Election::Highest, Faults::Losses, 600..612);
+    simulate_seeds(5, Election::Highest, Faults::Losses, 600..612);
 }

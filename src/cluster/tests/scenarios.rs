@@ -4,7 +4,7 @@ use super::disk::config;
 use super::harness::{World, id};
 use crate::cluster::ReplicaRole;
 use crate::config::{Election, LeaderMode};
-use crate::types::{Level, LogIndex, ServerId, Span, Tick};
+use crate::types::{LogIndex, LogLevel, ServerId, Span, Tick};
 
 #[test]
 fn killed_leader_is_replaced_immediately_by_the_highest_server() {
@@ -12,11 +12,11 @@ fn killed_leader_is_replaced_immediately_by_the_highest_server() {
         for seed in 0..20 {
             let mut world = World::settled(5, election, LeaderMode::Preferred, seed);
             world.kill(id(5));
-            let took = world.run_until(1000, |world| world.leader().is_some());
+            let elapsed = world.run_until(1000, |world| world.leader().is_some());
             assert_eq!(world.leader(), Some(id(4)), "seed {seed}: {:#?}", world.events);
             // Failover waits for no heartbeat or timeout: only link resets, one round trip each for the pre-vote and
             // the vote, and two syncs.
-            assert!(took < Span::from_ms(50), "{election:?}, seed {seed}: {took:?} {:#?}", world.tail());
+            assert!(elapsed < Span::from_ms(50), "{election:?}, seed {seed}: {elapsed:?} {:#?}", world.recent_events());
         }
     }
 }
@@ -30,8 +30,8 @@ fn killed_leader_is_replaced_under_load() {
             world.run_ms(n % 2);
         }
         world.kill(id(3));
-        let took = world.run_until(1000, |world| world.leader().is_some());
-        assert!(took < Span::from_ms(100), "seed {seed}: {took:?}");
+        let elapsed = world.run_until(1000, |world| world.leader().is_some());
+        assert!(elapsed < Span::from_ms(100), "seed {seed}: {elapsed:?}");
     }
 }
 
@@ -39,8 +39,8 @@ fn killed_leader_is_replaced_under_load() {
 fn hung_leader_is_replaced_and_steps_down_on_resuming() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 4);
     world.hang(id(3), Span::from_ms(3000));
-    let took = world.run_until(2000, |world| world.leader() == Some(id(2)));
-    assert!(took < Span::from_ms(1000), "{took:?}");
+    let elapsed = world.run_until(2000, |world| world.leader() == Some(id(2)));
+    assert!(elapsed < Span::from_ms(1000), "{elapsed:?}");
     world.run_until(5000, |world| world.cluster(id(3)).leader() == Some(id(2)));
     assert_eq!(world.cluster(id(3)).role(), ReplicaRole::Follower);
     assert!(world.propose(id(3), "from the past").is_none());
@@ -119,14 +119,14 @@ fn leadership_is_not_transferred_to_a_partly_unreachable_server() {
     world.cut(id(3), id(2));
     // Pause s2 so that it does not campaign before the transfer completes.
     world.hang(id(2), Span::from_ms(1000));
-    world.act(id(3), |cluster, now| cluster.stop(now));
+    world.with_cluster(id(3), |cluster, now| cluster.stop(now));
     world.run_until(3000, |world| world.leader() == Some(id(1)));
     world.run_ms(1000);
     world.kill(id(3));
     world.start(id(3));
     world.run_ms(10_000);
     let leaders = [1, 2, 3].map(|n| world.cluster(id(n)).leader());
-    assert_eq!(leaders, [Some(id(1)); 3], "{:#?}", world.tail());
+    assert_eq!(leaders, [Some(id(1)); 3], "{:#?}", world.recent_events());
     world.heal();
     world.run_until(10_000, |world| world.leader() == Some(id(3)));
 }
@@ -138,14 +138,14 @@ fn preferred_server_regains_leadership_without_losing_entries() {
     world.run_until(1000, |world| world.leader() == Some(id(2)));
     world.start(id(3));
     let mut sent = Vec::new();
-    let begin = world.now;
+    let started = world.now;
     while world.leader() != Some(id(3)) {
-        assert!(world.now.since(begin) < Span::from_ms(5000));
+        assert!(world.now.since(started) < Span::from_ms(5000));
         sent.extend(world.propose(id(2), "on the way"));
         world.run_ms(1);
     }
     assert!(
-        world.now.since(begin) >= Span::from_ms(2000),
+        world.now.since(started) >= Span::from_ms(2000),
         "the transfer must wait until the server has been back for 2 s"
     );
     world.run_ms(100);
@@ -168,12 +168,12 @@ fn sticky_leader_keeps_leadership() {
 #[test]
 fn leader_transfers_leadership_before_shutting_down() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 11);
-    world.act(id(3), |cluster, now| cluster.stop(now));
-    assert!(!world.act(id(3), |cluster, now| cluster.stopped(now)).unwrap());
-    let took = world.run_until(1000, |world| world.leader() == Some(id(2)));
-    assert!(took < Span::from_ms(50), "{took:?}");
+    world.with_cluster(id(3), |cluster, now| cluster.stop(now));
+    assert!(!world.with_cluster(id(3), |cluster, now| cluster.stopped(now)).unwrap());
+    let elapsed = world.run_until(1000, |world| world.leader() == Some(id(2)));
+    assert!(elapsed < Span::from_ms(50), "{elapsed:?}");
     world.run_ms(5);
-    assert!(world.act(id(3), |cluster, now| cluster.stopped(now)).unwrap());
+    assert!(world.with_cluster(id(3), |cluster, now| cluster.stopped(now)).unwrap());
     world.run_ms(5000);
     assert_eq!(world.leader(), Some(id(2)), "leadership must not move to a server that is shutting down");
 }
@@ -191,7 +191,7 @@ fn leader_steps_down_only_for_its_own_stalled_disk() {
     world.propose(id(3), "slower");
     world.run_ms(2000);
     assert_eq!(world.leader(), Some(id(2)));
-    assert!(world.said("its disk has been stalled"));
+    assert!(world.logged("its disk has been stalled"));
 }
 
 #[test]
@@ -202,7 +202,7 @@ fn bootstrap_needs_all_servers() {
         world.start(id(2));
         world.run_ms(10_000);
         assert!(!world.cluster(id(3)).formed() && !world.cluster(id(2)).formed());
-        assert!(world.said("cluster bootstrap is waiting for s1"));
+        assert!(world.logged("cluster bootstrap is waiting for s1"));
         world.start(id(1));
         world.run_until(1000, |world| world.leader().is_some());
         assert_eq!(world.leader(), Some(id(3)), "{:#?}", world.events);
@@ -212,7 +212,7 @@ fn bootstrap_needs_all_servers() {
 #[test]
 fn cluster_forms_and_elects_without_datagrams() {
     let mut world = World::new(config(3, Election::Highest, LeaderMode::Sticky), 3);
-    world.chances.lose_datagram = 100;
+    world.fault_rates.lose_datagram = 100;
     (1..=3).for_each(|n| world.start(id(n)));
     world.run_until(2000, |world| world.leader().is_some());
 }
@@ -235,7 +235,7 @@ fn server_that_lost_its_disk_cannot_vote_or_bootstrap() {
     world.run_ms(3000);
     assert!(world.leader().is_none(), "one member and one learner are not a quorum");
     assert_eq!(world.cluster(id(3)).commit(), commit, "a learner's disk must not count toward a commit");
-    assert!(world.said("new data directory"));
+    assert!(world.logged("new data directory"));
 }
 
 #[test]
@@ -250,19 +250,19 @@ fn changed_server_list_is_rejected_with_the_server_name() {
 #[test]
 fn digest_mismatch_is_reported_once() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Sticky, 15);
-    world.act(id(1), |cluster, _| cluster.digest(LogIndex(1024), 7));
+    world.with_cluster(id(1), |cluster, _| cluster.digest(LogIndex(1024), 7));
     world.run_ms(300);
     for (n, value) in [(2, 7), (3, 8)] {
-        world.act(id(n), |cluster, _| cluster.digest(LogIndex(1024), value));
+        world.with_cluster(id(n), |cluster, _| cluster.digest(LogIndex(1024), value));
     }
     world.run_ms(1000);
-    let said = |n| {
-        let ours = |&&(_, server, level, ref text): &&(Tick, ServerId, Level, String)| {
-            server == id(n) && level == Level::Error && text.contains("differs from ours at index 1024")
+    let reports = |n| {
+        let ours = |&&(_, server, level, ref text): &&(Tick, ServerId, LogLevel, String)| {
+            server == id(n) && level == LogLevel::Error && text.contains("differs from ours at index 1024")
         };
         world.events.iter().filter(ours).count()
     };
-    assert_eq!((said(1), said(2), said(3)), (1, 1, 2));
+    assert_eq!((reports(1), reports(2), reports(3)), (1, 1, 2));
 }
 
 #[test]
@@ -274,14 +274,14 @@ fn ring_election_tokens_pass_between_neighbors() {
     assert_eq!(world.leader(), Some(id(3)));
     let hop = |origin: usize, hop: usize, to: usize| {
         world.events.iter().any(|(_, _, level, text)| {
-            *level == Level::Debug
+            *level == LogLevel::Debug
                 && text.contains(&format!("token of s{origin} "))
                 && text.contains(&format!("hop {hop}, "))
                 && text.ends_with(&format!("to s{to}"))
         })
     };
     assert!(hop(3, 1, 1) && hop(3, 2, 2) && hop(3, 3, 3), "{:#?}", world.events);
-    assert!(world.said("token of s3 has returned"));
+    assert!(world.logged("token of s3 has returned"));
     assert!(!hop(1, 2, 3), "s2 must not forward a token that is worse than its own");
 }
 
@@ -309,8 +309,8 @@ fn lagging_follower_is_served_from_disk() {
 fn single_server_forms_elects_and_commits() {
     let mut world = World::new(config(1, Election::Lcr, LeaderMode::Preferred), 18);
     world.start(id(1));
-    let took = world.run_until(1000, |world| world.leader().is_some());
-    assert!(took < Span::from_ms(50), "{took:?}");
+    let elapsed = world.run_until(1000, |world| world.leader().is_some());
+    assert!(elapsed < Span::from_ms(50), "{elapsed:?}");
     world.run_ms(10);
     world.propose(id(1), "alone").unwrap();
     world.read(id(1));
@@ -326,14 +326,14 @@ fn leader_low_on_disk_space_transfers_leadership_and_regains_it_later() {
     world.run_until(3_000, |world| world.leader() == Some(high));
     assert_eq!(world.leader(), Some(high));
     let term = world.cluster(high).term();
-    world.act(high, |cluster, now| cluster.set_room(now, false));
+    world.with_cluster(high, |cluster, now| cluster.set_has_disk_space(now, false));
     world.run_until(5_000, |world| world.leader() == Some(next));
     assert_eq!(world.leader(), Some(next));
     // A single election was enough, with no failure detection involved.
     assert_eq!(world.cluster(next).term(), term.next());
     world.run_ms(10_000);
     assert_eq!(world.leader(), Some(next), "a server that is low on disk space must not be preferred");
-    world.act(high, |cluster, now| cluster.set_room(now, true));
+    world.with_cluster(high, |cluster, now| cluster.set_has_disk_space(now, true));
     world.run_until(10_000, |world| world.leader() == Some(high));
     assert_eq!(world.leader(), Some(high));
 }
@@ -344,7 +344,7 @@ fn leader_stays_if_all_servers_are_low_on_disk_space() {
     world.run_until(3_000, |world| world.leader().is_some());
     let leader = world.leader().expect("a leader");
     for server in world.ids() {
-        world.act(server, |cluster, now| cluster.set_room(now, false));
+        world.with_cluster(server, |cluster, now| cluster.set_has_disk_space(now, false));
     }
     let term = world.cluster(leader).term();
     world.run_ms(10_000);
@@ -358,7 +358,7 @@ fn leader_stays_if_all_servers_are_low_on_disk_space() {
 #[test]
 fn server_that_cannot_apply_leads_only_until_another_has_caught_up() {
     let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, 19);
-    world.act(id(2), |cluster, now| cluster.set_fit(now, false));
+    world.with_cluster(id(2), |cluster, now| cluster.set_fit(now, false));
     world.kill(id(1));
     let sent = world.propose(id(3), "only two have it").unwrap();
     world.run_until(1000, |world| world.committed.contains_key(&sent));
@@ -376,19 +376,19 @@ fn server_that_cannot_apply_leads_only_until_another_has_caught_up() {
 fn failed_leadership_transfers_back_off() {
     let mut world = World::new(config(3, Election::Highest, LeaderMode::Preferred), 20);
     // The other servers never learn that the highest one is low on disk space.
-    world.chances.lose_datagram = 100;
+    world.fault_rates.lose_datagram = 100;
     (1..=3).for_each(|n| world.start(id(n)));
     world.run_until(5_000, |world| world.leader() == Some(id(3)));
-    world.act(id(3), |cluster, now| cluster.set_room(now, false));
+    world.with_cluster(id(3), |cluster, now| cluster.set_has_disk_space(now, false));
     world.run_until(5_000, |world| world.leader() == Some(id(2)));
     world.events.clear();
-    let mut vain = || {
+    let mut failed_transfers = || {
         world.run_ms(30_000);
         let events = std::mem::take(&mut world.events);
-        let is_vain = |text: &str| text.contains("leadership transfer to s3 timed out");
-        events.iter().filter(|(_, _, _, text)| is_vain(text)).count()
+        let is_timeout = |text: &str| text.contains("leadership transfer to s3 timed out");
+        events.iter().filter(|(_, _, _, text)| is_timeout(text)).count()
     };
-    let (first, second) = (vain(), vain());
+    let (first, second) = (failed_transfers(), failed_transfers());
     assert!(first > second && second > 0, "{first}, then {second}");
 }
 
@@ -396,13 +396,15 @@ fn failed_leadership_transfers_back_off() {
 fn manually_chosen_leader_stays_for_a_minute() {
     for seed in 0..20 {
         let mut world = World::settled(3, Election::Highest, LeaderMode::Preferred, seed);
-        let begun = |world: &mut World| world.act(id(3), |cluster, now| cluster.hand_over(now, id(1), "ann asked"));
-        assert_eq!(begun(&mut world), Some(true));
-        assert_eq!(begun(&mut world), Some(false), "a transfer is already in progress");
-        let took = world.run_until(1_000, |world| world.leader() == Some(id(1)));
-        assert!(took < Span::from_ms(100), "seed {seed}: {took:?}");
+        let start_transfer = |world: &mut World| {
+            world.with_cluster(id(3), |cluster, now| cluster.transfer_leadership(now, id(1), "ann asked"))
+        };
+        assert_eq!(start_transfer(&mut world), Some(true));
+        assert_eq!(start_transfer(&mut world), Some(false), "a transfer is already in progress");
+        let elapsed = world.run_until(1_000, |world| world.leader() == Some(id(1)));
+        assert!(elapsed < Span::from_ms(100), "seed {seed}: {elapsed:?}");
         world.run_ms(50_000);
-        assert_eq!(world.leader(), Some(id(1)), "seed {seed}: {:#?}", world.tail());
+        assert_eq!(world.leader(), Some(id(1)), "seed {seed}: {:#?}", world.recent_events());
         world.run_until(30_000, |world| world.leader() == Some(id(3)));
     }
 }

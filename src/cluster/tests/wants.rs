@@ -1,70 +1,72 @@
 //! Executes the outputs of the simulated servers, each with a delay: frames, datagrams, records, reads and checkpoints.
 
 use super::disk::Checkpoint;
-use super::harness::{Happening, World, pair};
+use super::harness::{SimEvent, World, pair};
 use crate::cluster::message::{AppendResult, CheckpointId, ClusterMessage, Datagram, Hole, Record};
 use crate::cluster::{Cluster, ClusterOutput};
-use crate::types::{Blob, Level, LogIndex, ServerId, Span};
+use crate::types::{Blob, LogIndex, LogLevel, ServerId, Span};
 
 impl World {
     pub(super) fn drain(&mut self, server: ServerId) {
         let mut records = Vec::new();
-        while let Some(output) = self.servers.get_mut(&server).and_then(|it| it.cluster.as_mut()?.poll()) {
+        while let Some(output) = self.servers.get_mut(&server).and_then(|node| node.cluster.as_mut()?.poll()) {
             match output {
                 ClusterOutput::Record(record) => records.push(record),
                 ClusterOutput::Send(to, message) => self.send(server, to, message),
                 ClusterOutput::Datagram(datagram) => self.multicast(server, &datagram),
                 ClusterOutput::ReadEntries { follower, purpose, from, to, bytes_max } => {
                     assert!(from <= to && bytes_max > 0);
-                    let it = &self.servers[&server];
-                    let entries = (from.0..=to.0.min(from.0 + 20)).map_while(|at| it.disk.entry(LogIndex(at)).cloned());
-                    let (entries, boot): (Vec<_>, _) = (entries.collect(), it.boot);
+                    let node = &self.servers[&server];
+                    let entries =
+                        (from.0..=to.0.min(from.0 + 20)).map_while(|at| node.disk.entry(LogIndex(at)).cloned());
+                    let (entries, boot): (Vec<_>, _) = (entries.collect(), node.boot);
                     let end = LogIndex(from.0 + entries.len() as u64);
-                    let bad = it.disk.bad.contains_key(&end) && entries.len() < 20 && end <= to;
-                    let damaged = bad.then_some(Hole { index: end, term: None });
+                    let bad = node.disk.corrupt.contains_key(&end) && entries.len() < 20 && end <= to;
+                    let unreadable = bad.then_some(Hole { index: end, term: None });
                     let delay = Span(self.rng.between(50, 2000));
-                    self.later(
+                    self.schedule_in(
                         delay,
-                        Happening::Entries { at: server, boot, follower, purpose, from, entries, damaged },
+                        SimEvent::Entries { at: server, boot, follower, purpose, from, entries, hole: unreadable },
                     );
                 }
                 ClusterOutput::ReadDone { token, index } => {
-                    let it = self.servers.get_mut(&server).unwrap();
-                    let asked = it.reads.remove(&token).expect("a read completes only once");
+                    let node = self.servers.get_mut(&server).unwrap();
+                    let committed = node.reads.remove(&token).expect("a read completes only once");
                     if let Some(index) = index {
-                        it.reads_done += 1;
+                        node.reads_done += 1;
                         assert!(
-                            index >= asked,
-                            "{server} returned stale read index {index}, but {asked} was already committed"
+                            index >= committed,
+                            "{server} returned stale read index {index}, but {committed} was already committed"
                         );
                     }
                 }
                 ClusterOutput::LeaderChanged => {}
                 ClusterOutput::Event { level, text } => self.events.push((self.now, server, level, text)),
                 ClusterOutput::ReadCheckpoint { follower, id, offset } => {
-                    let it = &self.servers[&server];
-                    let found = it.disk.checkpoint.as_ref().filter(|found| id.is_none_or(|id| id == found.id));
-                    if let Some(found) = found.filter(|found| self.handed_out.iter().all(|known| known.id != found.id))
+                    let node = &self.servers[&server];
+                    let found = node.disk.checkpoint.as_ref().filter(|found| id.is_none_or(|id| id == found.id));
+                    if let Some(found) =
+                        found.filter(|found| self.served_checkpoints.iter().all(|known| known.id != found.id))
                     {
-                        self.handed_out.push(found.clone());
+                        self.served_checkpoints.push(found.clone());
                     }
                     // Use small chunks so that a transfer needs several.
-                    let piece = |found: &Checkpoint| {
+                    let chunk = |found: &Checkpoint| {
                         let rest = &found.bytes[(offset as usize).min(found.bytes.len())..];
                         (found.id, offset, Blob::new(&rest[..rest.len().min(700)]))
                     };
-                    let (piece, boot) = (found.map(piece), it.boot);
+                    let (chunk, boot) = (found.map(chunk), node.boot);
                     let delay = Span(self.rng.between(50, 2000));
-                    self.later(delay, Happening::Piece { at: server, boot, follower, piece });
+                    self.schedule_in(delay, SimEvent::Chunk { at: server, boot, follower, chunk });
                 }
                 ClusterOutput::StoreCheckpoint { id, offset, bytes } => {
                     let boot = self.servers[&server].boot;
                     let delay = Span(self.rng.between(50, 2000));
-                    self.later(delay, Happening::Store { at: server, boot, id, offset, bytes });
+                    self.schedule_in(delay, SimEvent::Store { at: server, boot, id, offset, bytes });
                 }
                 ClusterOutput::Renounce(text) => {
-                    self.events.push((self.now, server, Level::Error, format!("quarantine requested: {text}")));
-                    self.servers.get_mut(&server).unwrap().renounced = Some(text);
+                    self.events.push((self.now, server, LogLevel::Error, format!("quarantine requested: {text}")));
+                    self.servers.get_mut(&server).unwrap().quarantine_reason = Some(text);
                 }
                 ClusterOutput::Misconfigured(text) => self.misconfigured.push((server, text)),
             }
@@ -75,23 +77,23 @@ impl World {
 
     /// Stores a checkpoint chunk, and installs the checkpoint once it is complete.
     pub(super) fn store(&mut self, server: ServerId, id: CheckpointId, offset: u64, bytes: &Blob) {
-        let whole = self.handed_out.iter().find(|found| found.id == id).cloned();
-        let it = self.servers.get_mut(&server).unwrap();
-        let next = it.disk.store(id, offset, bytes);
+        let checkpoint = self.served_checkpoints.iter().find(|found| found.id == id).cloned();
+        let node = self.servers.get_mut(&server).unwrap();
+        let next = node.disk.store(id, offset, bytes);
         if next < id.bytes {
-            self.act(server, |cluster, now| cluster.checkpoint_stored(now, id, next));
+            self.with_cluster(server, |cluster, now| cluster.checkpoint_stored(now, id, next));
             return;
         }
-        let whole = whole.expect("a server has served this checkpoint");
-        assert_eq!(it.disk.partial.as_ref().unwrap().1, whole.bytes, "the checkpoint must arrive unmodified");
-        let members = whole.members.clone();
+        let checkpoint = checkpoint.expect("a server has served this checkpoint");
+        assert_eq!(node.disk.partial.as_ref().unwrap().1, checkpoint.bytes, "the checkpoint must arrive unmodified");
+        let members = checkpoint.members.clone();
         let now = self.now();
-        let it = self.servers.get_mut(&server).unwrap();
-        if it.cluster.as_mut().unwrap().checkpoint_installed(now, id, members) {
-            it.disk.checkpoint = Some(whole);
-            it.installed += 1;
-            it.applied = it.applied.max(id.at.index);
-            it.commit_seen = it.commit_seen.max(id.at.index);
+        let node = self.servers.get_mut(&server).unwrap();
+        if node.cluster.as_mut().unwrap().checkpoint_installed(now, id, members) {
+            node.disk.checkpoint = Some(checkpoint);
+            node.installed += 1;
+            node.applied = node.applied.max(id.at.index);
+            node.commit_seen = node.commit_seen.max(id.at.index);
         }
         self.drain(server);
     }
@@ -101,13 +103,13 @@ impl World {
             return;
         }
         let delay = Span(self.rng.between(100, 2000));
-        let it = self.servers.get_mut(&server).unwrap();
-        let (boot, id) = (it.boot, it.next_append);
-        it.next_append = id.next();
-        let cluster = it.cluster.as_mut().unwrap();
+        let node = self.servers.get_mut(&server).unwrap();
+        let (boot, id) = (node.boot, node.next_append);
+        node.next_append = id.next();
+        let cluster = node.cluster.as_mut().unwrap();
         cluster.appended(id);
-        it.unsynced.push_back((id, cluster.commit(), records));
-        self.later(delay, Happening::Persisted { at: server, boot, id });
+        node.unsynced.push_back((id, cluster.commit(), records));
+        self.schedule_in(delay, SimEvent::Persisted { at: server, boot, id });
     }
 
     fn send(&mut self, from: ServerId, to: ServerId, message: ClusterMessage) {
@@ -129,27 +131,27 @@ impl World {
         let Some(&epoch) = self.links.get(&pair(from, to)) else {
             return;
         };
-        if self.rng.chance(self.chances.lose_message) {
+        if self.rng.chance(self.fault_rates.lose_message) {
             return;
         }
         let mut arrival = self.now.after(Span(self.rng.between(50, 500)));
-        if self.rng.chance(self.chances.reorder) {
+        if self.rng.chance(self.fault_rates.reorder) {
             arrival = arrival.after(Span(self.rng.between(0, 20_000)));
         } else {
             let last = self.arrivals.entry((from, to)).or_default();
             arrival = arrival.max(*last);
             *last = arrival;
         }
-        self.at(arrival, Happening::Message { from, to, epoch, message });
+        self.schedule_at(arrival, SimEvent::Message { from, to, epoch, message });
     }
 
     fn multicast(&mut self, from: ServerId, datagram: &Datagram) {
         let directory = self.servers[&from].directory;
         for to in self.ids() {
-            if to != from && self.is_up(to) && !self.rng.chance(self.chances.lose_datagram) {
+            if to != from && self.is_up(to) && !self.rng.chance(self.fault_rates.lose_datagram) {
                 let delay = Span(self.rng.between(50, 500));
                 let datagram = datagram.clone();
-                self.later(delay, Happening::Datagram { from, to, directory, datagram });
+                self.schedule_in(delay, SimEvent::Datagram { from, to, directory, datagram });
             }
         }
     }

@@ -4,17 +4,18 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use super::fields::{Reader, Writer};
-use super::{RECORDS, accounts};
+use super::fields::{FieldReader, FieldWriter};
+use super::{RECORDS_VERSION, accounts};
 use crate::talk::{
-    Ack, Amendment, Answer, Code, Hit, Hits, Item, Notice, Outcome, Role, RoomInfo, ServerAddress, StatusRow, What,
+    Ack, Amendment, ErrorCode, EventKind, Hit, Hits, Notice, Outcome, Response, Role, RoomEvent, RoomInfo,
+    ServerAddress, StatusRow,
 };
 use crate::types::{FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, Usage};
 use crate::wire::{Error, frame};
 
 const WELCOME: u8 = 0;
 const OPENED: u8 = 1;
-const OPEN_REFUSED: u8 = 2;
+const OPEN_REJECTED: u8 = 2;
 const ACKS: u8 = 3;
 const RESEND: u8 = 4;
 const REDIRECT: u8 = 5;
@@ -24,35 +25,35 @@ const ROOMS: u8 = 8;
 const WHO: u8 = 9;
 const SUBSCRIBED: u8 = 10;
 const END: u8 = 11;
-const ITEM: u8 = 12;
+const EVENT: u8 = 12;
 const STATUS: u8 = 13;
 const PONG: u8 = 14;
-const REFUSED: u8 = 15;
+const REJECTED: u8 = 15;
 const FATAL: u8 = 16;
 const GAP: u8 = 17;
 const USAGE: u8 = 18;
 const ACCOUNT: u8 = 19;
 const FOUND: u8 = 20;
-const PAST: u8 = 21;
+const CLUSTER_HISTORY: u8 = 21;
 const DONE: u8 = 22;
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Decoded {
+pub enum ResponseFrame {
     /// The first response, with the negotiated protocol version.
-    Welcome(u16, Answer),
-    Answer(Answer),
+    Welcome(u16, Response),
+    Answer(Response),
     /// A frame type from a newer version, which the client skips.
     Unknown(u8),
 }
 
-impl Decoded {
+impl ResponseFrame {
     /// Returns the response, or `None` if its type is unknown.
     #[must_use]
-    pub fn answer(self) -> Option<Answer> {
+    pub fn into_response(self) -> Option<Response> {
         match self {
-            Decoded::Welcome(_, answer) | Decoded::Answer(answer) => Some(answer),
-            Decoded::Unknown(_) => None,
+            ResponseFrame::Welcome(_, response) | ResponseFrame::Answer(response) => Some(response),
+            ResponseFrame::Unknown(_) => None,
         }
     }
 }
@@ -64,7 +65,7 @@ enum OutcomeFields {
     Posted { room: RoomId, seq: Seq, position: Position, lamport: Lamport, time_ms: u64 },
     Room { room: RoomId, name: Arc<str>, topic: Arc<str>, position: Position, created: bool },
     Done,
-    Refused(Code),
+    Refused(ErrorCode),
 }
 
 #[derive(Serialize)]
@@ -74,25 +75,25 @@ struct OutcomeOut<'a>(#[serde(with = "OutcomeFields")] &'a Outcome);
 struct OutcomeIn(#[serde(with = "OutcomeFields")] Outcome);
 
 /// Appends a response frame in the given protocol version.
-pub fn encode_answer(version: u16, answer: &Answer, out: &mut Vec<u8>) {
-    if let Answer::Item(item) = answer {
-        return encode_item(version, item, out);
+pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
+    if let Response::Item(event) = response {
+        return encode_event(version, event, out);
     }
     // Version 1 clients get the closest error code that they know.
-    let known = |code: &Code| if version < RECORDS { code.released() } else { *code };
+    let known = |code: &ErrorCode| if version < RECORDS_VERSION { code.to_legacy() } else { *code };
     frame::frame(out, |out| {
-        let out = &mut Writer { version, out };
-        match answer {
-            Answer::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth } => {
+        let out = &mut FieldWriter { version, out };
+        match response {
+            Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth } => {
                 // Encoded as version 1, because this frame tells the client the negotiated version.
-                let mut first = Writer { version: 1, out: out.out };
-                first.field((WELCOME, version, cluster, server)).records(servers, address);
+                let mut first = FieldWriter { version: 1, out: out.out };
+                first.field((WELCOME, version, cluster, server)).records(servers, write_address);
                 first.field((leader, quorum, message_bytes_max));
-                if version >= RECORDS && auth.is_some() { out.field(auth) } else { out }
+                if version >= RECORDS_VERSION && auth.is_some() { out.field(auth) } else { out }
             }
-            Answer::Opened { session, last, name } => out.field((OPENED, session, last, name)),
-            Answer::OpenRefused { code, text } => out.field((OPEN_REFUSED, known(code), text)),
-            Answer::Acks(acks) => {
+            Response::Opened { session, last, name } => out.field((OPENED, session, last, name)),
+            Response::OpenRefused { code, text } => out.field((OPEN_REJECTED, known(code), text)),
+            Response::Acks(acks) => {
                 out.field((ACKS, acks.len() as u64));
                 for Ack { seq, outcome } in acks {
                     match outcome {
@@ -102,37 +103,39 @@ pub fn encode_answer(version: u16, answer: &Answer, out: &mut Vec<u8>) {
                 }
                 out
             }
-            Answer::Resend { from } => out.field((RESEND, from)),
-            Answer::Redirect { leader } => out.field(REDIRECT).record(|out| address(leader, out)),
-            Answer::Quorum { available, leader } => out.field((QUORUM, available, leader)),
-            Answer::Room { id, room: info, fresh } => {
+            Response::Resend { from } => out.field((RESEND, from)),
+            Response::Redirect { leader } => out.field(REDIRECT).record(|out| write_address(leader, out)),
+            Response::Quorum { available, leader } => out.field((QUORUM, available, leader)),
+            Response::Room { id, room: info, fresh } => {
                 out.field((ROOM, id, info.is_some()));
                 if let Some(info) = info {
-                    out.record(|out| room(info, out));
+                    out.record(|out| write_room(info, out));
                 }
                 out.field(fresh)
             }
-            Answer::Rooms { id, rooms, more } => out.field((ROOMS, id)).records(rooms, room).field(more),
-            Answer::Who { id, users, away } => {
-                out.field((WHO, id)).records(users, person);
-                if version >= RECORDS { out.records(away, person) } else { out }
+            Response::Rooms { id, rooms, more } => out.field((ROOMS, id)).records(rooms, write_room).field(more),
+            Response::Who { id, users, away } => {
+                out.field((WHO, id)).records(users, write_user);
+                if version >= RECORDS_VERSION { out.records(away, write_user) } else { out }
             }
-            Answer::Found { id, hits } => out.field((FOUND, id, hits.more)).records(&hits.hits, hit),
-            Answer::Subscribed { id, room, exists, fresh } => out.field((SUBSCRIBED, id, room, exists, fresh)),
-            Answer::End { room } => out.field((END, room)),
-            Answer::Item(_) => out,
-            Answer::Status { id, row, servers, cluster } => {
-                out.field((STATUS, id)).record(|out| status(row, out)).records(servers, address).field(cluster)
-            }
-            Answer::Pong { id } => out.field((PONG, id)),
-            Answer::Refused { id, code, text } => out.field((REFUSED, id, known(code), text)),
-            Answer::Fatal { text } => out.field((FATAL, text)),
-            Answer::Gap { room, positions, seqs } => out.field((GAP, room, positions, seqs)),
-            Answer::Usage { id, usage } => out.field((USAGE, id, usage)),
-            Answer::Past { id, past } => out.field((PAST, id, past)),
-            Answer::Done { id } => out.field((DONE, id)),
-            Answer::Account { id, told } => {
-                accounts::write_told(told, out.field((ACCOUNT, id)));
+            Response::Found { id, hits } => out.field((FOUND, id, hits.more)).records(&hits.hits, write_hit),
+            Response::Subscribed { id, room, exists, fresh } => out.field((SUBSCRIBED, id, room, exists, fresh)),
+            Response::End { room } => out.field((END, room)),
+            Response::Item(_) => out,
+            Response::Status { id, row, servers, cluster } => out
+                .field((STATUS, id))
+                .record(|out| write_status(row, out))
+                .records(servers, write_address)
+                .field(cluster),
+            Response::Pong { id } => out.field((PONG, id)),
+            Response::Refused { id, code, text } => out.field((REJECTED, id, known(code), text)),
+            Response::Fatal { text } => out.field((FATAL, text)),
+            Response::Gap { room, positions, seqs } => out.field((GAP, room, positions, seqs)),
+            Response::Usage { id, usage } => out.field((USAGE, id, usage)),
+            Response::Past { id, past } => out.field((CLUSTER_HISTORY, id, past)),
+            Response::Done { id } => out.field((DONE, id)),
+            Response::Account { id, told } => {
+                accounts::write_response(told, out.field((ACCOUNT, id)));
                 out
             }
         };
@@ -140,55 +143,58 @@ pub fn encode_answer(version: u16, answer: &Answer, out: &mut Vec<u8>) {
 }
 
 /// Appends an event frame in the given protocol version.
-pub fn encode_item(version: u16, item: &Item<'_>, out: &mut Vec<u8>) {
-    if version < RECORDS && !matches!(item.what, What::Notice(_)) && !OF_FIRST.contains(&kind_of(&item.what)) {
+pub fn encode_event(version: u16, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
+    if version < RECORDS_VERSION
+        && !matches!(event.what, EventKind::Notice(_))
+        && !VERSION_1_KINDS.contains(&kind_tag(&event.what))
+    {
         // Version 1 cannot decode this event, so send a gap that only advances the position.
-        let positions = (item.position, item.position);
-        return encode_answer(version, &Answer::Gap { room: item.room, positions, seqs: (Seq(1), Seq(0)) }, out);
+        let positions = (event.position, event.position);
+        return encode_response(version, &Response::Gap { room: event.room, positions, seqs: (Seq(1), Seq(0)) }, out);
     }
-    let place = (item.room, item.position, item.seq);
-    let made = (item.lamport, item.time_ms, item.session, item.client_seq);
-    let head = (ITEM, place, made, &item.user);
-    let kind = kind_of(&item.what);
-    match &item.what {
-        What::Notice(notice) if version >= RECORDS => {
+    let location = (event.room, event.position, event.seq);
+    let provenance = (event.lamport, event.time_ms, event.session, event.client_seq);
+    let head = (EVENT, location, provenance, &event.user);
+    let kind = kind_tag(&event.what);
+    match &event.what {
+        EventKind::Notice(notice) if version >= RECORDS_VERSION => {
             let Notice { title, text, link, tags, key, priority } = &**notice;
-            framed(version, (head, kind, text, title, link, tags, key, priority), out);
+            write_frame(version, (head, kind, text, title, link, tags, key, priority), out);
         }
-        What::Notice(notice) => framed(version, (head, 0u8, notice.plain()), out),
-        What::Message(text) | What::Topic(text) | What::Renamed(text) | What::Titled(text) => {
-            framed(version, (head, kind, text), out);
+        EventKind::Notice(notice) => write_frame(version, (head, 0u8, notice.plain()), out),
+        EventKind::Message(text) | EventKind::Topic(text) | EventKind::Renamed(text) | EventKind::Titled(text) => {
+            write_frame(version, (head, kind, text), out);
         }
-        What::Created | What::Joined | What::Left => framed(version, (head, kind), out),
-        What::Placed(person, standing) => framed(version, (head, kind, person, standing), out),
-        What::Archived(is_archived) => framed(version, (head, kind, is_archived), out),
-        What::Amended(seq, amendment) => framed(version, (head, kind, seq, amendment), out),
+        EventKind::Created | EventKind::Joined | EventKind::Left => write_frame(version, (head, kind), out),
+        EventKind::Placed(principal, standing) => write_frame(version, (head, kind, principal, standing), out),
+        EventKind::Archived(is_archived) => write_frame(version, (head, kind, is_archived), out),
+        EventKind::Amended(seq, amendment) => write_frame(version, (head, kind, seq, amendment), out),
     }
 }
 
-fn framed(version: u16, fields: impl Serialize, out: &mut Vec<u8>) {
+fn write_frame(version: u16, fields: impl Serialize, out: &mut Vec<u8>) {
     frame::frame(out, |out| {
-        Writer { version, out }.field(fields);
+        FieldWriter { version, out }.field(fields);
     });
 }
 
 /// The event tags that version 1 supports.
-const OF_FIRST: std::ops::RangeInclusive<u8> = 0..=5;
+const VERSION_1_KINDS: std::ops::RangeInclusive<u8> = 0..=5;
 
 /// Returns the wire tag of an event kind.
-fn kind_of(what: &What<'_>) -> u8 {
+fn kind_tag(what: &EventKind<'_>) -> u8 {
     match what {
-        What::Message(_) => 0,
-        What::Created => 1,
-        What::Joined => 2,
-        What::Left => 3,
-        What::Topic(_) => 4,
-        What::Renamed(_) => 5,
-        What::Notice(_) => 6,
-        What::Placed(..) => 7,
-        What::Titled(_) => 8,
-        What::Archived(_) => 9,
-        What::Amended(..) => 10,
+        EventKind::Message(_) => 0,
+        EventKind::Created => 1,
+        EventKind::Joined => 2,
+        EventKind::Left => 3,
+        EventKind::Topic(_) => 4,
+        EventKind::Renamed(_) => 5,
+        EventKind::Notice(_) => 6,
+        EventKind::Placed(..) => 7,
+        EventKind::Titled(_) => 8,
+        EventKind::Archived(_) => 9,
+        EventKind::Amended(..) => 10,
     }
 }
 
@@ -196,160 +202,160 @@ fn kind_of(what: &What<'_>) -> u8 {
 ///
 /// # Errors
 /// [`Error::Malformed`].
-pub fn decode_answer(version: u16, body: &[u8]) -> Result<Decoded, Error> {
-    let mut fields = Reader { version, rest: body };
+pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error> {
+    let mut fields = FieldReader { version, rest: body };
     let kind: u8 = fields.field()?;
-    let answer = match kind {
+    let response = match kind {
         WELCOME => {
-            let mut fields = Reader { version: 1, ..fields };
+            let mut fields = FieldReader { version: 1, ..fields };
             let version = fields.field()?;
             let (cluster, server, servers) = (fields.field()?, fields.field()?, fields.records(read_address)?);
             let (leader, quorum, message_bytes_max) = fields.field()?;
             fields.version = version;
-            let auth = if version >= RECORDS { fields.field()? } else { None };
-            let welcome = Answer::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth };
-            return Ok(Decoded::Welcome(version, welcome));
+            let auth = if version >= RECORDS_VERSION { fields.field()? } else { None };
+            let welcome = Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth };
+            return Ok(ResponseFrame::Welcome(version, welcome));
         }
-        OPENED => Answer::Opened { session: fields.field()?, last: fields.field()?, name: fields.field()? },
-        OPEN_REFUSED => Answer::OpenRefused { code: fields.field()?, text: fields.field()? },
+        OPENED => Response::Opened { session: fields.field()?, last: fields.field()?, name: fields.field()? },
+        OPEN_REJECTED => Response::OpenRefused { code: fields.field()?, text: fields.field()? },
         ACKS => {
             let acks: Vec<(_, OutcomeIn)> = fields.field()?;
-            Answer::Acks(acks.into_iter().map(|(seq, outcome)| Ack { seq, outcome: outcome.0 }).collect())
+            Response::Acks(acks.into_iter().map(|(seq, outcome)| Ack { seq, outcome: outcome.0 }).collect())
         }
-        RESEND => Answer::Resend { from: fields.field()? },
-        REDIRECT => Answer::Redirect { leader: fields.record(read_address)? },
-        QUORUM => Answer::Quorum { available: fields.field()?, leader: fields.field()? },
+        RESEND => Response::Resend { from: fields.field()? },
+        REDIRECT => Response::Redirect { leader: fields.record(read_address)? },
+        QUORUM => Response::Quorum { available: fields.field()?, leader: fields.field()? },
         ROOM => {
             let (id, exists) = fields.field()?;
             let room = if exists { Some(fields.record(read_room)?) } else { None };
-            Answer::Room { id, room, fresh: fields.field()? }
+            Response::Room { id, room, fresh: fields.field()? }
         }
-        ROOMS => Answer::Rooms { id: fields.field()?, rooms: fields.records(read_room)?, more: fields.field()? },
+        ROOMS => Response::Rooms { id: fields.field()?, rooms: fields.records(read_room)?, more: fields.field()? },
         WHO => {
-            let (id, users) = (fields.field()?, fields.records(Reader::field)?);
-            let away = if version >= RECORDS { fields.records(Reader::field)? } else { Vec::new() };
-            Answer::Who { id, users, away }
+            let (id, users) = (fields.field()?, fields.records(FieldReader::field)?);
+            let away = if version >= RECORDS_VERSION { fields.records(FieldReader::field)? } else { Vec::new() };
+            Response::Who { id, users, away }
         }
-        FOUND if version >= RECORDS => {
+        FOUND if version >= RECORDS_VERSION => {
             let (id, more) = fields.field()?;
             let hits = fields.records(read_hit)?.into_iter().flatten().collect();
-            Answer::Found { id, hits: Hits { hits, more } }
+            Response::Found { id, hits: Hits { hits, more } }
         }
         SUBSCRIBED => {
             let (id, room, exists, fresh) = fields.field()?;
-            Answer::Subscribed { id, room, exists, fresh }
+            Response::Subscribed { id, room, exists, fresh }
         }
-        END => Answer::End { room: fields.field()? },
-        ITEM => read_item(&mut fields)?,
-        STATUS => Answer::Status {
+        END => Response::End { room: fields.field()? },
+        EVENT => read_event(&mut fields)?,
+        STATUS => Response::Status {
             id: fields.field()?,
             row: fields.record(read_status)?,
             servers: fields.records(read_address)?,
             cluster: fields.field()?,
         },
-        PONG => Answer::Pong { id: fields.field()? },
-        REFUSED => Answer::Refused { id: fields.field()?, code: fields.field()?, text: fields.field()? },
-        FATAL => Answer::Fatal { text: fields.field()? },
-        GAP => Answer::Gap { room: fields.field()?, positions: fields.field()?, seqs: fields.field()? },
-        USAGE => Answer::Usage { id: fields.field()?, usage: fields.field::<Usage>()? },
-        PAST if version >= RECORDS => Answer::Past { id: fields.field()?, past: fields.field()? },
-        DONE if version >= RECORDS => Answer::Done { id: fields.field()? },
-        ACCOUNT if version >= RECORDS => {
-            Answer::Account { id: fields.field()?, told: accounts::read_told(&mut fields)? }
+        PONG => Response::Pong { id: fields.field()? },
+        REJECTED => Response::Refused { id: fields.field()?, code: fields.field()?, text: fields.field()? },
+        FATAL => Response::Fatal { text: fields.field()? },
+        GAP => Response::Gap { room: fields.field()?, positions: fields.field()?, seqs: fields.field()? },
+        USAGE => Response::Usage { id: fields.field()?, usage: fields.field::<Usage>()? },
+        CLUSTER_HISTORY if version >= RECORDS_VERSION => Response::Past { id: fields.field()?, past: fields.field()? },
+        DONE if version >= RECORDS_VERSION => Response::Done { id: fields.field()? },
+        ACCOUNT if version >= RECORDS_VERSION => {
+            Response::Account { id: fields.field()?, told: accounts::read_response(&mut fields)? }
         }
-        other if version >= RECORDS => return Ok(Decoded::Unknown(other)),
+        other if version >= RECORDS_VERSION => return Ok(ResponseFrame::Unknown(other)),
         other => return Err(Error::Malformed { what: "response", why: format!("unknown type {other}") }),
     };
     fields.end()?;
-    Ok(Decoded::Answer(answer))
+    Ok(ResponseFrame::Answer(response))
 }
 
 /// Decodes a room event. An unknown kind becomes a gap without messages, which only advances the position.
-fn read_item(fields: &mut Reader<'_>) -> Result<Answer, Error> {
+fn read_event(fields: &mut FieldReader<'_>) -> Result<Response, Error> {
     let (room, position, seq) = fields.field()?;
     let (lamport, time_ms, session, client_seq) = fields.field()?;
     let user = Cow::Owned(fields.field()?);
-    let text = |fields: &mut Reader<'_>| fields.field().map(Cow::Owned);
+    let text = |fields: &mut FieldReader<'_>| fields.field().map(Cow::Owned);
     let what = match fields.field::<u8>()? {
-        0 => What::Message(text(fields)?),
-        1 => What::Created,
-        2 => What::Joined,
-        3 => What::Left,
-        4 => What::Topic(text(fields)?),
-        5 => What::Renamed(text(fields)?),
-        6 if fields.version >= RECORDS => {
-            let (said, title, link, tags, key): (String, String, String, String, String) = fields.field()?;
-            let (title, said, link) = (title.into(), said.into(), link.into());
+        0 => EventKind::Message(text(fields)?),
+        1 => EventKind::Created,
+        2 => EventKind::Joined,
+        3 => EventKind::Left,
+        4 => EventKind::Topic(text(fields)?),
+        5 => EventKind::Renamed(text(fields)?),
+        6 if fields.version >= RECORDS_VERSION => {
+            let (body, title, link, tags, key): (String, String, String, String, String) = fields.field()?;
+            let (title, body, link) = (title.into(), body.into(), link.into());
             let (tags, key, priority) = (tags.into(), key.into(), fields.field()?);
-            What::Notice(Notice { title, text: said, link, tags, key, priority }.into())
+            EventKind::Notice(Notice { title, text: body, link, tags, key, priority }.into())
         }
-        7 if fields.version >= RECORDS => {
-            let (person, standing): (String, _) = fields.field()?;
-            What::Placed(person.into(), standing)
+        7 if fields.version >= RECORDS_VERSION => {
+            let (principal, standing): (String, _) = fields.field()?;
+            EventKind::Placed(principal.into(), standing)
         }
-        8 if fields.version >= RECORDS => What::Titled(text(fields)?),
-        9 if fields.version >= RECORDS => What::Archived(fields.field()?),
-        10 if fields.version >= RECORDS => {
+        8 if fields.version >= RECORDS_VERSION => EventKind::Titled(text(fields)?),
+        9 if fields.version >= RECORDS_VERSION => EventKind::Archived(fields.field()?),
+        10 if fields.version >= RECORDS_VERSION => {
             let (seq, amendment): (_, Amendment<'static>) = fields.field()?;
-            What::Amended(seq, amendment.into())
+            EventKind::Amended(seq, amendment.into())
         }
-        _ if fields.version >= RECORDS => {
-            return Ok(Answer::Gap { room, positions: (position, position), seqs: (Seq(1), Seq(0)) });
+        _ if fields.version >= RECORDS_VERSION => {
+            return Ok(Response::Gap { room, positions: (position, position), seqs: (Seq(1), Seq(0)) });
         }
         other => return Err(Error::Malformed { what: "event", why: format!("unknown kind {other}") }),
     };
-    Ok(Answer::Item(Item { room, position, seq, lamport, time_ms, session, client_seq, user, what }))
+    Ok(Response::Item(RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what }))
 }
 
-fn person(name: &String, out: &mut Writer<'_>) {
+fn write_user(name: &String, out: &mut FieldWriter<'_>) {
     out.field(name);
 }
 
-fn hit(hit: &Hit, out: &mut Writer<'_>) {
-    let mut item = Vec::new();
-    encode_item(out.version, &hit.item, &mut item);
-    out.field((&hit.room, item.split_off(frame::LENGTH_BYTES)));
+fn write_hit(hit: &Hit, out: &mut FieldWriter<'_>) {
+    let mut event = Vec::new();
+    encode_event(out.version, &hit.item, &mut event);
+    out.field((&hit.room, event.split_off(frame::LENGTH_BYTES)));
 }
 
 /// Decodes a search hit. Returns `None` if its event kind is unknown.
-fn read_hit(fields: &mut Reader<'_>) -> Result<Option<Hit>, Error> {
-    let (room, item): (_, Vec<u8>) = fields.field()?;
-    let mut item = Reader { version: fields.version, rest: &item };
-    if item.field::<u8>()? != ITEM {
+fn read_hit(fields: &mut FieldReader<'_>) -> Result<Option<Hit>, Error> {
+    let (room, event): (_, Vec<u8>) = fields.field()?;
+    let mut event = FieldReader { version: fields.version, rest: &event };
+    if event.field::<u8>()? != EVENT {
         return Err(Error::Malformed { what: "response", why: "search hit is not an event".to_string() });
     }
-    Ok(match read_item(&mut item)? {
-        Answer::Item(item) => Some(Hit { room, item }),
+    Ok(match read_event(&mut event)? {
+        Response::Item(event) => Some(Hit { room, item: event }),
         _ => None,
     })
 }
 
-fn address(server: &ServerAddress, out: &mut Writer<'_>) {
+fn write_address(server: &ServerAddress, out: &mut FieldWriter<'_>) {
     let ServerAddress { id, address, ring, heartbeat_port } = server;
     out.field((id, address, ring, heartbeat_port));
 }
 
-fn read_address(fields: &mut Reader<'_>) -> Result<ServerAddress, Error> {
+fn read_address(fields: &mut FieldReader<'_>) -> Result<ServerAddress, Error> {
     let (id, address, ring, heartbeat_port) = fields.field()?;
     Ok(ServerAddress { id, address, ring, heartbeat_port })
 }
 
-fn room(info: &RoomInfo, out: &mut Writer<'_>) {
+fn write_room(info: &RoomInfo, out: &mut FieldWriter<'_>) {
     let RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread } = info;
     out.field((room, name, topic, members, position, seq));
-    if out.version >= RECORDS {
+    if out.version >= RECORDS_VERSION {
         out.field((privacy, is_archived, unread, standing));
     }
 }
 
-fn read_room(fields: &mut Reader<'_>) -> Result<RoomInfo, Error> {
+fn read_room(fields: &mut FieldReader<'_>) -> Result<RoomInfo, Error> {
     let (room, name, topic, members, position, seq) = fields.field()?;
     let (privacy, is_archived, unread, standing) =
-        if fields.version >= RECORDS { fields.field()? } else { Default::default() };
+        if fields.version >= RECORDS_VERSION { fields.field()? } else { Default::default() };
     Ok(RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread })
 }
 
-fn status(row: &StatusRow, out: &mut Writer<'_>) {
+fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
     let role = match row.role {
         Role::Leader => 0u8,
         Role::Follower => 1,
@@ -358,12 +364,12 @@ fn status(row: &StatusRow, out: &mut Writer<'_>) {
     };
     out.field((row.id, role, row.leader, row.term, row.ring_position, row.uptime_ms, row.clients, row.messages));
     out.field((row.commit, row.applied, row.last_log, row.repairing, &row.address));
-    if out.version >= RECORDS {
+    if out.version >= RECORDS_VERSION {
         out.field((row.level, row.supports, row.serves)).field(row.configured_auth);
     }
 }
 
-fn read_status(fields: &mut Reader<'_>) -> Result<StatusRow, Error> {
+fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
     let id = fields.field()?;
     let role = match fields.field::<u8>()? {
         0 => Role::Leader,
@@ -376,11 +382,11 @@ fn read_status(fields: &mut Reader<'_>) -> Result<StatusRow, Error> {
         fields.field()?;
     let (commit, applied, last_log, repairing, address): (_, _, _, bool, _) = fields.field()?;
     let (level, supports, serves) = match fields.version {
-        RECORDS.. => fields.field()?,
+        RECORDS_VERSION.. => fields.field()?,
         // Version 1 servers do not send these fields.
         _ => (FeatureLevel::RELEASED, FeatureLevel::RELEASED, leader.is_some() && !repairing),
     };
-    let configured_auth = if fields.version >= RECORDS { fields.field()? } else { None };
+    let configured_auth = if fields.version >= RECORDS_VERSION { fields.field()? } else { None };
     Ok(StatusRow {
         id,
         role,

@@ -12,14 +12,14 @@ mod asks;
 mod conversation;
 mod fields;
 
-pub use answers::{Decoded, decode_answer, encode_answer, encode_item};
-pub use asks::{Frame, decode_ask, encode_ask};
-pub use conversation::Conversation;
+pub use answers::{ResponseFrame, decode_response, encode_event, encode_response};
+pub use asks::{RequestFrame, decode_request, encode_request};
+pub use conversation::NativeProtocol;
 
 /// The supported protocol versions: (lowest, highest).
 pub const VERSIONS: (u16, u16) = (1, 2);
 /// The first version in which unknown types and fields are skipped.
-const RECORDS: u16 = 2;
+const RECORDS_VERSION: u16 = 2;
 /// The first field of a hello. Distinguishes SyncNet clients from other programs that connect by mistake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNC");
 

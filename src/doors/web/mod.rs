@@ -22,37 +22,37 @@ mod source;
 mod stream;
 mod tokens;
 
-pub use names::Names;
+pub use names::AllowedHosts;
 pub(crate) use publish::AUTHOR;
-pub(crate) use refusal::Refusal;
-pub(crate) use source::{Gate, Source};
-pub use stream::Form;
+pub(crate) use refusal::HttpError;
+pub(crate) use source::{Gate, RequestSource};
+pub use stream::StreamFormat;
 pub use tokens::Tokens;
 
 use core::net::IpAddr;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::agent::resident::Posting;
+use crate::agent::resident::ProxyMessage;
 use crate::config::HttpTrust;
-use crate::doors::{Codec, Late, Next, Said};
+use crate::doors::{ClientMessage, Codec, DecodeResult, TimeoutAction};
 use crate::limits;
-use crate::talk::{AccountAsk, AccountInfo, AccountTold, Answer, Ask, Auth, Code, KeySecret};
+use crate::talk::{AccountInfo, AccountRequest, AccountResponse, AuthMode, ErrorCode, KeySecret, Request, Response};
 use crate::types::{Origin, ServerId};
 use authorizing::Authorizing;
-use follow::Follower;
-use page::Speaker;
-use reply::Manner;
-use request::{Parsed, Parser, Request};
-use results::Page;
+use follow::HttpSubscriber;
+use page::WebSocketState;
+use reply::Responder;
+use request::{HttpParser, HttpRequest, ParseResult};
+use results::PendingResponse;
 use routes::{METHODS, Route, route};
-use socket::Heard;
+use socket::Incoming;
 use tokens::TokenId;
 
 /// Access control settings and the message size limit of the HTTP API.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Access {
-    pub names: Names,
+pub struct HttpAccess {
+    pub names: AllowedHosts,
     pub tokens: Tokens,
     pub message_bytes_max: usize,
     /// The servers' HTTP addresses, as `host:port`.
@@ -62,11 +62,11 @@ pub struct Access {
     pub trust: HttpTrust,
 }
 
-impl Default for Access {
-    fn default() -> Access {
+impl Default for HttpAccess {
+    fn default() -> HttpAccess {
         let message_bytes_max = limits::MESSAGE_BYTES_DEFAULT;
-        Access {
-            names: Names::default(),
+        HttpAccess {
+            names: AllowedHosts::default(),
             tokens: Tokens::default(),
             message_bytes_max,
             servers: Vec::new(),
@@ -78,23 +78,23 @@ impl Default for Access {
 
 /// The server side of an HTTP connection.
 #[derive(Clone, Debug)]
-pub struct Conversation {
-    access: Arc<Access>,
+pub struct HttpProtocol {
+    access: Arc<HttpAccess>,
     /// The other end of the socket, which may be a proxy.
     peer: (IpAddr, Origin),
     /// The client of the current request.
     origin: Origin,
-    auth: Auth,
+    auth: AuthMode,
     /// The credential that authorized the current request.
     credential: Credential,
     /// Whether the node holds the identity of an earlier request on this connection.
     is_known_to_node: bool,
-    parser: Parser,
-    stage: Stage,
+    parser: HttpParser,
+    stage: HttpStage,
     /// Messages queued for the node.
-    wishes: VecDeque<Said<'static>>,
+    outgoing: VecDeque<ClientMessage<'static>>,
     /// Whether the deadline for the incomplete request has already been extended.
-    was_late: bool,
+    was_extended: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,38 +107,38 @@ enum Credential {
 }
 
 #[derive(Clone, Debug, Default)]
-enum Stage {
+enum HttpStage {
     /// Waiting for a request.
     #[default]
     Idle,
     /// The request is waiting for the node to verify its key.
-    Admitting(Box<Admitting>),
+    Authenticating(Box<Authenticating>),
     Authorizing(Box<Authorizing>),
     /// Waiting for the node's response.
-    Asked(Manner, Page),
-    Following(Follower),
+    Waiting(Responder, PendingResponse),
+    Streaming(HttpSubscriber),
     /// Upgraded to the WebSocket chat protocol.
-    Talking(Box<Speaker>),
+    Chatting(Box<WebSocketState>),
     /// The connection closes once its output is sent.
-    Over,
+    Finished,
 }
 
 /// A request whose account key is being verified.
 #[derive(Clone, Debug)]
-struct Admitting {
-    request: Request,
-    manner: Manner,
+struct Authenticating {
+    request: HttpRequest,
+    responder: Responder,
     key: KeySecret,
     now_ms: u64,
     /// Welcome responses received so far. The second one means that the node has accepted the key.
     welcomes: u8,
 }
 
-impl Conversation {
+impl HttpProtocol {
     #[must_use]
-    pub fn new(access: Arc<Access>, (from, origin): (IpAddr, Origin), auth: Auth) -> Conversation {
-        let (parser, stage, wishes) = (Parser::default(), Stage::Idle, VecDeque::new());
-        Conversation {
+    pub fn new(access: Arc<HttpAccess>, (from, origin): (IpAddr, Origin), auth: AuthMode) -> HttpProtocol {
+        let (parser, stage, outgoing) = (HttpParser::default(), HttpStage::Idle, VecDeque::new());
+        HttpProtocol {
             access,
             peer: (from, origin),
             origin,
@@ -147,8 +147,8 @@ impl Conversation {
             is_known_to_node: false,
             parser,
             stage,
-            wishes,
-            was_late: false,
+            outgoing,
+            was_extended: false,
         }
     }
 
@@ -162,206 +162,215 @@ impl Conversation {
     ///
     /// # Errors
     /// The reason why an open stream has lost its access. The caller must close the connection.
-    pub fn reconfigure(&mut self, access: Arc<Access>, auth: Auth) -> Result<(), &'static str> {
+    pub fn reconfigure(&mut self, access: Arc<HttpAccess>, auth: AuthMode) -> Result<(), &'static str> {
         (self.access, self.auth) = (access, auth);
         match self.credential {
-            _ if !matches!(self.stage, Stage::Authorizing(_) | Stage::Following(_)) => Ok(()),
-            Credential::None if auth == Auth::Closed => Err("this cluster now requires authentication"),
+            _ if !matches!(self.stage, HttpStage::Authorizing(_) | HttpStage::Streaming(_)) => Ok(()),
+            Credential::None if auth == AuthMode::Closed => Err("this cluster now requires authentication"),
             Credential::ClusterToken(id) if !self.access.tokens.contains(id) => Err("the cluster token was revoked"),
             Credential::None | Credential::ClusterToken(_) | Credential::Key => Ok(()),
         }
     }
 
-    /// Returns true if [`Conversation::next`] will yield a message without further input.
+    /// Returns true if [`HttpProtocol::next`] will yield a message without further input.
     #[must_use]
-    pub fn has_wishes(&self) -> bool {
-        !self.wishes.is_empty()
+    pub fn has_pending(&self) -> bool {
+        !self.outgoing.is_empty()
     }
 
     /// Returns true if a finite response, as opposed to an endless stream, is still pending.
     #[must_use]
-    pub fn is_asked(&self) -> bool {
+    pub fn awaits_response(&self) -> bool {
         match &self.stage {
-            Stage::Admitting(_) | Stage::Authorizing(_) | Stage::Asked(..) => true,
-            Stage::Following(follower) => follower.is_poll(),
-            Stage::Idle | Stage::Talking(_) | Stage::Over => false,
+            HttpStage::Authenticating(_) | HttpStage::Authorizing(_) | HttpStage::Waiting(..) => true,
+            HttpStage::Streaming(subscriber) => subscriber.is_poll(),
+            HttpStage::Idle | HttpStage::Chatting(_) | HttpStage::Finished => false,
         }
     }
 
     /// Returns the size of a body that is parsed as soon as the node has accepted the request's token.
     pub(crate) fn deferred_bytes(&self) -> usize {
-        if let Stage::Admitting(admitting) = &self.stage { admitting.request.body.len() } else { 0 }
+        if let HttpStage::Authenticating(authenticating) = &self.stage { authenticating.request.body.len() } else { 0 }
     }
 
     /// Returns true if the connection is waiting for a request.
     #[must_use]
     pub fn is_idle(&self) -> bool {
-        matches!(self.stage, Stage::Idle)
+        matches!(self.stage, HttpStage::Idle)
     }
 
     /// Returns true if the connection should close once its responses are sent.
     #[must_use]
-    pub fn is_over(&self) -> bool {
-        matches!(self.stage, Stage::Over)
+    pub fn is_finished(&self) -> bool {
+        matches!(self.stage, HttpStage::Finished)
     }
 
-    pub fn late(&mut self) -> Late {
+    pub fn on_timeout(&mut self) -> TimeoutAction {
         match self.stage {
-            Stage::Idle if !self.parser.has_begun() => Late::End(None),
-            Stage::Idle if self.was_late => Late::End(Some("timed out waiting for a complete request".to_string())),
-            Stage::Idle => {
-                self.was_late = true;
-                Late::Wait
+            HttpStage::Idle if !self.parser.has_started() => TimeoutAction::End(None),
+            HttpStage::Idle if self.was_extended => {
+                TimeoutAction::End(Some("timed out waiting for a complete request".to_string()))
             }
-            _ => Late::Busy,
+            HttpStage::Idle => {
+                self.was_extended = true;
+                TimeoutAction::Wait
+            }
+            _ => TimeoutAction::Busy,
         }
     }
 
     /// Handles a timer tick: sends keepalives to subscribers and looks up subscribed rooms that did not exist yet.
-    pub fn pulse(&mut self, now_ms: u64, out: &mut Vec<u8>) {
-        if let Stage::Talking(speaker) = &mut self.stage
-            && speaker.pulse()
+    pub fn keepalive_tick(&mut self, now_ms: u64, out: &mut Vec<u8>) {
+        if let HttpStage::Chatting(state) = &mut self.stage
+            && state.keepalive_tick()
         {
             socket::ping(out);
         }
-        let Stage::Following(follower) = &mut self.stage else { return };
-        if follower.pulse() {
-            follower.form.event("keepalive", &follower.rooms, now_ms, out);
-            if follower.form == Form::Socket {
+        let HttpStage::Streaming(subscriber) = &mut self.stage else { return };
+        if subscriber.keepalive_tick() {
+            subscriber.form.encode_control("keepalive", &subscriber.rooms, now_ms, out);
+            if subscriber.form == StreamFormat::Socket {
                 socket::ping(out);
             }
         }
-        self.wishes.extend(follower.questions().into_iter().map(Said::Ask));
+        self.outgoing.extend(subscriber.next_lookups().into_iter().map(ClientMessage::Ask));
     }
 
-    pub fn next<'a>(&mut self, bytes: &'a [u8], now_ms: u64, out: &mut Vec<u8>) -> Next<'a> {
+    pub fn next<'a>(&mut self, bytes: &'a [u8], now_ms: u64, out: &mut Vec<u8>) -> DecodeResult<'a> {
         self.next_gated(bytes, now_ms, &mut source::NoGate, out)
     }
 
-    /// Like [`Conversation::next`], but each request has to pass the gate first.
+    /// Like [`HttpProtocol::next`], but each request has to pass the gate first.
     pub(crate) fn next_gated<'a>(
         &mut self,
         bytes: &'a [u8],
         now_ms: u64,
         gate: &mut dyn Gate,
         out: &mut Vec<u8>,
-    ) -> Next<'a> {
-        if let Some(said) = self.wishes.pop_front() {
-            if self.wishes.is_empty() {
+    ) -> DecodeResult<'a> {
+        if let Some(message) = self.outgoing.pop_front() {
+            if self.outgoing.is_empty() {
                 // Free the queue's memory, because thousands of subscriptions may stay open for days.
-                self.wishes = VecDeque::new();
+                self.outgoing = VecDeque::new();
             }
-            return Next::Complete(Some(said), 0);
+            return DecodeResult::Complete(Some(message), 0);
         }
         match &mut self.stage {
-            Stage::Idle => match self.parser.read(bytes) {
-                Ok(Parsed::Incomplete) => Next::Incomplete,
-                Ok(Parsed::Awaited) => {
+            HttpStage::Idle => match self.parser.read(bytes) {
+                Ok(ParseResult::Incomplete) => DecodeResult::Incomplete,
+                Ok(ParseResult::ExpectsContinue) => {
                     out.extend_from_slice(b"HTTP/1.1 100 Continue\r\n\r\n");
-                    Next::Incomplete
+                    DecodeResult::Incomplete
                 }
-                Ok(Parsed::Complete(request, used)) => {
-                    self.was_late = false;
-                    let manner = Manner::of(&request);
-                    self.stage = self.take(&request, manner, now_ms, gate, out).unwrap_or_else(|refusal| {
-                        manner.refuse(&refusal, out);
-                        after(manner)
-                    });
-                    Next::Complete(None, used)
+                Ok(ParseResult::Complete(request, used)) => {
+                    self.was_extended = false;
+                    let responder = Responder::for_request(&request);
+                    self.stage =
+                        self.handle_request(&request, responder, now_ms, gate, out).unwrap_or_else(|rejection| {
+                            responder.error(&rejection, out);
+                            stage_after(responder)
+                        });
+                    DecodeResult::Complete(None, used)
                 }
-                Err(refusal) => {
-                    Manner::default().refuse(&refusal, out);
-                    self.stage = Stage::Over;
-                    Next::Complete(None, bytes.len())
+                Err(rejection) => {
+                    Responder::default().error(&rejection, out);
+                    self.stage = HttpStage::Finished;
+                    DecodeResult::Complete(None, bytes.len())
                 }
             },
             // Pipelined requests wait for the current response.
-            Stage::Admitting(_) | Stage::Authorizing(_) | Stage::Asked(..) => Next::Busy,
-            Stage::Following(follower) if follower.form == Form::Socket => match socket::hear(bytes) {
-                Ok(Heard::Incomplete) => Next::Incomplete,
-                Ok(Heard::Nothing(used) | Heard::Text(_, used)) => Next::Complete(None, used),
-                Ok(Heard::Ping(payload, used)) => {
-                    socket::pong(&payload, out);
-                    Next::Complete(None, used)
+            HttpStage::Authenticating(_) | HttpStage::Authorizing(_) | HttpStage::Waiting(..) => DecodeResult::Busy,
+            HttpStage::Streaming(subscriber) if subscriber.form == StreamFormat::Socket => {
+                match socket::read_control(bytes) {
+                    Ok(Incoming::Incomplete) => DecodeResult::Incomplete,
+                    Ok(Incoming::Ignored(used) | Incoming::Text(_, used)) => DecodeResult::Complete(None, used),
+                    Ok(Incoming::Ping(payload, used)) => {
+                        socket::pong(&payload, out);
+                        DecodeResult::Complete(None, used)
+                    }
+                    Ok(Incoming::Close) => {
+                        out.extend_from_slice(&socket::close_frame(socket::NORMAL));
+                        self.stage = HttpStage::Finished;
+                        DecodeResult::Complete(None, bytes.len())
+                    }
+                    Err(close_frame) => {
+                        out.extend_from_slice(&close_frame);
+                        self.stage = HttpStage::Finished;
+                        DecodeResult::Complete(None, bytes.len())
+                    }
                 }
-                Ok(Heard::Close) => {
-                    out.extend_from_slice(&socket::closing(socket::NORMAL));
-                    self.stage = Stage::Over;
-                    Next::Complete(None, bytes.len())
-                }
-                Err(last_words) => {
-                    out.extend_from_slice(&last_words);
-                    self.stage = Stage::Over;
-                    Next::Complete(None, bytes.len())
-                }
-            },
-            Stage::Talking(speaker) => match socket::hear_whole(bytes) {
-                Ok(Heard::Incomplete) => Next::Incomplete,
-                Ok(Heard::Text(text, used)) => match page::asked::read(&text, speaker) {
-                    Ok(said) => {
-                        speaker.say(&said);
-                        Next::Complete(Some(said), used)
+            }
+            HttpStage::Chatting(state) => match socket::read_message(bytes) {
+                Ok(Incoming::Incomplete) => DecodeResult::Incomplete,
+                Ok(Incoming::Text(text, used)) => match page::asked::read(&text, state) {
+                    Ok(message) => {
+                        state.on_request(&message);
+                        DecodeResult::Complete(Some(message), used)
                     }
                     Err(text) => {
-                        let refused = Answer::Refused { id: 0, code: Code::Malformed, text };
-                        page::told::answer(&refused, &[], out);
-                        Next::Complete(None, used)
+                        let refused = Response::Refused { id: 0, code: ErrorCode::Malformed, text };
+                        page::told::encode_response(&refused, &[], out);
+                        DecodeResult::Complete(None, used)
                     }
                 },
-                Ok(Heard::Ping(payload, used)) => {
+                Ok(Incoming::Ping(payload, used)) => {
                     socket::pong(&payload, out);
-                    Next::Complete(None, used)
+                    DecodeResult::Complete(None, used)
                 }
-                Ok(Heard::Nothing(used)) => Next::Complete(None, used),
-                Ok(Heard::Close) => {
-                    out.extend_from_slice(&socket::closing(socket::NORMAL));
-                    self.stage = Stage::Over;
-                    Next::Complete(None, bytes.len())
+                Ok(Incoming::Ignored(used)) => DecodeResult::Complete(None, used),
+                Ok(Incoming::Close) => {
+                    out.extend_from_slice(&socket::close_frame(socket::NORMAL));
+                    self.stage = HttpStage::Finished;
+                    DecodeResult::Complete(None, bytes.len())
                 }
-                Err(last_words) => {
-                    out.extend_from_slice(&last_words);
-                    self.stage = Stage::Over;
-                    Next::Complete(None, bytes.len())
+                Err(close_frame) => {
+                    out.extend_from_slice(&close_frame);
+                    self.stage = HttpStage::Finished;
+                    DecodeResult::Complete(None, bytes.len())
                 }
             },
             // Input on a one-way stream is ignored.
-            Stage::Following(_) | Stage::Over => Next::Complete(None, bytes.len()),
+            HttpStage::Streaming(_) | HttpStage::Finished => DecodeResult::Complete(None, bytes.len()),
         }
     }
 
     /// Authenticates and routes a request, then responds or forwards it to the node.
-    fn take(
+    fn handle_request(
         &mut self,
-        request: &Request,
-        manner: Manner,
+        request: &HttpRequest,
+        responder: Responder,
         now_ms: u64,
         gate: &mut dyn Gate,
         out: &mut Vec<u8>,
-    ) -> Result<Stage, Refusal> {
-        let source = Source::of(request, self.peer, &self.access.trust);
+    ) -> Result<HttpStage, HttpError> {
+        let source = RequestSource::of(request, self.peer, &self.access.trust);
         gate.admit(&source)?;
         self.origin = source.origin;
         self.access.names.check(request)?;
         if request.header("Content-Encoding").is_some_and(|encoding| !matches!(&*encoding, "" | "identity")) {
-            return Err(Refusal::new(415, "compressed", "compressed bodies are not supported: send it uncompressed"));
+            return Err(HttpError::new(415, "compressed", "compressed bodies are not supported: send it uncompressed"));
         }
         let route = route(request)?;
-        let is_near = source.is_local;
+        let is_local = source.is_local;
         // The web UI is local by default because its content security policy lists all servers.
-        if matches!(route, Route::Page | Route::File(_) | Route::Talk) && !is_near && !self.access.has_remote_page {
+        if matches!(route, Route::WebUi | Route::File(_) | Route::Chat) && !is_local && !self.access.has_remote_page {
             let text = "the web UI is only available on the server's own machine: to allow remote browsers, set \
                         `remote_page = true` in the [http] section of the server configuration";
-            return Err(Refusal::new(403, "local_page", text));
+            return Err(HttpError::new(403, "local_page", text));
         }
         // A supplied key is used even where authentication is optional.
-        let is_open = route.is_for(is_near, self.auth);
-        let uses_credentials = !is_open || route.is_for_members();
-        let hello = Said::Hello(Codec::Web(if let Route::Follow(form, _) = route { form } else { Form::LAST }));
+        let is_open = route.is_public(is_local, self.auth);
+        let uses_credentials = !is_open || route.accesses_rooms();
+        let hello = ClientMessage::Hello(Codec::Web(if let Route::Subscribe(form, _) = route {
+            form
+        } else {
+            StreamFormat::LAST
+        }));
         if let Some(key) = tokens::key(request).filter(|_| uses_credentials) {
             (self.credential, self.is_known_to_node) = (Credential::Key, true);
-            self.wishes.extend([hello, Said::Ask(Ask::Identify { key })]);
-            let admitting = Admitting { request: request.clone(), manner, key, now_ms, welcomes: 0 };
-            return Ok(Stage::Admitting(admitting.into()));
+            self.outgoing.extend([hello, ClientMessage::Ask(Request::Identify { key })]);
+            let authenticating = Authenticating { request: request.clone(), responder, key, now_ms, welcomes: 0 };
+            return Ok(HttpStage::Authenticating(authenticating.into()));
         }
         self.credential = match uses_credentials.then(|| self.access.tokens.find(request)).flatten() {
             Some(id) => Credential::ClusterToken(id),
@@ -370,14 +379,16 @@ impl Conversation {
                 if tokens::is_presented(request) {
                     gate.token_rejected(self.origin);
                 }
-                return Err(self.access.tokens.refusal());
+                return Err(self.access.tokens.rejection());
             }
         };
-        let stage = self.serve(request, route, (KeySecret::default(), ""), manner, now_ms, out)?;
+        let stage = self.serve(request, route, (KeySecret::default(), ""), responder, now_ms, out)?;
         // A hello also resets the identity: a proxy sends the requests of different users over one connection.
-        if matches!(stage, Stage::Authorizing(_)) || (self.is_known_to_node && matches!(stage, Stage::Asked(..))) {
+        if matches!(stage, HttpStage::Authorizing(_))
+            || (self.is_known_to_node && matches!(stage, HttpStage::Waiting(..)))
+        {
             self.is_known_to_node = true;
-            self.wishes.push_front(hello);
+            self.outgoing.push_front(hello);
         }
         Ok(stage)
     }
@@ -385,188 +396,197 @@ impl Conversation {
     /// Serves an authenticated request. `key` authenticates as `account`; both are empty without an account.
     fn serve(
         &mut self,
-        request: &Request,
+        request: &HttpRequest,
         route: Route<'_>,
         (key, account): (KeySecret, &str),
-        manner: Manner,
+        responder: Responder,
         now_ms: u64,
         out: &mut Vec<u8>,
-    ) -> Result<Stage, Refusal> {
+    ) -> Result<HttpStage, HttpError> {
         // A cluster token has a single quota, regardless of the client address.
         let origin = if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin };
         match route {
-            Route::Text(text) => manner.text(200, text, out),
-            Route::Page => manner.file(page::files::document(), &page::files::policy(&self.access.servers), out),
+            Route::Text(text) => responder.text(200, text, out),
+            Route::WebUi => responder.file(page::files::document(), &page::files::policy(&self.access.servers), out),
             // A service worker is governed by the policy of its own response.
-            Route::File(file) => manner.file(file, &page::files::policy(&self.access.servers), out),
-            Route::Talk => {
+            Route::File(file) => responder.file(file, &page::files::policy(&self.access.servers), out),
+            Route::Chat => {
                 out.extend_from_slice(socket::accept(request)?.as_bytes());
-                self.wishes.push_back(Said::Hello(Codec::Page));
-                return Ok(Stage::Talking(Box::default()));
+                self.outgoing.push_back(ClientMessage::Hello(Codec::WebUi));
+                return Ok(HttpStage::Chatting(Box::default()));
             }
-            Route::Json(json) => manner.json(200, json, out),
-            Route::Options => manner.text(200, METHODS, out),
+            Route::Json(json) => responder.json(200, json, out),
+            Route::Options => responder.text(200, METHODS, out),
             Route::Status(page) => {
-                self.wishes.push_back(Said::Ask(Ask::Status { id: 0 }));
-                return Ok(Stage::Asked(manner, page));
+                self.outgoing.push_back(ClientMessage::Ask(Request::Status { id: 0 }));
+                return Ok(HttpStage::Waiting(responder, page));
             }
-            Route::Figures => {
-                self.wishes.push_back(Said::Figures);
-                return Ok(Stage::Asked(manner, Page::Figures));
+            Route::Metrics => {
+                self.outgoing.push_back(ClientMessage::Metrics);
+                return Ok(HttpStage::Waiting(responder, PendingResponse::Metrics));
             }
-            Route::Login(rooms) => return Ok(self.authorize(Authorizing::probe(manner, rooms)?)),
+            Route::CheckAccess(rooms) => return Ok(self.authorize(Authorizing::probe(responder, rooms)?)),
             Route::Publish(room, of) => {
-                let posting = Posting { key, origin, ..publish::read(request, room, of)? };
-                return Ok(self.post(manner, posting, account));
+                let posting = ProxyMessage { key, origin, ..publish::read(request, room, of)? };
+                return Ok(self.post(responder, posting, account));
             }
             Route::PublishJson => {
-                let posting = Posting { key, origin, ..publish::read_json(request)? };
-                return Ok(self.post(manner, posting, account));
+                let posting = ProxyMessage { key, origin, ..publish::read_json(request)? };
+                return Ok(self.post(responder, posting, account));
             }
-            Route::Hook(sender, room) => {
-                let most = self.access.message_bytes_max;
-                let read = hooks::read(sender, &|name| request.header(name), &request.body, most);
-                let hooked = read.map_err(|text| Refusal::new(400, "bad_hook", &text))?;
-                let Some(notice) = hooked.notice else {
-                    manner.bytes(PLAIN, OK, out);
-                    return Ok(after(manner));
+            Route::Webhook(sender, room) => {
+                let bytes_max = self.access.message_bytes_max;
+                let read = hooks::read(sender, &|name| request.header(name), &request.body, bytes_max);
+                let delivery = read.map_err(|text| HttpError::new(400, "bad_hook", &text))?;
+                let Some(notice) = delivery.notice else {
+                    responder.bytes(PLAIN, OK, out);
+                    return Ok(stage_after(responder));
                 };
-                let dedup = hooked.once.map(|once| publish::once(&[sender.name(), room, &once]));
-                let posting = Posting { author: sender.name(), room: publish::room(room)?, notice, dedup, key, origin };
-                self.wishes.push_back(Said::Post(posting.into()));
-                return Ok(Stage::Asked(manner, Page::Hooked));
+                let dedup = delivery.once.map(|once| publish::idempotency_key(&[sender.name(), room, &once]));
+                let posting =
+                    ProxyMessage { author: sender.name(), room: publish::room(room)?, notice, dedup, key, origin };
+                self.outgoing.push_back(ClientMessage::Post(posting.into()));
+                return Ok(HttpStage::Waiting(responder, PendingResponse::Webhook));
             }
-            Route::Follow(form, rooms) => return Ok(self.authorize(Authorizing::stream(request, form, rooms, now_ms)?)),
+            Route::Subscribe(form, rooms) => {
+                return Ok(self.authorize(Authorizing::stream(request, form, rooms, now_ms)?));
+            }
         }
-        Ok(after(manner))
+        Ok(stage_after(responder))
     }
 
-    fn authorize(&mut self, (authorizing, lookups): (Authorizing, Vec<Ask>)) -> Stage {
-        self.wishes.extend(lookups.into_iter().map(Said::Ask));
-        Stage::Authorizing(authorizing.into())
+    fn authorize(&mut self, (authorizing, lookups): (Authorizing, Vec<Request>)) -> HttpStage {
+        self.outgoing.extend(lookups.into_iter().map(ClientMessage::Ask));
+        HttpStage::Authorizing(authorizing.into())
     }
 
     /// Rejects a request and closes the connection, because more node responses for it may still arrive.
-    fn abort(&mut self, mut manner: Manner, refusal: &Refusal, out: &mut Vec<u8>) -> Stage {
-        manner.stays = false;
-        manner.refuse(refusal, out);
-        self.wishes.clear();
-        Stage::Over
+    fn abort(&mut self, mut responder: Responder, rejection: &HttpError, out: &mut Vec<u8>) -> HttpStage {
+        responder.keep_alive = false;
+        responder.error(rejection, out);
+        self.outgoing.clear();
+        HttpStage::Finished
     }
 
-    fn post(&mut self, manner: Manner, posting: Posting, account: &str) -> Stage {
+    fn post(&mut self, responder: Responder, posting: ProxyMessage, account: &str) -> HttpStage {
         let author = if account.is_empty() { posting.author } else { account };
-        let page = Page::Message(posting.clone().into(), author.into());
-        self.wishes.push_back(Said::Post(posting.into()));
-        Stage::Asked(manner, page)
+        let page = PendingResponse::Message(posting.clone().into(), author.into());
+        self.outgoing.push_back(ClientMessage::Post(posting.into()));
+        HttpStage::Waiting(responder, page)
     }
 
     /// Appends the error that TLS is required.
-    pub fn bar(&mut self, out: &mut Vec<u8>) {
+    pub fn reject_plaintext(&mut self, out: &mut Vec<u8>) {
         let text = "this server requires TLS for remote clients: use https:// or wss://";
-        Manner::default().refuse(&Refusal::new(403, "tls_only", text), out);
-        self.stage = Stage::Over;
+        Responder::default().error(&HttpError::new(403, "tls_only", text), out);
+        self.stage = HttpStage::Finished;
     }
 
     /// Appends the response to a metrics request.
-    pub fn show(&mut self, figures: &str, out: &mut Vec<u8>) {
-        if let Stage::Asked(manner, Page::Figures) = self.stage {
-            manner.bytes(FIGURES, figures, out);
-            self.stage = after(manner);
+    pub fn write_metrics(&mut self, metrics: &str, out: &mut Vec<u8>) {
+        if let HttpStage::Waiting(responder, PendingResponse::Metrics) = self.stage {
+            responder.bytes(PROMETHEUS_TEXT, metrics, out);
+            self.stage = stage_after(responder);
         }
     }
 
-    pub fn answer(&mut self, answer: &Answer, out: &mut Vec<u8>) {
+    pub fn write_response(&mut self, response: &Response, out: &mut Vec<u8>) {
         match std::mem::take(&mut self.stage) {
-            Stage::Admitting(mut admitting) => {
-                let manner = admitting.manner;
-                self.stage = match answer {
-                    Answer::Account { told: AccountTold::Account(AccountInfo { name, .. }), .. } => {
-                        let Admitting { request, key, now_ms, .. } = *admitting;
+            HttpStage::Authenticating(mut authenticating) => {
+                let responder = authenticating.responder;
+                self.stage = match response {
+                    Response::Account { told: AccountResponse::Account(AccountInfo { name, .. }), .. } => {
+                        let Authenticating { request, key, now_ms, .. } = *authenticating;
                         let served = route(&request)
-                            .and_then(|route| self.serve(&request, route, (key, name), manner, now_ms, out));
-                        served.unwrap_or_else(|refusal| {
-                            manner.refuse(&refusal, out);
-                            after(manner)
+                            .and_then(|route| self.serve(&request, route, (key, name), responder, now_ms, out));
+                        served.unwrap_or_else(|rejection| {
+                            responder.error(&rejection, out);
+                            stage_after(responder)
                         })
                     }
-                    Answer::Refused { code, text, .. } => self.abort(manner, &Refusal::of(*code, text), out),
-                    Answer::Fatal { text } => self.abort(Manner::default(), &Refusal::new(503, "busy", text), out),
-                    Answer::Welcome { .. } => {
-                        admitting.welcomes += 1;
-                        if admitting.welcomes == 2 {
-                            self.wishes.push_back(Said::Ask(Ask::Account {
+                    Response::Refused { code, text, .. } => {
+                        self.abort(responder, &HttpError::from_code(*code, text), out)
+                    }
+                    Response::Fatal { text } => {
+                        self.abort(Responder::default(), &HttpError::new(503, "busy", text), out)
+                    }
+                    Response::Welcome { .. } => {
+                        authenticating.welcomes += 1;
+                        if authenticating.welcomes == 2 {
+                            self.outgoing.push_back(ClientMessage::Ask(Request::Account {
                                 id: 0,
                                 once: 0,
-                                ask: AccountAsk::Whoami.into(),
+                                ask: AccountRequest::Whoami.into(),
                             }));
                         }
-                        Stage::Admitting(admitting)
+                        HttpStage::Authenticating(authenticating)
                     }
-                    _ => Stage::Admitting(admitting),
+                    _ => HttpStage::Authenticating(authenticating),
                 };
             }
-            Stage::Authorizing(mut authorizing) => match authorizing.record(answer) {
-                Ok(false) => self.stage = Stage::Authorizing(authorizing),
+            HttpStage::Authorizing(mut authorizing) => match authorizing.record(response) {
+                Ok(false) => self.stage = HttpStage::Authorizing(authorizing),
                 Ok(true) => {
                     let (stage, rooms) = authorizing.accept(out);
                     self.stage = stage;
-                    rooms.iter().for_each(|room| self.answer(room, out));
+                    rooms.iter().for_each(|room| self.write_response(room, out));
                 }
-                Err(refusal) => self.stage = self.abort(authorizing.manner, &refusal, out),
+                Err(rejection) => self.stage = self.abort(authorizing.responder, &rejection, out),
             },
-            Stage::Asked(manner, page) => {
-                self.stage = match answer {
-                    Answer::Fatal { text } => {
-                        Manner::default().refuse(&Refusal::new(503, "busy", text), out);
-                        Stage::Over
+            HttpStage::Waiting(responder, page) => {
+                self.stage = match response {
+                    Response::Fatal { text } => {
+                        Responder::default().error(&HttpError::new(503, "busy", text), out);
+                        HttpStage::Finished
                     }
-                    _ if page.respond(manner, answer, out) => after(manner),
-                    _ => Stage::Asked(manner, page),
+                    _ if page.respond(responder, response, out) => stage_after(responder),
+                    _ => HttpStage::Waiting(responder, page),
                 };
             }
-            Stage::Following(mut follower) => {
-                let (asks, is_done) = follower.hear(answer);
-                self.wishes.extend(asks.into_iter().map(Said::Ask));
+            HttpStage::Streaming(mut subscriber) => {
+                let (requests, is_done) = subscriber.on_response(response);
+                self.outgoing.extend(requests.into_iter().map(ClientMessage::Ask));
                 // A rejected subscription would silently miss messages, so close and let the client reconnect.
-                let is_broken = matches!(answer, Answer::Fatal { .. } | Answer::Refused { .. });
-                match follower.form {
-                    Form::Socket if is_done || is_broken => out.extend_from_slice(&socket::closing(socket::NORMAL)),
+                let is_broken = matches!(response, Response::Fatal { .. } | Response::Refused { .. });
+                match subscriber.form {
+                    StreamFormat::Socket if is_done || is_broken => {
+                        out.extend_from_slice(&socket::close_frame(socket::NORMAL))
+                    }
                     _ if is_done => out.extend_from_slice(stream::END),
                     _ => {}
                 }
-                self.stage = if is_done || is_broken { Stage::Over } else { Stage::Following(follower) };
+                self.stage = if is_done || is_broken { HttpStage::Finished } else { HttpStage::Streaming(subscriber) };
             }
-            Stage::Talking(mut speaker) => {
-                speaker.hear(answer);
-                page::told::answer(answer, &self.access.servers, out);
-                let is_over = matches!(answer, Answer::Fatal { .. });
-                if is_over {
-                    out.extend_from_slice(&socket::closing(socket::NORMAL));
+            HttpStage::Chatting(mut state) => {
+                state.on_response(response);
+                page::told::encode_response(response, &self.access.servers, out);
+                let is_finished = matches!(response, Response::Fatal { .. });
+                if is_finished {
+                    out.extend_from_slice(&socket::close_frame(socket::NORMAL));
                 }
-                self.stage = if is_over { Stage::Over } else { Stage::Talking(speaker) };
+                self.stage = if is_finished { HttpStage::Finished } else { HttpStage::Chatting(state) };
             }
-            Stage::Idle => {
-                if let Answer::Fatal { text } = answer {
-                    let status = if self.parser.has_begun() { 408 } else { 503 };
-                    Manner::default().refuse(&Refusal::new(status, "closed", text), out);
-                    self.stage = Stage::Over;
+            HttpStage::Idle => {
+                if let Response::Fatal { text } = response {
+                    let status = if self.parser.has_started() { 408 } else { 503 };
+                    Responder::default().error(&HttpError::new(status, "closed", text), out);
+                    self.stage = HttpStage::Finished;
                 }
             }
-            Stage::Over => self.stage = Stage::Over,
+            HttpStage::Finished => self.stage = HttpStage::Finished,
         }
     }
 }
 
 const PLAIN: &str = "text/plain; charset=utf-8";
 /// The Prometheus text format.
-const FIGURES: &str = "text/plain; version=0.0.4; charset=utf-8";
+const PROMETHEUS_TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
 
 /// The exact body that Alertmanager and Slack clients expect on success.
 const OK: &str = "ok";
 
-fn after(manner: Manner) -> Stage {
-    if manner.stays { Stage::Idle } else { Stage::Over }
+fn stage_after(responder: Responder) -> HttpStage {
+    if responder.keep_alive { HttpStage::Idle } else { HttpStage::Finished }
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use crate::talk::StatusRow;
 
 /// Returns the reason why the server is not ready, or `None` if it is.
 #[must_use]
-pub fn trouble(row: &StatusRow) -> Option<&'static str> {
+pub fn not_ready_reason(row: &StatusRow) -> Option<&'static str> {
     if row.serves {
         None
     } else if row.repairing {
@@ -21,10 +21,10 @@ pub fn trouble(row: &StatusRow) -> Option<&'static str> {
 /// Returns the server's health report as JSON.
 #[must_use]
 pub fn health(row: &StatusRow) -> String {
-    let trouble = trouble(row);
+    let reason = not_ready_reason(row);
     let health = json!({
-        "status": if trouble.is_none() { "ok" } else { "unavailable" },
-        "trouble": trouble,
+        "status": if reason.is_none() { "ok" } else { "unavailable" },
+        "trouble": reason,
         "server": row.id,
         "role": row.role.name(),
         "leader": row.leader,

@@ -3,28 +3,31 @@
 
 use core::net::IpAddr;
 
-use super::refusal::Refusal;
-use super::request::Request;
+use super::refusal::HttpError;
+use super::request::HttpRequest;
 
 /// The host names and origins of this cluster's servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Names {
+pub struct AllowedHosts {
     /// Lowercase host names.
     names: Vec<String>,
     /// The `host:port` of each server's web UI. All are allowed origins, because the UI fails over to other servers.
-    pages: Vec<String>,
+    origins: Vec<String>,
 }
 
 /// Domain suffixes that cannot be registered publicly.
-const PRIVATE: &[&str] =
+const PRIVATE_SUFFIXES: &[&str] =
     &[".localhost", ".local", ".lan", ".internal", ".home.arpa", ".intranet", ".corp", ".home", ".test"];
 
-impl Names {
+impl AllowedHosts {
     #[must_use]
-    pub fn new<'a>(names: impl IntoIterator<Item = &'a str>, pages: impl IntoIterator<Item = &'a str>) -> Names {
-        Names {
+    pub fn new<'a>(
+        names: impl IntoIterator<Item = &'a str>,
+        origins: impl IntoIterator<Item = &'a str>,
+    ) -> AllowedHosts {
+        AllowedHosts {
             names: names.into_iter().map(str::to_lowercase).collect(),
-            pages: pages.into_iter().map(place).collect(),
+            origins: origins.into_iter().map(normalize_authority).collect(),
         }
     }
 
@@ -32,44 +35,44 @@ impl Names {
     ///
     /// # Errors
     /// Fails if the request may have been made by a browser on behalf of another site.
-    pub fn check(&self, request: &Request) -> Result<(), Refusal> {
+    pub fn check(&self, request: &HttpRequest) -> Result<(), HttpError> {
         // Liveness is public, and the web UI of other servers probes it.
         if request.path == ["livez"] {
             return Ok(());
         }
         let host = request.header("Host").unwrap_or_default();
-        if !host.is_empty() && !self.is_ours(without_port(&host)) {
+        if !host.is_empty() && !self.is_allowed(without_port(&host)) {
             let name = without_port(&host);
             let text = format!(
                 "unknown host name {name}: use an IP address, or add it to `names` in the [http] section of the \
                  server configuration"
             );
-            return Err(Refusal::new(421, "unknown_name", &text));
+            return Err(HttpError::new(421, "unknown_name", &text));
         }
         let origin = request.header("Origin").unwrap_or_default();
         let is_own = origin.split_once("://").is_some_and(|(_, authority)| {
-            authority.eq_ignore_ascii_case(&host) || self.pages.contains(&place(authority))
+            authority.eq_ignore_ascii_case(&host) || self.origins.contains(&normalize_authority(authority))
         });
-        let is_foreign =
+        let is_cross_site =
             request.header("Sec-Fetch-Site").is_some_and(|site| site == "cross-site" || site == "same-site");
-        let is_visit =
+        let is_navigation =
             request.header("Sec-Fetch-Mode").is_some_and(|mode| mode == "navigate") && request.method == "GET";
-        if (!origin.is_empty() && !is_own) || (is_foreign && !is_visit && !is_own) {
-            return Err(Refusal::new(403, "foreign_page", "cross-site requests are not allowed"));
+        if (!origin.is_empty() && !is_own) || (is_cross_site && !is_navigation && !is_own) {
+            return Err(HttpError::new(403, "foreign_page", "cross-site requests are not allowed"));
         }
         Ok(())
     }
 
-    fn is_ours(&self, name: &str) -> bool {
+    fn is_allowed(&self, name: &str) -> bool {
         let name = name.trim_end_matches('.').to_lowercase();
         // A name without a dot is local to the network, such as a container name.
-        let is_private = !name.contains('.') || PRIVATE.iter().any(|end| name.ends_with(end));
+        let is_private = !name.contains('.') || PRIVATE_SUFFIXES.iter().any(|suffix| name.ends_with(suffix));
         is_private || name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok() || self.names.contains(&name)
     }
 }
 
 /// Normalizes a `host:port`, mapping all names for loopback to one.
-fn place(authority: &str) -> String {
+fn normalize_authority(authority: &str) -> String {
     let authority = authority.to_lowercase();
     match authority.rsplit_once(':') {
         Some(("localhost" | "[::1]", port)) => format!("127.0.0.1:{port}"),
@@ -88,10 +91,10 @@ mod tests {
 
     fn check(headers: &[(&str, &str)]) -> Result<(), u16> {
         let headers = headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
-        let request = Request { method: "GET".to_string(), headers, ..Request::default() };
-        Names::new(["chat.Example.org"], ["127.0.0.1:8011", "chat2:8010"])
+        let request = HttpRequest { method: "GET".to_string(), headers, ..HttpRequest::default() };
+        AllowedHosts::new(["chat.Example.org"], ["127.0.0.1:8011", "chat2:8010"])
             .check(&request)
-            .map_err(|refusal| refusal.status)
+            .map_err(|rejection| rejection.status)
     }
 
     #[test]

@@ -8,12 +8,12 @@ use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 
 use super::json::{Document, Json};
-use super::refusal::Refusal;
-use super::request::Request;
-use crate::agent::resident::Posting;
+use super::refusal::HttpError;
+use super::request::HttpRequest;
+use crate::agent::resident::ProxyMessage;
 use crate::limits;
-use crate::plain::Plain;
-use crate::talk::{DedupKey, KeySecret, Notice};
+use crate::plain::PlainText;
+use crate::talk::{IdempotencyKey, KeySecret, Notice};
 use crate::types::Origin;
 
 /// The author of messages posted without an account.
@@ -34,7 +34,7 @@ const SEQUENCE: &[&str] = &["x-sequence-id", "sequence-id", "sequence_id", "sid"
 
 /// Unsupported ntfy features. They are rejected, because ignoring them would lose something. Cosmetic ones, such as
 /// icons and formatting, are ignored.
-const UNKNOWN: &[(&[&str], &str)] = &[
+const UNSUPPORTED: &[(&[&str], &str)] = &[
     (&["x-email", "x-e-mail", "email", "e-mail", "mail", "e"], "email"),
     (&["x-call", "call"], "phone calls"),
     (&["x-delay", "delay", "x-at", "at", "x-in", "in"], "delayed messages"),
@@ -49,19 +49,19 @@ const UNKNOWN: &[(&[&str], &str)] = &[
 ///
 /// # Errors
 /// Fails if the message is invalid or uses an unsupported feature.
-pub fn read(request: &Request, room: &str, key: Option<&str>) -> Result<Posting, Refusal> {
+pub fn read(request: &HttpRequest, room: &str, key: Option<&str>) -> Result<ProxyMessage, HttpError> {
     let get = |names: &[&str]| parameter(request, names).unwrap_or_default();
-    for (names, what) in UNKNOWN {
+    for (names, what) in UNSUPPORTED {
         if !matches!(&*get(names).to_lowercase(), "" | "0" | "no" | "false") {
-            return Err(unknown(what));
+            return Err(unsupported(what));
         }
     }
     if matches!(&*get(CACHE).to_lowercase(), "0" | "no" | "false") {
-        return Err(unknown("uncached messages"));
+        return Err(unsupported("uncached messages"));
     }
     // Clients send long texts as files.
     let body = plain(request.body.clone())
-        .map_err(|refusal| if get(FILE).is_empty() { refusal } else { unknown("non-text attachments") })?;
+        .map_err(|rejection| if get(FILE).is_empty() { rejection } else { unsupported("non-text attachments") })?;
     let text = match body.trim() {
         "" => plain(get(MESSAGE).replace("\\n", "\n").into_bytes())?,
         body => body.to_string(),
@@ -82,42 +82,42 @@ pub fn read(request: &Request, room: &str, key: Option<&str>) -> Result<Posting,
 ///
 /// # Errors
 /// Fails if the message is invalid or uses an unsupported feature.
-pub fn read_json(request: &Request) -> Result<Posting, Refusal> {
-    let bad = |text: &str| Refusal::new(400, "bad_json", text);
+pub fn read_json(request: &HttpRequest) -> Result<ProxyMessage, HttpError> {
+    let bad = |text: &str| HttpError::new(400, "bad_json", text);
     let form = r#"{"topic": "ROOM", "message": "TEXT"}"#;
     let document = Document::parse(&request.body, limits::JSON_VALUES_MAX)
         .map_err(|error| bad(&format!("post to /ROOM, or send a JSON body like {form}: {error}")))?;
     let fields = document.root();
-    let (room, body) = (word(fields.get("topic")), word(fields.get("message")).into());
+    let (room, body) = (header_value(fields.get("topic")), header_value(fields.get("message")).into());
     if room.is_empty() {
         return Err(bad(&format!("`topic` is missing: set it to the room name, as in {form}")));
     }
     let parameters = fields.members().filter(|(name, _)| is_parameter(name));
-    let query = parameters.map(|(name, value)| (name.to_string(), word(value))).collect();
-    read(&Request { headers: request.headers.clone(), query, body, ..Request::default() }, &room, None)
+    let query = parameters.map(|(name, value)| (name.to_string(), header_value(value))).collect();
+    read(&HttpRequest { headers: request.headers.clone(), query, body, ..HttpRequest::default() }, &room, None)
 }
 
 /// Checks whether [`read`] uses a parameter of this name.
 fn is_parameter(name: &str) -> bool {
     let supported = [TITLE, MESSAGE, PRIORITY, TAGS, CLICK, FILE, CACHE, SEQUENCE];
-    let mut names = supported.into_iter().chain(UNKNOWN.iter().map(|(names, _)| *names)).flatten();
+    let mut names = supported.into_iter().chain(UNSUPPORTED.iter().map(|(names, _)| *names)).flatten();
     names.any(|known| known.eq_ignore_ascii_case(name))
 }
 
 /// Formats a JSON value as a header value.
-fn word(value: Json<'_>) -> String {
+fn header_value(value: Json<'_>) -> String {
     let mut word = Vec::new();
-    append_word(value, &mut word);
+    append_header_value(value, &mut word);
     String::from_utf8(word).unwrap_or_default()
 }
 
-fn append_word(value: Json<'_>, out: &mut Vec<u8>) {
+fn append_header_value(value: Json<'_>, out: &mut Vec<u8>) {
     if let Some(text) = value.as_str() {
         out.extend_from_slice(text.as_bytes());
     } else if value.is_array() {
         for (n, element) in value.elements().enumerate() {
             out.extend((n > 0).then_some(b','));
-            append_word(element, out);
+            append_header_value(element, out);
         }
     } else if !value.is_null() && value != false {
         // Writing to a vector cannot fail.
@@ -125,7 +125,7 @@ fn append_word(value: Json<'_>, out: &mut Vec<u8>) {
     }
 }
 
-fn posting(request: &Request, room: &str, mut notice: Notice<'static>) -> Result<Posting, Refusal> {
+fn posting(request: &HttpRequest, room: &str, mut notice: Notice<'static>) -> Result<ProxyMessage, HttpError> {
     if notice.is_empty() {
         notice.text = TRIGGERED.into();
     }
@@ -135,49 +135,56 @@ fn posting(request: &Request, room: &str, mut notice: Notice<'static>) -> Result
     for (what, text, most) in parts.into_iter().chain([("key", &notice.key, key)]) {
         if text.len() > most {
             let text = format!("`{what}` is {} bytes long, which exceeds the limit of {most}", text.len());
-            return Err(Refusal::new(413, "text_too_long", &text));
+            return Err(HttpError::new(413, "text_too_long", &text));
         }
     }
     let key = request.header("Idempotency-Key").filter(|key| !key.is_empty());
     // Include the content, so that a key reused for a different message is not mistaken for a retry.
-    let dedup = key.map(|key| once(&["request", &key, room, &notice.key, &notice.plain()]));
-    Ok(Posting { author: AUTHOR, room: self::room(room)?, notice, dedup, key: KeySecret::default(), origin: Origin(0) })
+    let dedup = key.map(|key| idempotency_key(&["request", &key, room, &notice.key, &notice.plain()]));
+    Ok(ProxyMessage {
+        author: AUTHOR,
+        room: self::room(room)?,
+        notice,
+        dedup,
+        key: KeySecret::default(),
+        origin: Origin(0),
+    })
 }
 
 /// Validates the name of a room to post to.
 ///
 /// # Errors
 /// Fails if the name contains a comma, because such a room could not be read over HTTP.
-pub fn room(name: &str) -> Result<String, Refusal> {
+pub fn room(name: &str) -> Result<String, HttpError> {
     if name.contains(',') {
         let text = format!("cannot post to several rooms at once (\"{name}\"): send one request per room");
-        return Err(Refusal::new(400, "bad_room_name", &text));
+        return Err(HttpError::new(400, "bad_room_name", &text));
     }
     Ok(name.to_string())
 }
 
 /// Derives an idempotency key from `parts`. The result is the same on every server.
 #[must_use]
-pub fn once(parts: &[&str]) -> DedupKey {
+pub fn idempotency_key(parts: &[&str]) -> IdempotencyKey {
     let mut hash = Sha256::new_with_prefix(b"syncnet idempotency ");
     for part in parts {
         hash.update((part.len() as u64).to_le_bytes());
         hash.update(part);
     }
     let hash = hash.finalize();
-    DedupKey(std::array::from_fn(|n| hash[n]))
+    IdempotencyKey(std::array::from_fn(|n| hash[n]))
 }
 
-fn unknown(what: &str) -> Refusal {
-    Refusal::new(400, "not_offered", &format!("SyncNet does not support {what}: remove that option and retry"))
+fn unsupported(what: &str) -> HttpError {
+    HttpError::new(400, "not_offered", &format!("SyncNet does not support {what}: remove that option and retry"))
 }
 
-fn plain(bytes: Vec<u8>) -> Result<String, Refusal> {
-    let plain = Plain::read(bytes).map_err(|unfit| Refusal::of(unfit.code(), &unfit.to_string()))?;
+fn plain(bytes: Vec<u8>) -> Result<String, HttpError> {
+    let plain = PlainText::read(bytes).map_err(|error| HttpError::from_code(error.code(), &error.to_string()))?;
     Ok(plain.text)
 }
 
-fn priority(text: &str) -> Result<u8, Refusal> {
+fn priority(text: &str) -> Result<u8, HttpError> {
     Ok(match text.trim().to_lowercase().as_str() {
         "" | "0" | "3" | "default" => 3,
         "1" | "min" => 1,
@@ -188,24 +195,24 @@ fn priority(text: &str) -> Result<u8, Refusal> {
         rfc if rfc.starts_with("u=") => 3,
         _ => {
             let text = format!("invalid priority \"{text}\": use 1 to 5, min, low, default, high or urgent");
-            return Err(Refusal::new(400, "bad_priority", &text));
+            return Err(HttpError::new(400, "bad_priority", &text));
         }
     })
 }
 
 /// Returns the first header with one of these names, falling back to the query string.
 #[must_use]
-pub fn parameter(request: &Request, names: &[&str]) -> Option<String> {
+pub fn parameter(request: &HttpRequest, names: &[&str]) -> Option<String> {
     let in_query = |name: &&str| {
         let found = request.query.iter().find(|(other, _)| other.eq_ignore_ascii_case(name));
         found.map(|(_, value)| value.trim().to_string())
     };
     let in_headers = names.iter().filter_map(|name| request.header(name)).find(|value| !value.is_empty());
-    in_headers.map(|value| unencoded(&value).into_owned()).or_else(|| names.iter().find_map(in_query))
+    in_headers.map(|value| decode_rfc2047(&value).into_owned()).or_else(|| names.iter().find_map(in_query))
 }
 
 /// Decodes RFC 2047 encoded words (`=?UTF-8?B?...?=`) in a header value.
-fn unencoded(text: &str) -> Cow<'_, str> {
+fn decode_rfc2047(text: &str) -> Cow<'_, str> {
     if !text.contains("=?") {
         return text.into();
     }
@@ -238,12 +245,12 @@ fn unencoded(text: &str) -> Cow<'_, str> {
 mod tests {
     use super::*;
 
-    fn request(headers: &[(&str, &str)], query: &[(&str, &str)], body: &str) -> Request {
-        Request {
+    fn request(headers: &[(&str, &str)], query: &[(&str, &str)], body: &str) -> HttpRequest {
+        HttpRequest {
             headers: headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect(),
             query: query.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
             body: body.as_bytes().to_vec(),
-            ..Request::default()
+            ..HttpRequest::default()
         }
     }
 
@@ -292,10 +299,10 @@ mod tests {
         }
         assert_eq!(code(&[("Cache", "no")]), "not_offered");
         let long = "x".repeat(limits::NOTICE_LINE_BYTES_MAX + 1);
-        let refusal = read(&request(&[("Title", &long)], &[], "x"), "ops", None).unwrap_err();
-        assert!(refusal.status == 413 && refusal.text.starts_with("`title` is 1025 bytes"), "{refusal:?}");
+        let rejection = read(&request(&[("Title", &long)], &[], "x"), "ops", None).unwrap_err();
+        assert!(rejection.status == 413 && rejection.text.starts_with("`title` is 1025 bytes"), "{rejection:?}");
         assert_eq!(read(&request(&[], &[], "x"), "a,b", None).unwrap_err().code, "bad_room_name");
-        let picture = Request { body: vec![0xFF, 0xD8], ..request(&[("Filename", "a.jpg")], &[], "") };
+        let picture = HttpRequest { body: vec![0xFF, 0xD8], ..request(&[("Filename", "a.jpg")], &[], "") };
         assert_eq!(read(&picture, "ops", None).unwrap_err().code, "not_offered");
         assert_eq!(read(&request(&[("Filename", "a.txt")], &[], "long"), "ops", None).unwrap().notice.text, "long");
         assert_eq!(code(&[("Priority", "soon")]), "bad_priority");
@@ -317,7 +324,7 @@ mod tests {
 
     #[test]
     fn bodies_are_normalized_to_plain_text() {
-        let body = |body: &[u8]| read(&Request { body: body.to_vec(), ..Request::default() }, "ops", None);
+        let body = |body: &[u8]| read(&HttpRequest { body: body.to_vec(), ..HttpRequest::default() }, "ops", None);
         assert_eq!(body(b"\xEF\xBB\xBF\x1b[31mred\x1b[0m\r\n").unwrap().notice.text, "red");
         assert!(body(b"gr\xfc\xdfe").unwrap_err().text.contains("LATIN1"));
     }
@@ -330,7 +337,7 @@ mod tests {
             ("=?latin1?Q?x?=", "=?latin1?Q?x?="),
             ("plain", "plain"),
         ] {
-            assert_eq!(unencoded(given), text);
+            assert_eq!(decode_rfc2047(given), text);
         }
     }
 }

@@ -1,35 +1,35 @@
 //! Writes fixed-length responses: text, JSON, or a minimal HTML page for browsers.
 
-use super::refusal::Refusal;
-use super::request::Request;
+use super::refusal::HttpError;
+use super::request::HttpRequest;
 
 /// Writes a response in the form that the request calls for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Manner {
+pub struct Responder {
     /// Whether to omit the body because the method was `HEAD`.
-    is_bare: bool,
+    is_head: bool,
     /// Whether the connection is kept alive.
-    pub stays: bool,
+    pub keep_alive: bool,
     /// Whether the client uses HTTP/1.0, where keep-alive must be explicit.
-    is_old: bool,
+    is_http_10: bool,
     /// Whether the client is a browser that accepts HTML.
-    is_seen: bool,
+    wants_html: bool,
 }
 
-impl Manner {
+impl Responder {
     #[must_use]
-    pub fn of(request: &Request) -> Manner {
+    pub fn for_request(request: &HttpRequest) -> Responder {
         let accepts = request.header("Accept").unwrap_or_default();
-        Manner {
-            is_bare: request.method == "HEAD",
-            stays: request.stays,
-            is_old: !request.is_modern,
-            is_seen: accepts.contains("text/html"),
+        Responder {
+            is_head: request.method == "HEAD",
+            keep_alive: request.stays,
+            is_http_10: !request.is_modern,
+            wants_html: accepts.contains("text/html"),
         }
     }
 
     pub fn text(self, status: u16, text: &str, out: &mut Vec<u8>) {
-        if self.is_seen {
+        if self.wants_html {
             let text = text.replace('&', "&amp;").replace('<', "&lt;");
             let page = format!(
                 "<!doctype html><html lang=en><meta charset=utf-8><meta name=viewport content=\"width=device-width\">\
@@ -45,30 +45,30 @@ impl Manner {
     }
 
     /// Writes a web UI file with its content type and content security policy.
-    pub fn file(self, (kind, body): (&str, &str), policy: &str, out: &mut Vec<u8>) {
-        self.write_under(policy, (200, kind), body, out);
+    pub fn file(self, (content_type, body): (&str, &str), policy: &str, out: &mut Vec<u8>) {
+        self.write_with_policy(policy, (200, content_type), body, out);
     }
 
     /// Writes a 200 response with exactly this body.
-    pub fn bytes(self, kind: &str, body: &str, out: &mut Vec<u8>) {
-        self.write(200, kind, body, out);
+    pub fn bytes(self, content_type: &str, body: &str, out: &mut Vec<u8>) {
+        self.write(200, content_type, body, out);
     }
 
-    pub fn refuse(self, refusal: &Refusal, out: &mut Vec<u8>) {
-        if self.is_seen {
-            return self.text(refusal.status, &refusal.text, out);
+    pub fn error(self, rejection: &HttpError, out: &mut Vec<u8>) {
+        if self.wants_html {
+            return self.text(rejection.status, &rejection.text, out);
         }
-        self.json(refusal.status, &refusal.json(), out);
+        self.json(rejection.status, &rejection.json(), out);
     }
 
-    fn write(self, status: u16, kind: &str, body: &str, out: &mut Vec<u8>) {
-        self.write_under("default-src 'none'; style-src 'unsafe-inline'", (status, kind), body, out);
+    fn write(self, status: u16, content_type: &str, body: &str, out: &mut Vec<u8>) {
+        self.write_with_policy("default-src 'none'; style-src 'unsafe-inline'", (status, content_type), body, out);
     }
 
-    fn write_under(self, policy: &str, (status, kind): (u16, &str), body: &str, out: &mut Vec<u8>) {
+    fn write_with_policy(self, policy: &str, (status, content_type): (u16, &str), body: &str, out: &mut Vec<u8>) {
         out.extend_from_slice(format!("HTTP/1.1 {status} {}\r\n", reason(status)).as_bytes());
         let mut header = |name: &str, value: &str| out.extend_from_slice(format!("{name}: {value}\r\n").as_bytes());
-        header("Content-Type", kind);
+        header("Content-Type", content_type);
         header("Content-Length", &body.len().to_string());
         header("Cache-Control", "no-store");
         header("X-Content-Type-Options", "nosniff");
@@ -80,13 +80,13 @@ impl Manner {
             503 => header("Retry-After", "1"),
             _ => {}
         }
-        match (self.stays, self.is_old) {
+        match (self.keep_alive, self.is_http_10) {
             (false, _) => header("Connection", "close"),
             (true, true) => header("Connection", "keep-alive"),
             (true, false) => {}
         }
         out.extend_from_slice(b"\r\n");
-        if !self.is_bare {
+        if !self.is_head {
             out.extend_from_slice(body.as_bytes());
         }
     }

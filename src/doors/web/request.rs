@@ -2,12 +2,12 @@
 
 use std::ops::Range;
 
-use super::refusal::Refusal;
+use super::refusal::HttpError;
 use crate::limits;
 
 /// A complete HTTP request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Request {
+pub struct HttpRequest {
     pub method: String,
     /// The percent-decoded path segments.
     pub path: Vec<String>,
@@ -20,7 +20,7 @@ pub struct Request {
     pub stays: bool,
 }
 
-impl Request {
+impl HttpRequest {
     /// Returns the value of a header. The name is case-insensitive.
     #[must_use]
     pub fn header(&self, name: &str) -> Option<String> {
@@ -30,7 +30,7 @@ impl Request {
 
     /// Returns true if a comma-separated header contains `word`.
     #[must_use]
-    pub fn lists(&self, name: &str, word: &str) -> bool {
+    pub fn header_contains(&self, name: &str, word: &str) -> bool {
         let all = self.headers.iter().filter(|(other, _)| other.eq_ignore_ascii_case(name));
         let has = |value: &[u8]| {
             String::from_utf8_lossy(value).split(',').any(|found| found.trim().eq_ignore_ascii_case(word))
@@ -41,26 +41,26 @@ impl Request {
 
 /// The result of parsing the input so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Parsed {
+pub enum ParseResult {
     /// More bytes are needed.
     Incomplete,
     /// More bytes are needed, and the client is waiting for `100 Continue`.
-    Awaited,
+    ExpectsContinue,
     /// A request and the number of bytes consumed.
-    Complete(Request, usize),
+    Complete(HttpRequest, usize),
 }
 
 /// Parser state for the request at the start of the input. Each byte is scanned once, however slowly the bytes arrive.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Parser {
+pub struct HttpParser {
     /// The number of bytes already scanned for the end of the head.
-    seen: usize,
+    scanned: usize,
     head: Option<Head>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Head {
-    request: Request,
+    request: HttpRequest,
     body: Body,
 }
 
@@ -69,53 +69,54 @@ enum Body {
     Sized(Range<usize>),
     /// The chunks received so far, and the offset of the next one.
     Chunked {
-        pieces: Vec<Range<usize>>,
+        chunks: Vec<Range<usize>>,
         next: usize,
         bytes: usize,
     },
 }
 
-impl Parser {
+impl HttpParser {
     /// Returns true if part of a request has been received.
     #[must_use]
-    pub fn has_begun(&self) -> bool {
-        self.seen > 0 || self.head.is_some()
+    pub fn has_started(&self) -> bool {
+        self.scanned > 0 || self.head.is_some()
     }
 
     /// Parses the unconsumed input.
     ///
     /// # Errors
     /// The error to send before closing the connection, since the start of the next request is unknown.
-    pub fn read(&mut self, bytes: &[u8]) -> Result<Parsed, Refusal> {
+    pub fn read(&mut self, bytes: &[u8]) -> Result<ParseResult, HttpError> {
         if self.head.is_none() {
-            let Some(head) = self.read_head(bytes)? else { return Ok(Parsed::Incomplete) };
-            let awaited = head.request.lists("Expect", "100-continue") && !head.body.is_there(bytes);
+            let Some(head) = self.read_head(bytes)? else { return Ok(ParseResult::Incomplete) };
+            let expects_continue =
+                head.request.header_contains("Expect", "100-continue") && !head.body.is_received(bytes);
             self.head = Some(head);
-            if awaited {
-                return Ok(Parsed::Awaited);
+            if expects_continue {
+                return Ok(ParseResult::ExpectsContinue);
             }
         }
-        let Some(head) = &mut self.head else { return Ok(Parsed::Incomplete) };
-        let Some(end) = head.body.read(bytes)? else { return Ok(Parsed::Incomplete) };
+        let Some(head) = &mut self.head else { return Ok(ParseResult::Incomplete) };
+        let Some(end) = head.body.read(bytes)? else { return Ok(ParseResult::Incomplete) };
         let mut request = std::mem::take(&mut head.request);
         request.body = match &head.body {
             Body::Sized(range) => bytes[range.clone()].to_vec(),
-            Body::Chunked { pieces, .. } => pieces.iter().flat_map(|piece| &bytes[piece.clone()]).copied().collect(),
+            Body::Chunked { chunks, .. } => chunks.iter().flat_map(|chunk| &bytes[chunk.clone()]).copied().collect(),
         };
-        *self = Parser::default();
-        Ok(Parsed::Complete(request, end))
+        *self = HttpParser::default();
+        Ok(ParseResult::Complete(request, end))
     }
 
-    fn read_head(&mut self, bytes: &[u8]) -> Result<Option<Head>, Refusal> {
-        let is_first_look = self.seen == 0;
-        let unseen = &bytes[self.seen.saturating_sub(3)..];
+    fn read_head(&mut self, bytes: &[u8]) -> Result<Option<Head>, HttpError> {
+        let is_first_read = self.scanned == 0;
+        let unscanned = &bytes[self.scanned.saturating_sub(3)..];
         let has_end =
-            unseen.windows(2).any(|pair| pair == b"\n\n") || unseen.windows(3).any(|three| three == b"\n\r\n");
-        self.seen = bytes.len();
+            unscanned.windows(2).any(|pair| pair == b"\n\n") || unscanned.windows(3).any(|three| three == b"\n\r\n");
+        self.scanned = bytes.len();
         if !has_end && bytes.len() > limits::HTTP_HEAD_BYTES_MAX {
-            return Err(long_head("the request headers are too large"));
+            return Err(head_too_large("the request headers are too large"));
         }
-        if !has_end && !is_first_look {
+        if !has_end && !is_first_read {
             return Ok(None);
         }
         let mut headers = [httparse::EMPTY_HEADER; limits::HTTP_HEADERS_MAX];
@@ -124,9 +125,9 @@ impl Parser {
             Ok(httparse::Status::Complete(length)) if length <= limits::HTTP_HEAD_BYTES_MAX => length,
             // Empty lines may precede a request.
             Ok(httparse::Status::Partial) if bytes.len() <= limits::HTTP_HEAD_BYTES_MAX => return Ok(None),
-            Ok(_) => return Err(long_head("the request headers are too large")),
-            Err(httparse::Error::TooManyHeaders) => return Err(long_head("the request has too many headers")),
-            Err(error) => return Err(Refusal::new(400, "not_http", &format!("not an HTTP request: {error}"))),
+            Ok(_) => return Err(head_too_large("the request headers are too large")),
+            Err(httparse::Error::TooManyHeaders) => return Err(head_too_large("the request has too many headers")),
+            Err(error) => return Err(HttpError::new(400, "not_http", &format!("not an HTTP request: {error}"))),
         };
         let (path, query) =
             request.path.unwrap_or_default().split_once('?').unwrap_or((request.path.unwrap_or(""), ""));
@@ -134,29 +135,32 @@ impl Parser {
         let path = path.split_once("://").map_or(path, |(_, rest)| rest.find('/').map_or("/", |at| &rest[at..]));
         let decode = |part: &str| {
             percent_encoding::percent_decode_str(part).decode_utf8().map(String::from).map_err(|_| {
-                Refusal::new(400, "not_utf8", &format!("path segment \"{part}\" does not decode to valid UTF-8"))
+                HttpError::new(400, "not_utf8", &format!("path segment \"{part}\" does not decode to valid UTF-8"))
             })
         };
-        let is_modern = request.version == Some(1);
-        let mut taken = Request {
+        let is_http_11 = request.version == Some(1);
+        let mut parsed = HttpRequest {
             method: request.method.unwrap_or_default().to_string(),
             path: path.split('/').filter(|part| !part.is_empty()).map(decode).collect::<Result<_, _>>()?,
             query: form_urlencoded::parse(query.as_bytes()).into_owned().collect(),
             headers: request.headers.iter().map(|header| (header.name.to_string(), header.value.to_vec())).collect(),
             body: Vec::new(),
-            is_modern,
-            stays: is_modern,
+            is_modern: is_http_11,
+            stays: is_http_11,
         };
-        taken.stays =
-            if is_modern { !taken.lists("Connection", "close") } else { taken.lists("Connection", "keep-alive") };
-        let body = body_of(&taken, length)?;
-        Ok(Some(Head { request: taken, body }))
+        parsed.stays = if is_http_11 {
+            !parsed.header_contains("Connection", "close")
+        } else {
+            parsed.header_contains("Connection", "keep-alive")
+        };
+        let body = body_of(&parsed, length)?;
+        Ok(Some(Head { request: parsed, body }))
     }
 }
 
 /// Determines the body's framing. Ambiguous framing is rejected to prevent request smuggling.
-fn body_of(request: &Request, head: usize) -> Result<Body, Refusal> {
-    let ambiguous = |text: &str| Refusal::new(400, "bad_length", text);
+fn body_of(request: &HttpRequest, head: usize) -> Result<Body, HttpError> {
+    let ambiguous = |text: &str| HttpError::new(400, "bad_length", text);
     let all = |name: &str| -> Vec<&[u8]> {
         let found = request.headers.iter().filter(|(other, _)| other.eq_ignore_ascii_case(name));
         found.map(|(_, value)| &**value).collect()
@@ -165,7 +169,7 @@ fn body_of(request: &Request, head: usize) -> Result<Body, Refusal> {
     match (&encodings[..], &lengths[..]) {
         ([], []) => Ok(Body::Sized(head..head)),
         ([encoding], []) if request.is_modern && encoding.trim_ascii().eq_ignore_ascii_case(b"chunked") => {
-            Ok(Body::Chunked { pieces: Vec::new(), next: head, bytes: 0 })
+            Ok(Body::Chunked { chunks: Vec::new(), next: head, bytes: 0 })
         }
         ([], [length]) => {
             let length = length.trim_ascii();
@@ -177,22 +181,22 @@ fn body_of(request: &Request, head: usize) -> Result<Body, Refusal> {
             if length > limits::HTTP_BODY_BYTES_MAX { Err(too_long()) } else { Ok(Body::Sized(head..head + length)) }
         }
         ([], _) => Err(ambiguous("the request has more than one Content-Length")),
-        (_, []) => Err(Refusal::new(501, "unknown_encoding", "only chunked Transfer-Encoding is supported")),
+        (_, []) => Err(HttpError::new(501, "unknown_encoding", "only chunked Transfer-Encoding is supported")),
         _ => Err(ambiguous("the request has both Content-Length and Transfer-Encoding")),
     }
 }
 
-fn long_head(text: &str) -> Refusal {
-    Refusal::new(431, "head_too_long", text)
+fn head_too_large(text: &str) -> HttpError {
+    HttpError::new(431, "head_too_long", text)
 }
 
-fn too_long() -> Refusal {
+fn too_long() -> HttpError {
     let text = format!("the body exceeds the limit of {} KiB", limits::HTTP_BODY_BYTES_MAX / 1024);
-    Refusal::new(413, "body_too_long", &text)
+    HttpError::new(413, "body_too_long", &text)
 }
 
 impl Body {
-    fn is_there(&self, bytes: &[u8]) -> bool {
+    fn is_received(&self, bytes: &[u8]) -> bool {
         match self {
             Body::Sized(range) => bytes.len() >= range.end,
             Body::Chunked { next, .. } => bytes.len() > *next,
@@ -200,11 +204,11 @@ impl Body {
     }
 
     /// Returns the end offset of the request once it is complete.
-    fn read(&mut self, bytes: &[u8]) -> Result<Option<usize>, Refusal> {
+    fn read(&mut self, bytes: &[u8]) -> Result<Option<usize>, HttpError> {
         match self {
             Body::Sized(range) => Ok((bytes.len() >= range.end).then_some(range.end)),
-            Body::Chunked { pieces, next, bytes: length } => loop {
-                let bad = || Refusal::new(400, "bad_chunk", "invalid chunk size in the request body");
+            Body::Chunked { chunks, next, bytes: length } => loop {
+                let bad = || HttpError::new(400, "bad_chunk", "invalid chunk size in the request body");
                 let rest = bytes.get(*next..).unwrap_or_default();
                 let (start, size) = match httparse::parse_chunk_size(rest) {
                     Ok(httparse::Status::Complete((used, size))) => {
@@ -219,13 +223,13 @@ impl Body {
                     return trailers_end(bytes, start);
                 }
                 *length = length.saturating_add(size);
-                if *length > limits::HTTP_BODY_BYTES_MAX || pieces.len() >= limits::HTTP_CHUNKS_MAX {
+                if *length > limits::HTTP_BODY_BYTES_MAX || chunks.len() >= limits::HTTP_CHUNKS_MAX {
                     return Err(too_long());
                 }
                 let end = start + size;
                 match bytes.get(end..end + 2) {
                     Some(b"\r\n") => {
-                        pieces.push(start..end);
+                        chunks.push(start..end);
                         *next = end + 2;
                     }
                     Some(_) => return Err(bad()),
@@ -240,7 +244,7 @@ impl Body {
 }
 
 /// Returns the end offset of the trailers, which are ignored.
-fn trailers_end(bytes: &[u8], mut at: usize) -> Result<Option<usize>, Refusal> {
+fn trailers_end(bytes: &[u8], mut at: usize) -> Result<Option<usize>, HttpError> {
     let start = at;
     while let Some(end) = bytes[at..].iter().position(|byte| *byte == b'\n') {
         let line = &bytes[at..at + end];
@@ -250,7 +254,7 @@ fn trailers_end(bytes: &[u8], mut at: usize) -> Result<Option<usize>, Refusal> {
         }
     }
     if bytes.len() - start > limits::HTTP_HEAD_BYTES_MAX {
-        return Err(Refusal::new(431, "head_too_long", "the request trailers are too large"));
+        return Err(HttpError::new(431, "head_too_long", "the request trailers are too large"));
     }
     Ok(None)
 }
@@ -260,26 +264,26 @@ mod tests {
     use super::*;
     use crate::rng::Rng;
 
-    fn whole(text: &str) -> Result<(Request, usize), u16> {
-        match Parser::default().read(text.as_bytes()) {
-            Ok(Parsed::Complete(request, used)) => Ok((request, used)),
+    fn parse_complete(text: &str) -> Result<(HttpRequest, usize), u16> {
+        match HttpParser::default().read(text.as_bytes()) {
+            Ok(ParseResult::Complete(request, used)) => Ok((request, used)),
             Ok(other) => panic!("{other:?}"),
-            Err(refusal) => Err(refusal.status),
+            Err(rejection) => Err(rejection.status),
         }
     }
 
     #[test]
     fn parses_a_request() {
         let text = "PUT /o%20ps//x?a=1+2&b=%C3%A9 HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhelloGET / ";
-        let (request, used) = whole(text).unwrap();
+        let (request, used) = parse_complete(text).unwrap();
         assert_eq!((request.method.as_str(), used), ("PUT", text.len() - 6));
         assert_eq!(request.path, ["o ps", "x"]);
         assert_eq!(request.query, [("a".to_string(), "1 2".to_string()), ("b".to_string(), "é".to_string())]);
         assert_eq!((&*request.body, request.header("host")), (&b"hello"[..], Some("x".to_string())));
         assert!(request.stays);
-        assert!(!whole("GET / HTTP/1.0\r\n\r\n").unwrap().0.stays);
-        assert!(!whole("GET / HTTP/1.1\r\nConnection: Close\r\n\r\n").unwrap().0.stays);
-        assert_eq!(whole("GET http://x:1/ops?a HTTP/1.1\r\n\r\n").unwrap().0.path, ["ops"]);
+        assert!(!parse_complete("GET / HTTP/1.0\r\n\r\n").unwrap().0.stays);
+        assert!(!parse_complete("GET / HTTP/1.1\r\nConnection: Close\r\n\r\n").unwrap().0.stays);
+        assert_eq!(parse_complete("GET http://x:1/ops?a HTTP/1.1\r\n\r\n").unwrap().0.path, ["ops"]);
     }
 
     #[test]
@@ -287,11 +291,11 @@ mod tests {
         let text = "POST /ops HTTP/1.1\r\ntransfer-encoding: Chunked\r\n\r\n5;x=y\r\nhello\r\n1\r\n \r\n006\r\nworld!\r\n0\r\nA: b\r\n\r\n";
         let mut rng = Rng::new(1);
         for _ in 0..200 {
-            let (mut parser, mut end) = (Parser::default(), 0);
+            let (mut parser, mut end) = (HttpParser::default(), 0);
             loop {
                 end = (end + 1 + rng.below(20) as usize).min(text.len());
                 match parser.read(&text.as_bytes()[..end]).unwrap() {
-                    Parsed::Complete(request, used) => {
+                    ParseResult::Complete(request, used) => {
                         assert_eq!((&*request.body, used), (&b"hello world!"[..], text.len()));
                         break;
                     }
@@ -303,7 +307,7 @@ mod tests {
 
     #[test]
     fn rejects_ambiguous_framing() {
-        let with = |headers: &str| whole(&format!("POST /ops HTTP/1.1\r\n{headers}\r\n0\r\n\r\n")).map(|_| ());
+        let with = |headers: &str| parse_complete(&format!("POST /ops HTTP/1.1\r\n{headers}\r\n0\r\n\r\n")).map(|_| ());
         for (headers, status) in [
             ("Content-Length: 5\r\nContent-Length: 5\r\n", 400),
             ("Content-Length: 5\r\nTransfer-Encoding: chunked\r\n", 400),
@@ -317,29 +321,35 @@ mod tests {
             assert_eq!(with(headers), Err(status), "{headers}");
         }
         assert_eq!(with("Transfer-Encoding: chunked\r\n"), Ok(()));
-        assert_eq!(whole("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello0\r\n\r\n").unwrap_err(), 400);
-        assert_eq!(whole("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n").unwrap_err(), 400);
+        assert_eq!(
+            parse_complete("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello0\r\n\r\n").unwrap_err(),
+            400
+        );
+        assert_eq!(parse_complete("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n").unwrap_err(), 400);
     }
 
     #[test]
     fn rejects_oversized_requests() {
         let long = format!("GET / HTTP/1.1\r\nX: {}", "x".repeat(limits::HTTP_HEAD_BYTES_MAX));
-        assert_eq!(whole(&long).unwrap_err(), 431);
-        assert_eq!(whole(&format!("{long}\r\n\r\n")).unwrap_err(), 431);
+        assert_eq!(parse_complete(&long).unwrap_err(), 431);
+        assert_eq!(parse_complete(&format!("{long}\r\n\r\n")).unwrap_err(), 431);
         let many = format!("GET / HTTP/1.1\r\n{}\r\n", "X: y\r\n".repeat(limits::HTTP_HEADERS_MAX + 1));
-        assert_eq!(whole(&many).unwrap_err(), 431);
+        assert_eq!(parse_complete(&many).unwrap_err(), 431);
         let chunks = "1\r\nx\r\n".repeat(limits::HTTP_CHUNKS_MAX + 1);
-        assert_eq!(whole(&format!("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n{chunks}")).unwrap_err(), 413);
-        assert_eq!(whole("\u{1}\u{2}\u{3}\r\n\r\n").unwrap_err(), 400);
+        assert_eq!(
+            parse_complete(&format!("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n{chunks}")).unwrap_err(),
+            413
+        );
+        assert_eq!(parse_complete("\u{1}\u{2}\u{3}\r\n\r\n").unwrap_err(), 400);
     }
 
     #[test]
     fn sends_100_continue_once() {
         let head = "POST /ops HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n";
-        let mut parser = Parser::default();
-        assert_eq!(parser.read(head.as_bytes()), Ok(Parsed::Awaited));
-        assert_eq!(parser.read(head.as_bytes()), Ok(Parsed::Incomplete));
-        assert!(matches!(parser.read(format!("{head}hi").as_bytes()), Ok(Parsed::Complete(..))));
-        assert!(matches!(Parser::default().read(format!("{head}hi").as_bytes()), Ok(Parsed::Complete(..))));
+        let mut parser = HttpParser::default();
+        assert_eq!(parser.read(head.as_bytes()), Ok(ParseResult::ExpectsContinue));
+        assert_eq!(parser.read(head.as_bytes()), Ok(ParseResult::Incomplete));
+        assert!(matches!(parser.read(format!("{head}hi").as_bytes()), Ok(ParseResult::Complete(..))));
+        assert!(matches!(HttpParser::default().read(format!("{head}hi").as_bytes()), Ok(ParseResult::Complete(..))));
     }
 }

@@ -4,8 +4,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha1::{Digest, Sha1};
 
-use super::refusal::Refusal;
-use super::request::Request;
+use super::refusal::HttpError;
+use super::request::HttpRequest;
 use crate::limits;
 
 /// The GUID that is appended to the key to compute `Sec-WebSocket-Accept`.
@@ -15,15 +15,15 @@ const TEXT: u8 = 1;
 const CLOSE: u8 = 8;
 const PING: u8 = 9;
 const PONG: u8 = 10;
-const LAST: u8 = 0x80;
+const FIN: u8 = 0x80;
 
 /// The result of reading from a WebSocket client. Each `usize` is the number of bytes consumed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Heard {
+pub enum Incoming {
     /// More bytes are needed.
     Incomplete,
     /// A frame to ignore.
-    Nothing(usize),
+    Ignored(usize),
     /// A complete text message.
     Text(Vec<u8>, usize),
     /// A ping, whose payload must be echoed in a pong.
@@ -34,24 +34,25 @@ pub enum Heard {
 
 /// Returns true if the request asks for a WebSocket upgrade.
 #[must_use]
-pub fn is_wanted(request: &Request) -> bool {
-    request.lists("Upgrade", "websocket")
+pub fn is_upgrade(request: &HttpRequest) -> bool {
+    request.header_contains("Upgrade", "websocket")
 }
 
 /// Returns the handshake response.
 ///
 /// # Errors
 /// Fails if the request is not a valid handshake.
-pub fn accept(request: &Request) -> Result<String, Refusal> {
-    if !is_wanted(request) || !request.lists("Connection", "upgrade") {
+pub fn accept(request: &HttpRequest) -> Result<String, HttpError> {
+    if !is_upgrade(request) || !request.header_contains("Connection", "upgrade") {
         let text = "this endpoint requires a WebSocket: for plain HTTP, use /json, /sse or /raw";
-        return Err(Refusal::new(426, "no_websocket", text));
+        return Err(HttpError::new(426, "no_websocket", text));
     }
     if request.header("Sec-WebSocket-Version").as_deref() != Some("13") {
-        return Err(Refusal::new(426, "websocket_version", "only WebSocket version 13 is supported"));
+        return Err(HttpError::new(426, "websocket_version", "only WebSocket version 13 is supported"));
     }
     let key = request.header("Sec-WebSocket-Key").filter(|key| STANDARD.decode(key).is_ok_and(|key| key.len() == 16));
-    let key = key.ok_or_else(|| Refusal::new(400, "websocket_key", "Sec-WebSocket-Key must be 16 bytes in base64"))?;
+    let key =
+        key.ok_or_else(|| HttpError::new(400, "websocket_key", "Sec-WebSocket-Key must be 16 bytes in base64"))?;
     let proof = STANDARD.encode(Sha1::new().chain_update(key).chain_update(MAGIC).finalize());
     Ok(format!(
         "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {proof}\r\n\r\n"
@@ -62,12 +63,12 @@ pub fn accept(request: &Request) -> Result<String, Refusal> {
 ///
 /// # Errors
 /// The close frame to send.
-pub fn hear(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
+pub fn read_control(bytes: &[u8]) -> Result<Incoming, Vec<u8>> {
     Ok(match read(bytes, limits::WEBSOCKET_FRAME_BYTES_MAX)? {
-        None => Heard::Incomplete,
-        Some(Frame { kind: CLOSE, .. }) => Heard::Close,
-        Some(Frame { kind: PING, payload, used, .. }) => Heard::Ping(payload, used),
-        Some(Frame { used, .. }) => Heard::Nothing(used),
+        None => Incoming::Incomplete,
+        Some(WebSocketFrame { kind: CLOSE, .. }) => Incoming::Close,
+        Some(WebSocketFrame { kind: PING, payload, used, .. }) => Incoming::Ping(payload, used),
+        Some(WebSocketFrame { used, .. }) => Incoming::Ignored(used),
     })
 }
 
@@ -75,33 +76,33 @@ pub fn hear(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
 ///
 /// # Errors
 /// The close frame to send.
-pub fn hear_whole(bytes: &[u8]) -> Result<Heard, Vec<u8>> {
+pub fn read_message(bytes: &[u8]) -> Result<Incoming, Vec<u8>> {
     let (mut text, mut at) = (Vec::new(), 0);
     for _ in 0..limits::WEBSOCKET_FRAGMENTS_MAX {
         let Some(frame) = read(&bytes[at..], limits::CLIENT_FRAME_BYTES_MAX - text.len())? else {
-            return Ok(Heard::Incomplete);
+            return Ok(Incoming::Incomplete);
         };
-        let Frame { kind, is_last, mut payload, used } = frame;
+        let WebSocketFrame { kind, is_last, mut payload, used } = frame;
         at += used;
         match kind {
-            CLOSE => return Ok(Heard::Close),
-            PING if text.is_empty() => return Ok(Heard::Ping(payload, at)),
-            PONG if text.is_empty() => return Ok(Heard::Nothing(at)),
+            CLOSE => return Ok(Incoming::Close),
+            PING if text.is_empty() => return Ok(Incoming::Ping(payload, at)),
+            PONG if text.is_empty() => return Ok(Incoming::Ignored(at)),
             // Pings between fragments are not answered.
             PING | PONG => {}
             _ => {
                 text.append(&mut payload);
                 if is_last {
-                    return Ok(Heard::Text(text, at));
+                    return Ok(Incoming::Text(text, at));
                 }
             }
         }
     }
-    Err(closing(TOO_LONG))
+    Err(close_frame(TOO_LONG))
 }
 
 /// A client frame.
-struct Frame {
+struct WebSocketFrame {
     kind: u8,
     is_last: bool,
     payload: Vec<u8>,
@@ -110,8 +111,8 @@ struct Frame {
 }
 
 /// Parses the first frame. Returns `None` if it is incomplete.
-fn read(bytes: &[u8], most: usize) -> Result<Option<Frame>, Vec<u8>> {
-    let end = |code| Err(closing(code));
+fn read(bytes: &[u8], bytes_max: usize) -> Result<Option<WebSocketFrame>, Vec<u8>> {
+    let end = |code| Err(close_frame(code));
     let [first, second, ..] = *bytes else { return Ok(None) };
     let (kind, is_masked) = (first & 0x0f, second & 0x80 != 0);
     if first & 0x70 != 0 || !is_masked || !matches!(kind, 0..=2 | 8..=10) {
@@ -128,17 +129,17 @@ fn read(bytes: &[u8], most: usize) -> Result<Option<Frame>, Vec<u8>> {
     };
     let Some(length) = length else { return Ok(None) };
     // Control frames must be short and unfragmented.
-    if kind >= CLOSE && (length > 125 || first & LAST == 0) {
+    if kind >= CLOSE && (length > 125 || first & FIN == 0) {
         return end(PROTOCOL_ERROR);
     }
-    if length > most as u64 {
+    if length > bytes_max as u64 {
         return end(TOO_LONG);
     }
     let (mask, from) = (start, start + 4);
     let Some(payload) = bytes.get(from..from + length as usize) else { return Ok(None) };
     let used = from + payload.len();
     let payload = payload.iter().enumerate().map(|(n, byte)| byte ^ bytes[mask + n % 4]).collect();
-    Ok(Some(Frame { kind, is_last: first & LAST != 0, payload, used }))
+    Ok(Some(WebSocketFrame { kind, is_last: first & FIN != 0, payload, used }))
 }
 
 /// Close status codes.
@@ -148,7 +149,7 @@ const TOO_LONG: u16 = 1009;
 
 /// Returns a close frame.
 #[must_use]
-pub fn closing(code: u16) -> Vec<u8> {
+pub fn close_frame(code: u16) -> Vec<u8> {
     let mut out = Vec::new();
     frame(CLOSE, &code.to_be_bytes(), &mut out);
     out
@@ -167,7 +168,7 @@ pub fn pong(payload: &[u8], out: &mut Vec<u8>) {
 }
 
 fn frame(kind: u8, payload: &[u8], out: &mut Vec<u8>) {
-    out.push(LAST | kind);
+    out.push(FIN | kind);
     match payload.len() {
         short @ 0..=125 => out.push(short as u8),
         middle @ 126..=0xffff => {
@@ -195,8 +196,8 @@ mod tests {
     #[test]
     fn endless_empty_fragments_close_the_connection() {
         let fragments = |count| [&[0x01, 0x81, 0, 0, 0, 0, b'{'], &[0, 0x80, 0, 0, 0, 0].repeat(count)[..]].concat();
-        assert_eq!(hear_whole(&fragments(100)), Ok(Heard::Incomplete));
-        assert_eq!(hear_whole(&fragments(limits::WEBSOCKET_FRAGMENTS_MAX)), Err(closing(TOO_LONG)));
+        assert_eq!(read_message(&fragments(100)), Ok(Incoming::Incomplete));
+        assert_eq!(read_message(&fragments(limits::WEBSOCKET_FRAGMENTS_MAX)), Err(close_frame(TOO_LONG)));
     }
 
     #[test]
@@ -204,35 +205,34 @@ mod tests {
         let headers =
             [("Upgrade", "WebSocket"), ("Connection", "keep-alive, Upgrade"), ("Sec-WebSocket-Version", "13")];
         let key = ("Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==");
-        let request = |headers: &[(&str, &str)]| Request {
+        let request = |headers: &[(&str, &str)]| HttpRequest {
             headers: headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect(),
-            ..Request::default()
+            ..HttpRequest::default()
         };
-        let answer = accept(&request(&[&headers[..], &[key]].concat())).unwrap();
-        assert!(answer.contains("Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"), "{answer}");
+        let response = accept(&request(&[&headers[..], &[key]].concat())).unwrap();
+        assert!(response.contains("Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"), "{response}");
         assert_eq!(accept(&request(&headers)).unwrap_err().status, 400);
         assert_eq!(accept(&request(&headers[1..])).unwrap_err().status, 426);
     }
 
     #[test]
     fn pings_are_reported_and_subscriber_data_is_ignored() {
-        let ping = masked(LAST | PING, b"hello");
+        let ping = masked(FIN | PING, b"hello");
         for end in 0..ping.len() {
-            assert_eq!(hear(&ping[..end]), Ok(Heard::Incomplete));
+            assert_eq!(read_control(&ping[..end]), Ok(Incoming::Incomplete));
         }
-        assert_eq!(hear(&ping), Ok(Heard::Ping(b"hello".to_vec(), ping.len())));
-        assert_eq!(hear(&masked(LAST | TEXT, b"hi")), Ok(Heard::Nothing(8)));
-        assert_eq!(hear(&masked(LAST | CLOSE, b"")), Ok(Heard::Close));
+        assert_eq!(read_control(&ping), Ok(Incoming::Ping(b"hello".to_vec(), ping.len())));
+        assert_eq!(read_control(&masked(FIN | TEXT, b"hi")), Ok(Incoming::Ignored(8)));
+        assert_eq!(read_control(&masked(FIN | CLOSE, b"")), Ok(Incoming::Close));
     }
 
     #[test]
     fn protocol_violations_close_the_connection() {
-        let unmasked = [LAST | TEXT, 1, b'x'];
-        let endless = [LAST | TEXT, 0xff, 0xff, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4];
-        let bad =
-            [&unmasked[..], &masked(LAST | 0x40 | TEXT, b""), &masked(LAST | 3, b""), &masked(PING, b""), &endless];
+        let unmasked = [FIN | TEXT, 1, b'x'];
+        let endless = [FIN | TEXT, 0xff, 0xff, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4];
+        let bad = [&unmasked[..], &masked(FIN | 0x40 | TEXT, b""), &masked(FIN | 3, b""), &masked(PING, b""), &endless];
         for bytes in bad {
-            assert!(hear(bytes).is_err(), "{bytes:?}");
+            assert!(read_control(bytes).is_err(), "{bytes:?}");
         }
     }
 

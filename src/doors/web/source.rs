@@ -5,7 +5,7 @@
 
 use core::net::{IpAddr, SocketAddr};
 
-use super::request::Request;
+use super::request::HttpRequest;
 use crate::config::HttpTrust;
 use crate::types::Origin;
 
@@ -14,7 +14,7 @@ const HEADERS: [&str; 3] = [FORWARDED, "X-Forwarded-For", "X-Real-IP"];
 
 /// The client of one request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Source {
+pub(crate) struct RequestSource {
     /// The key for rate limits and quotas. It is the exempt `Origin(0)` only for direct, trusted connections.
     pub origin: Origin,
     /// Whether the client has the rights of a local user.
@@ -26,7 +26,7 @@ pub(crate) struct Source {
 /// Server-level checks for requests, including those that never reach the node.
 pub(crate) trait Gate {
     /// Decides whether a request from this client is served.
-    fn admit(&mut self, source: &Source) -> Result<(), super::Refusal>;
+    fn admit(&mut self, source: &RequestSource) -> Result<(), super::HttpError>;
     /// Records that a request carried a wrong cluster token or signature.
     fn token_rejected(&mut self, origin: Origin);
 }
@@ -35,27 +35,27 @@ pub(crate) trait Gate {
 pub(super) struct NoGate;
 
 impl Gate for NoGate {
-    fn admit(&mut self, _: &Source) -> Result<(), super::Refusal> {
+    fn admit(&mut self, _: &RequestSource) -> Result<(), super::HttpError> {
         Ok(())
     }
 
     fn token_rejected(&mut self, _: Origin) {}
 }
 
-impl Source {
+impl RequestSource {
     /// Resolves the client. `peer_origin` is `Origin(0)` if the peer is on this machine, under any of its addresses.
-    pub(super) fn of(request: &Request, (peer, peer_origin): (IpAddr, Origin), trust: &HttpTrust) -> Source {
+    pub(super) fn of(request: &HttpRequest, (peer, peer_origin): (IpAddr, Origin), trust: &HttpTrust) -> RequestSource {
         let peer = peer.to_canonical();
         let present = || HEADERS.into_iter().filter(|name| request.header(name).is_some());
         if trust.loopback && present().next().is_none() {
-            return Source { origin: peer_origin, is_local: peer.is_loopback(), forwarded: Vec::new() };
+            return RequestSource { origin: peer_origin, is_local: peer.is_loopback(), forwarded: Vec::new() };
         }
         let is_proxy = |address: IpAddr| match &trust.proxies {
             Some(ranges) => ranges.iter().any(|range| range.contains(&address)),
             None => address.is_loopback() || (address == peer && peer_origin == Origin(0)),
         };
-        let believed = present().filter(|_| is_proxy(peer));
-        let mut claims: Vec<Option<IpAddr>> = believed.map(|name| client_in(request, name, is_proxy)).collect();
+        let trusted = present().filter(|_| is_proxy(peer));
+        let mut claims: Vec<Option<IpAddr>> = trusted.map(|name| client_in(request, name, is_proxy)).collect();
         // In a chain of proxies, X-Real-IP may name only the previous one.
         if !claims.iter().all(|claim| claim.is_some_and(is_proxy)) {
             claims.retain(|claim| !claim.is_some_and(is_proxy));
@@ -63,7 +63,7 @@ impl Source {
         claims.dedup();
         let agreed = if let [claim] = claims[..] { claim } else { None };
         let address = agreed.into_iter().chain([peer]).find(is_remote);
-        Source {
+        RequestSource {
             origin: address.map_or(Origin::UNTRUSTED_LOOPBACK, Origin::of),
             is_local: false,
             forwarded: claims.into_iter().flatten().filter(is_remote).collect(),
@@ -79,7 +79,7 @@ fn is_remote(address: &IpAddr) -> bool {
 
 /// Returns the rightmost hop that is not a trusted proxy, or else the leftmost. Returns `None` if that hop cannot be
 /// parsed, because the client may have forged anything to its left.
-fn client_in(request: &Request, header: &str, is_proxy: impl Fn(IpAddr) -> bool) -> Option<IpAddr> {
+fn client_in(request: &HttpRequest, header: &str, is_proxy: impl Fn(IpAddr) -> bool) -> Option<IpAddr> {
     let mut client = None;
     for (_, line) in request.headers.iter().rev().filter(|(name, _)| name.eq_ignore_ascii_case(header)) {
         for hop in rsplit_unquoted(&String::from_utf8_lossy(line), ',') {
@@ -126,13 +126,16 @@ mod tests {
         Origin::of(address.parse().unwrap())
     }
 
-    fn request(headers: &str) -> Request {
+    fn request(headers: &str) -> HttpRequest {
         let headers = headers.lines().map(|line| line.split_once(": ").unwrap());
-        Request { headers: headers.map(|(name, value)| (name.into(), value.into())).collect(), ..Request::default() }
+        HttpRequest {
+            headers: headers.map(|(name, value)| (name.into(), value.into())).collect(),
+            ..HttpRequest::default()
+        }
     }
 
-    fn source(peer: &str, headers: &str, trust: &HttpTrust) -> Source {
-        Source::of(&request(headers), (peer.parse().unwrap(), origin(peer)), trust)
+    fn source(peer: &str, headers: &str, trust: &HttpTrust) -> RequestSource {
+        RequestSource::of(&request(headers), (peer.parse().unwrap(), origin(peer)), trust)
     }
 
     #[test]
@@ -158,7 +161,7 @@ mod tests {
     #[test]
     fn by_default_only_this_machine_is_a_proxy() {
         let (request, peer) = (request("X-Real-IP: 192.0.2.7"), "10.0.0.1".parse().unwrap());
-        let resolve = |peer_origin| Source::of(&request, (peer, peer_origin), &HttpTrust::default()).origin;
+        let resolve = |peer_origin| RequestSource::of(&request, (peer, peer_origin), &HttpTrust::default()).origin;
         assert_eq!((resolve(Origin(0)), resolve(Origin::of(peer))), (origin("192.0.2.7"), Origin::of(peer)));
     }
 

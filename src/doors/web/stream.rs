@@ -4,11 +4,11 @@
 use serde::Serialize;
 
 use super::socket;
-use crate::talk::{Item, Notice, What};
+use crate::talk::{EventKind, Notice, RoomEvent};
 
 /// The format of a subscription stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Form {
+pub enum StreamFormat {
     /// One JSON object per line.
     Json,
     /// Server-sent events with the same objects.
@@ -21,7 +21,7 @@ pub enum Form {
 
 /// An event in ntfy's JSON format.
 #[derive(Serialize)]
-struct Sent<'a> {
+struct NtfyEvent<'a> {
     id: &'a str,
     /// Unix time in seconds.
     time: u64,
@@ -48,25 +48,25 @@ struct Sent<'a> {
     edited: bool,
 }
 
-impl Form {
+impl StreamFormat {
     /// The largest value in the `Ord` order.
-    pub const LAST: Form = Form::Socket;
+    pub const LAST: StreamFormat = StreamFormat::Socket;
 
     #[must_use]
     pub fn content_type(self) -> &'static str {
         match self {
-            Form::Json | Form::Socket => "application/x-ndjson; charset=utf-8",
-            Form::Sse => "text/event-stream; charset=utf-8",
-            Form::Raw => "text/plain; charset=utf-8",
+            StreamFormat::Json | StreamFormat::Socket => "application/x-ndjson; charset=utf-8",
+            StreamFormat::Sse => "text/event-stream; charset=utf-8",
+            StreamFormat::Raw => "text/plain; charset=utf-8",
         }
     }
 
     /// Appends an event if it is a message or an edit.
-    pub fn item(self, room: &str, item: &Item<'_>, out: &mut Vec<u8>) {
+    pub fn encode_event(self, room: &str, item: &RoomEvent<'_>, out: &mut Vec<u8>) {
         let Some(text) = item.what.text() else { return };
-        if self == Form::Raw {
+        if self == StreamFormat::Raw {
             return match &item.what {
-                What::Notice(notice) => raw(&notice.plain(), out),
+                EventKind::Notice(notice) => raw(&notice.plain(), out),
                 _ => raw(text, out),
             };
         }
@@ -74,8 +74,8 @@ impl Form {
     }
 
     /// Appends a control event: `open` at the start of the stream, then a periodic `keepalive`.
-    pub fn event(self, event: &str, rooms: &str, now_ms: u64, out: &mut Vec<u8>) {
-        let sent = Sent {
+    pub fn encode_control(self, event: &str, rooms: &str, now_ms: u64, out: &mut Vec<u8>) {
+        let sent = NtfyEvent {
             id: event,
             time: now_ms / 1000,
             event,
@@ -95,29 +95,29 @@ impl Form {
     /// Appends a JSON object. For server-sent events, `field` and `value` precede it.
     fn frame(self, (field, value): (&str, &str), json: &str, out: &mut Vec<u8>) {
         match self {
-            Form::Json => piece(&[json, "\n"], out),
-            Form::Sse => piece(&[field, ": ", value, "\ndata: ", json, "\n\n"], out),
-            Form::Raw => piece(&["\n"], out),
-            Form::Socket => socket::text(json.as_bytes(), out),
+            StreamFormat::Json => chunk(&[json, "\n"], out),
+            StreamFormat::Sse => chunk(&[field, ": ", value, "\ndata: ", json, "\n\n"], out),
+            StreamFormat::Raw => chunk(&["\n"], out),
+            StreamFormat::Socket => socket::text(json.as_bytes(), out),
         }
     }
 }
 
 /// Serializes a message as one JSON object, without a trailing newline.
 #[must_use]
-pub fn json(room: &str, item: &Item<'_>) -> String {
+pub fn json(room: &str, item: &RoomEvent<'_>) -> String {
     let none = Notice::default();
-    let notice = if let What::Notice(notice) = &item.what { &**notice } else { &none };
-    let said = item.what.text().unwrap_or_default();
-    text(&Sent {
+    let notice = if let EventKind::Notice(notice) = &item.what { &**notice } else { &none };
+    let body = item.what.text().unwrap_or_default();
+    text(&NtfyEvent {
         id: &item.id(),
         time: item.time_ms / 1000,
         event: "message",
         topic: room,
         title: &notice.title,
         // Some clients show nothing if this is empty.
-        message: if said.is_empty() { &notice.title } else { said },
-        priority: (notice.priority != Notice::ORDINARY).then_some(notice.priority),
+        message: if body.is_empty() { &notice.title } else { body },
+        priority: (notice.priority != Notice::DEFAULT_PRIORITY).then_some(notice.priority),
         tags: notice.tags.split(',').map(str::trim).filter(|tag| !tag.is_empty()).collect(),
         click: &notice.link,
         sequence_id: &notice.key,
@@ -126,17 +126,17 @@ pub fn json(room: &str, item: &Item<'_>) -> String {
     })
 }
 
-fn text(sent: &Sent<'_>) -> String {
+fn text(sent: &NtfyEvent<'_>) -> String {
     // Serializing strings and numbers cannot fail.
     serde_json::to_string(sent).unwrap_or_default()
 }
 
 fn raw(text: &str, out: &mut Vec<u8>) {
-    piece(&[&text.replace('\n', " "), "\n"], out);
+    chunk(&[&text.replace('\n', " "), "\n"], out);
 }
 
 /// Appends one chunk of a chunked body.
-fn piece(parts: &[&str], out: &mut Vec<u8>) {
+fn chunk(parts: &[&str], out: &mut Vec<u8>) {
     let length: usize = parts.iter().map(|part| part.len()).sum();
     out.extend_from_slice(format!("{length:x}\r\n").as_bytes());
     parts.iter().for_each(|part| out.extend_from_slice(part.as_bytes()));
@@ -151,8 +151,8 @@ mod tests {
     use super::*;
     use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 
-    fn written(form: Form, what: What<'static>) -> String {
-        let item = Item {
+    fn written(form: StreamFormat, what: EventKind<'static>) -> String {
+        let item = RoomEvent {
             room: RoomId(1),
             position: Position(3),
             seq: Seq(2),
@@ -164,7 +164,7 @@ mod tests {
             what,
         };
         let mut out = Vec::new();
-        form.item("ops", &item, &mut out);
+        form.encode_event("ops", &item, &mut out);
         String::from_utf8_lossy(&out).into_owned()
     }
 
@@ -172,11 +172,14 @@ mod tests {
     fn messages_use_the_ntfy_format() {
         let json =
             r#"{"id":"000000070000","time":1795179600,"event":"message","topic":"ops","message":"a\nb","user":"ann"}"#;
-        let said = |form| written(form, What::Message("a\nb".into()));
-        assert_eq!(said(Form::Json), format!("{:x}\r\n{json}\n\r\n", json.len() + 1));
-        assert_eq!(said(Form::Sse), format!("{:x}\r\nid: 000000070000\ndata: {json}\n\n\r\n", json.len() + 25));
-        assert_eq!(said(Form::Raw), "4\r\na b\n\r\n");
-        assert!(said(Form::Socket).ends_with(json));
+        let encode = |form| written(form, EventKind::Message("a\nb".into()));
+        assert_eq!(encode(StreamFormat::Json), format!("{:x}\r\n{json}\n\r\n", json.len() + 1));
+        assert_eq!(
+            encode(StreamFormat::Sse),
+            format!("{:x}\r\nid: 000000070000\ndata: {json}\n\n\r\n", json.len() + 25)
+        );
+        assert_eq!(encode(StreamFormat::Raw), "4\r\na b\n\r\n");
+        assert!(encode(StreamFormat::Socket).ends_with(json));
     }
 
     #[test]
@@ -189,15 +192,15 @@ mod tests {
             priority: 5,
             ..Notice::default()
         };
-        let text = written(Form::Json, What::Notice(notice.into()));
+        let text = written(StreamFormat::Json, EventKind::Notice(notice.into()));
         let rest = r#""title":"disk","message":"disk","priority":5,"tags":["a","b"],"click":"http://db1/","sequence_id":"k","user":"ann"}"#;
         assert!(text.ends_with(&format!("{rest}\n\r\n")), "{text}");
     }
 
     #[test]
     fn other_events_are_omitted() {
-        for form in [Form::Json, Form::Sse, Form::Raw, Form::Socket] {
-            assert_eq!(written(form, What::Joined), "");
+        for form in [StreamFormat::Json, StreamFormat::Sse, StreamFormat::Raw, StreamFormat::Socket] {
+            assert_eq!(written(form, EventKind::Joined), "");
         }
     }
 }

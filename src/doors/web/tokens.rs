@@ -6,8 +6,8 @@ use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
 
-use super::refusal::Refusal;
-use super::request::Request;
+use super::refusal::HttpError;
+use super::request::HttpRequest;
 use crate::config::Secret;
 use crate::talk::KeySecret;
 use crate::types::Origin;
@@ -35,15 +35,15 @@ impl Tokens {
     ///
     /// # Errors
     /// Fails if the token is missing or unknown.
-    pub fn check(&self, request: &Request) -> Result<(), Refusal> {
-        self.find(request).map(|_| ()).ok_or_else(|| self.refusal())
+    pub fn check(&self, request: &HttpRequest) -> Result<(), HttpError> {
+        self.find(request).map(|_| ()).ok_or_else(|| self.rejection())
     }
 
     /// Returns the token that the request carries or is signed with.
-    pub(super) fn find(&self, request: &Request) -> Option<TokenId> {
-        let shown: Vec<TokenId> = shown(request).iter().map(|token| TokenId::of(token.as_bytes())).collect();
+    pub(super) fn find(&self, request: &HttpRequest) -> Option<TokenId> {
+        let candidates: Vec<TokenId> = candidates(request).iter().map(|token| TokenId::of(token.as_bytes())).collect();
         let mut tokens = self.0.iter().map(|token| (TokenId::of(&token.0), token));
-        tokens.find(|(id, token)| shown.contains(id) || has_signed(token, request)).map(|(id, _)| id)
+        tokens.find(|(id, token)| candidates.contains(id) || is_signed_with(token, request)).map(|(id, _)| id)
     }
 
     pub(super) fn contains(&self, id: TokenId) -> bool {
@@ -51,41 +51,45 @@ impl Tokens {
     }
 
     /// Returns the response to a request without a valid token.
-    pub(super) fn refusal(&self) -> Refusal {
+    pub(super) fn rejection(&self) -> HttpError {
         if self.0.is_empty() {
             let text = "authentication required: use an account token (`syncnet token new`), or set `token_file` in \
                         the [http] section of the server configuration and use a cluster token";
-            return Refusal::new(403, "no_tokens", text);
+            return HttpError::new(403, "no_tokens", text);
         }
         let text = "authentication required: send an account token or cluster token as `Authorization: Bearer \
                     TOKEN`, as the password with any username, or as the webhook secret";
-        Refusal::new(401, "no_token", text)
+        HttpError::new(401, "no_token", text)
     }
 }
 
 /// Returns the account key in the request, if any.
 #[must_use]
-pub fn key(request: &Request) -> Option<KeySecret> {
-    shown(request).iter().find_map(|token| KeySecret::of_token(token))
+pub fn key(request: &HttpRequest) -> Option<KeySecret> {
+    candidates(request).iter().find_map(|token| KeySecret::from_token(token))
 }
 
 /// Returns whether the request carries a token or signature, valid or not.
-pub(super) fn is_presented(request: &Request) -> bool {
-    shown(request).iter().any(|token| !token.is_empty()) || request.header("X-Hub-Signature-256").is_some()
+pub(super) fn is_presented(request: &HttpRequest) -> bool {
+    candidates(request).iter().any(|token| !token.is_empty()) || request.header("X-Hub-Signature-256").is_some()
 }
 
 /// Returns whether the request tries to authenticate as an account. Its sender may mean a private room.
-pub(super) fn claims_account(request: &Request) -> bool {
+pub(super) fn claims_account(request: &HttpRequest) -> bool {
     // The token may lack its scheme or encoding, or be where other services expect one.
     let headers = ["Authorization", "X-Api-Key", "X-Auth-Token", "X-Token", "Token"].map(|name| request.header(name));
     let is_credential =
         |name: &str| ["auth", "token", "api"].iter().any(|word| name.to_ascii_lowercase().contains(word));
     let query = request.query.iter().filter(|(name, _)| is_credential(name)).map(|(_, value)| value);
-    shown(request).iter().chain(headers.iter().flatten()).chain(query).any(|token| KeySecret::resembles_token(token))
+    candidates(request)
+        .iter()
+        .chain(headers.iter().flatten())
+        .chain(query)
+        .any(|token| KeySecret::resembles_token(token))
 }
 
 /// Returns all candidate tokens in a request.
-fn shown(request: &Request) -> Vec<String> {
+fn candidates(request: &HttpRequest) -> Vec<String> {
     let in_query = |name: &str| request.query.iter().find(|(other, _)| other == name).map(|(_, value)| value.clone());
     let decoded = |text: &str| {
         let text = text.trim().trim_end_matches('=');
@@ -96,20 +100,20 @@ fn shown(request: &Request) -> Vec<String> {
     let header = request.header("Authorization").or_else(|| decoded(&in_query("auth")?));
     // An unencoded plus sign decodes as a space.
     let token = in_query("token").map(|token| token.replace(' ', "+"));
-    let mut shown: Vec<String> = request.header("X-Gitlab-Token").into_iter().chain(token).collect();
+    let mut candidates: Vec<String> = request.header("X-Gitlab-Token").into_iter().chain(token).collect();
     match header.as_deref().and_then(|header| header.split_once(' ')) {
         Some((kind, text)) if kind.eq_ignore_ascii_case("basic") => {
             // Some clients only have a username field.
-            shown.extend(decoded(text).iter().flat_map(|pair| pair.splitn(2, ':')).map(str::to_string));
+            candidates.extend(decoded(text).iter().flat_map(|pair| pair.splitn(2, ':')).map(str::to_string));
         }
-        Some((_, token)) => shown.push(token.trim().to_string()),
+        Some((_, token)) => candidates.push(token.trim().to_string()),
         None => {}
     }
-    shown
+    candidates
 }
 
 /// Returns true if the body has a GitHub-style webhook signature made with `token`.
-fn has_signed(token: &Secret, request: &Request) -> bool {
+fn is_signed_with(token: &Secret, request: &HttpRequest) -> bool {
     let signature = request.header("X-Hub-Signature-256").unwrap_or_default();
     let bytes = signature.strip_prefix("sha256=").and_then(|digits| hex::decode(digits).ok());
     let mac = Hmac::<Sha256>::new_from_slice(&token.0).ok();
@@ -124,14 +128,14 @@ mod tests {
     const TOKEN: &str = "0123456789abcdef";
 
     fn check(headers: &[(&str, &str)], query: &[(&str, &str)]) -> Result<(), u16> {
-        let request = Request {
+        let request = HttpRequest {
             headers: headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect(),
             query: query.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
             body: b"hello".to_vec(),
-            ..Request::default()
+            ..HttpRequest::default()
         };
         let tokens = Tokens(vec![Secret(b"another, which is older".to_vec()), Secret(TOKEN.into())]);
-        tokens.check(&request).map_err(|refusal| refusal.status)
+        tokens.check(&request).map_err(|rejection| rejection.status)
     }
 
     #[test]
@@ -157,8 +161,8 @@ mod tests {
         ] {
             assert_eq!(check(&[header], &[]), Err(401), "{header:?}");
         }
-        let refusal = Tokens::default().check(&Request::default()).unwrap_err();
-        assert!(refusal.status == 403 && refusal.text.contains("token_file"), "{refusal:?}");
+        let rejection = Tokens::default().check(&HttpRequest::default()).unwrap_err();
+        assert!(rejection.status == 403 && rejection.text.contains("token_file"), "{rejection:?}");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Prints every record of a log in readable form, in file order.
 
-use super::Offline;
+use super::OfflineDirectory;
 use super::fields::{FieldValue, Fields};
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use crate::cluster::members::decode_members;
@@ -12,7 +12,7 @@ use crate::log::segment::payload;
 use crate::log::segment::record::{Header, RecordKind};
 use crate::log::segment::visit::{Visited, visit_records};
 use crate::log::segment::{Segment, file_name};
-use crate::talk::{Act, Amendment, Head, Notice, Numbered, RoomChange, Standing};
+use crate::talk::{Amendment, Notice, Operation, OperationHeader, RoomChange, RoomRole, SequencedOperation};
 use crate::types::{AccountId, LogIndex, Lsn, RoomId, Seq};
 use crate::wire::{Error, entry as wire_entry};
 
@@ -27,7 +27,7 @@ pub struct DumpRange {
 
 impl DumpRange {
     /// Returns whether to dump a record. A range selects only entries, since other records have no index of their own.
-    fn holds(&self, header: &Header) -> bool {
+    fn includes(&self, header: &Header) -> bool {
         let all = self.from.is_none() && self.to.is_none();
         let after = self.from.is_none_or(|from| header.index >= from);
         let before = self.to.is_none_or(|to| header.index <= to);
@@ -41,7 +41,7 @@ impl DumpRange {
 /// # Errors
 /// Fails if the log directory is unreadable. An unreadable file is reported as a row instead.
 pub fn dump<D: Disk>(
-    offline: &Offline<D>,
+    offline: &OfflineDirectory<D>,
     range: &DumpRange,
     show: &mut dyn FnMut(&Fields) -> bool,
 ) -> Result<(), OpenError> {
@@ -54,23 +54,23 @@ pub fn dump<D: Disk>(
         }
         end = Some(segment.end());
         let (mut more, mut at) = (true, 0);
-        let visited = visit_records(&offline.disk, offline.identity.directory, segment, &mut |seen| {
-            let row = match seen {
+        let visited = visit_records(&offline.disk, offline.identity.directory, segment, &mut |visited_record| {
+            let row = match visited_record {
                 Visited::Record(_, offset, header, payload) => {
                     at = offset;
-                    range.holds(&header).then(|| record(segment, offset, &header, payload))
+                    range.includes(&header).then(|| record(segment, offset, &header, payload))
                 }
                 Visited::Damaged(_, offset, bytes, header) => {
                     at = offset;
                     Some(damaged(segment, offset, bytes, header.as_ref()))
                 }
-                Visited::Newer(_, offset) => Some(place(segment, offset, "newer")),
+                Visited::Newer(_, offset) => Some(location_fields(segment, offset, "newer")),
             };
             more = row.is_none_or(|row| show(&row));
             more
         });
         if let Err(error) = visited {
-            more = show(&place(segment, at, "unreadable").text("error", error.to_string()));
+            more = show(&location_fields(segment, at, "unreadable").text("error", error.to_string()));
         }
         if !more {
             return Ok(());
@@ -79,7 +79,7 @@ pub fn dump<D: Disk>(
     Ok(())
 }
 
-fn place(segment: Segment, offset: u64, kind: &str) -> Fields {
+fn location_fields(segment: Segment, offset: u64, kind: &str) -> Fields {
     Fields::new()
         .number("lsn", segment.base.0 + offset)
         .text("file", segment.file())
@@ -97,10 +97,10 @@ fn missing(from: Lsn, to: Lsn) -> Fields {
 }
 
 fn damaged(segment: Segment, offset: u64, bytes: u64, header: Option<&Header>) -> Fields {
-    let fields = place(segment, offset, "damaged").number("bytes", bytes);
+    let fields = location_fields(segment, offset, "damaged").number("bytes", bytes);
     match header {
         // The header has its own checksum, so it can be trusted.
-        Some(header) => fields.text("was", kind_name(header.kind)).and(placed(header)),
+        Some(header) => fields.text("was", kind_name(header.kind)).and(header_fields(header)),
         None => fields,
     }
 }
@@ -116,7 +116,7 @@ fn kind_name(kind: RecordKind) -> &'static str {
 }
 
 /// Returns the header's fields, except for the kind.
-fn placed(header: &Header) -> Fields {
+fn header_fields(header: &Header) -> Fields {
     let fields = match header.kind {
         RecordKind::Head | RecordKind::Seal => Fields::new(),
         RecordKind::State | RecordKind::Entry | RecordKind::Fill => Fields::new()
@@ -129,9 +129,10 @@ fn placed(header: &Header) -> Fields {
 }
 
 fn record(segment: Segment, offset: u64, header: &Header, payload: &[u8]) -> Fields {
-    let fields =
-        place(segment, offset, kind_name(header.kind)).and(placed(header)).number("bytes", payload.len() as u64);
-    let said = match header.kind {
+    let fields = location_fields(segment, offset, kind_name(header.kind))
+        .and(header_fields(header))
+        .number("bytes", payload.len() as u64);
+    let decoded = match header.kind {
         RecordKind::Head => payload::decode_head(payload).map(|head| {
             let groups = head.groups.iter().map(|group| {
                 group_fields(u64::from(group.group.0), &group.state, group.last, group.chain)
@@ -153,7 +154,7 @@ fn record(segment: Segment, offset: u64, header: &Header, payload: &[u8]) -> Fie
         RecordKind::Entry | RecordKind::Fill => Some(entry(header.entry_kind, payload)),
     };
     let unknown = || Fields::new().text("error", "cannot decode the payload, although its checksum is valid");
-    fields.and(said.unwrap_or_else(unknown))
+    fields.and(decoded.unwrap_or_else(unknown))
 }
 
 fn group_fields(group: u64, state: &HardState, last: LogPosition, chain: u32) -> Fields {
@@ -199,14 +200,14 @@ fn entry(kind: EntryKind, payload: &[u8]) -> Fields {
         }
         EntryKind::Command => {
             let unreadable = |error: Error| Fields::new().text("entry", "command").text("error", error.to_string());
-            let said = |opened: Result<(Stamp, Command), Error>| match opened {
-                Ok((stamp, said)) => command(&said)
+            let decoded = |opened: Result<(Stamp, Command), Error>| match opened {
+                Ok((stamp, decoded)) => command(&decoded)
                     .number("lamport", stamp.lamport.0)
                     .number("time_ms", stamp.time_ms)
                     .number("age_ms", stamp.age_ms),
                 Err(error) => unreadable(error),
             };
-            match wire_entry::open(payload).map(|commands| commands.map(said).collect::<Vec<_>>()) {
+            match wire_entry::parse_commands(payload).map(|commands| commands.map(decoded).collect::<Vec<_>>()) {
                 Ok(mut rows) if rows.len() == 1 => rows.remove(0),
                 Ok(rows) => Fields::new().text("entry", "several").with("commands", FieldValue::Rows(rows)),
                 Err(error) => unreadable(error),
@@ -218,41 +219,42 @@ fn entry(kind: EntryKind, payload: &[u8]) -> Fields {
 /// Describes a command. The hash of a session's secret is deliberately omitted.
 fn command(command: &Command) -> Fields {
     let of = |name: &str| Fields::new().text("entry", name);
-    let from = |name: &str, head: &Head| of(name).number("session", head.session.0).number("seq", head.seq.0);
+    let from =
+        |name: &str, head: &OperationHeader| of(name).number("session", head.session.0).number("seq", head.seq.0);
     match command {
-        Command::Act(Numbered { head, user, act }) => {
+        Command::Act(SequencedOperation { head, user, act: operation }) => {
             let by = |name: &str| from(name, head).text("user", &**user);
-            match act {
-                Act::Post { room, text, dedup } => {
+            match operation {
+                Operation::Post { room, text, dedup } => {
                     let fields = by("post").number("room", room.0).text("text", &**text);
                     dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
                 }
-                Act::Notify { room, notice, dedup } => {
+                Operation::Notify { room, notice, dedup } => {
                     let Notice { title, text, link, tags, key, priority } = &**notice;
                     let fields = by("notice").number("room", room.0).number("priority", u64::from(*priority));
                     let texts = [("title", title), ("text", text), ("link", link), ("tags", tags), ("key", key)];
-                    let there = texts.into_iter().filter(|(_, text)| !text.is_empty());
-                    let fields = there.fold(fields, |fields, (name, text)| fields.text(name, &**text));
+                    let present = texts.into_iter().filter(|(_, text)| !text.is_empty());
+                    let fields = present.fold(fields, |fields, (name, text)| fields.text(name, &**text));
                     dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
                 }
-                Act::Create { room, or_find } => {
+                Operation::Create { room, or_find } => {
                     by("create").text("room_name", &*room.shown).with("or_find", FieldValue::Flag(*or_find))
                 }
-                Act::Join { room } => by("join").text("room_name", &*room.shown),
-                Act::Leave { room } => by("leave").number("room", room.0),
-                Act::Topic { room, text } => by("topic").number("room", room.0).text("text", &**text),
-                Act::Rename { name } => by("rename").text("name", &*name.shown),
-                Act::Close => by("close"),
-                Act::Gather { name, people } => {
-                    let people = people.iter().map(|person| Fields::new().text("name", &*person.shown));
-                    let fields = by("gather").with("people", FieldValue::Rows(people.collect()));
+                Operation::Join { room } => by("join").text("room_name", &*room.shown),
+                Operation::Leave { room } => by("leave").number("room", room.0),
+                Operation::Topic { room, text } => by("topic").number("room", room.0).text("text", &**text),
+                Operation::Rename { name } => by("rename").text("name", &*name.shown),
+                Operation::Close => by("close"),
+                Operation::Gather { name, people: members } => {
+                    let members = members.iter().map(|member| Fields::new().text("name", &*member.shown));
+                    let fields = by("gather").with("people", FieldValue::Rows(members.collect()));
                     name.iter().fold(fields, |fields, name| fields.text("room_name", &*name.shown))
                 }
-                Act::Place { room, person, standing } => by("place")
+                Operation::Place { room, person: member, standing } => by("place")
                     .number("room", room.0)
-                    .text("name", &*person.shown)
-                    .text("standing", standing.map_or("none", Standing::name)),
-                Act::Change { room, change } => {
+                    .text("name", &*member.shown)
+                    .text("standing", standing.map_or("none", RoomRole::name)),
+                Operation::Change { room, change } => {
                     let fields = by("change").number("room", room.0);
                     match change {
                         RoomChange::Name(name) => fields.text("room_name", &*name.shown),
@@ -260,13 +262,13 @@ fn command(command: &Command) -> Fields {
                         RoomChange::Deleted => fields.with("deleted", FieldValue::Flag(true)),
                     }
                 }
-                Act::Amend { room, seq, amendment } => {
+                Operation::Amend { room, seq, amendment } => {
                     let fields = by("amend").number("room", room.0).number("of", seq.0);
                     match amendment {
                         Amendment::Text(text) => fields.text("text", &**text),
                         Amendment::Deleted => fields.with("deleted", FieldValue::Flag(true)),
-                        Amendment::Reaction(sign, is_on) => {
-                            fields.text("sign", &**sign).with("on", FieldValue::Flag(*is_on))
+                        Amendment::Reaction(reaction, is_on) => {
+                            fields.text("sign", &**reaction).with("on", FieldValue::Flag(*is_on))
                         }
                         Amendment::Taken => fields.with("taken", FieldValue::Flag(true)),
                         Amendment::Settled => fields.with("settled", FieldValue::Flag(true)),
@@ -280,7 +282,7 @@ fn command(command: &Command) -> Fields {
         Command::Open(open) => of("open").text("name", &*open.name.shown).hex("key", &open.key.0),
         // Show only a summary, to avoid exposing hashes.
         Command::Account(command) => {
-            of("account").text("by", &*command.author).text("name", &*command.name).text("what", command.words())
+            of("account").text("by", &*command.author).text("name", &*command.name).text("what", command.audit_text())
         }
         Command::Server(ServerCommand::Skip { head, code }) => from("skip", head).text("code", code.name()),
         Command::Server(ServerCommand::Touch { server, sessions }) => {
@@ -288,8 +290,8 @@ fn command(command: &Command) -> Fields {
             of("touch").text("server", server.as_str()).with("sessions", FieldValue::Rows(sessions.collect()))
         }
         Command::Server(ServerCommand::Seen { marks }) => {
-            let mark = |(person, room, seq): &(AccountId, RoomId, Seq)| {
-                Fields::new().number("account", person.0).number("room", room.0).number("seq", seq.0)
+            let mark = |(member, room, seq): &(AccountId, RoomId, Seq)| {
+                Fields::new().number("account", member.0).number("room", room.0).number("seq", seq.0)
             };
             of("seen").with("marks", FieldValue::Rows(marks.iter().map(mark).collect()))
         }

@@ -67,7 +67,7 @@ impl Fields {
     /// escaped, so they cannot control the terminal or spoof another field.
     #[must_use]
     pub fn line(&self) -> String {
-        let parts: Vec<String> = self.0.iter().map(|(name, value)| format!("{name}={}", shown(value))).collect();
+        let parts: Vec<String> = self.0.iter().map(|(name, value)| format!("{name}={}", format_value(value))).collect();
         parts.join(" ")
     }
 
@@ -79,7 +79,7 @@ impl Fields {
     }
 }
 
-fn shown(value: &FieldValue) -> String {
+fn format_value(value: &FieldValue) -> String {
     match value {
         FieldValue::Number(number) => number.to_string(),
         FieldValue::Flag(true) => "yes".to_owned(),

@@ -9,44 +9,44 @@ use std::fmt;
 use std::io;
 use std::path::Path;
 
-use crate::log::data_directory::{DirError, DirectoryIdentity, is_in_use, look_at_identity};
+use crate::log::data_directory::{DirError, DirectoryIdentity, is_in_use, read_identity};
 use crate::log::disk::Disk;
-use crate::log::disk::read_only::ReadOnly;
+use crate::log::disk::read_only::ReadOnlyDisk;
 use crate::log::recovery::OpenError;
 use crate::log::recovery::dry_run;
 use crate::log::segment::Segment;
 
 /// A data directory, open for reading.
 #[derive(Clone, Debug)]
-pub struct Offline<D> {
+pub struct OfflineDirectory<D> {
     pub disk: D,
     pub identity: DirectoryIdentity,
 }
 
 /// An error opening a data directory for inspection.
 #[derive(Debug)]
-pub enum Closed {
+pub enum OfflineError {
     /// The directory is missing or inaccessible. The message includes its path.
     Unreadable(String),
     /// The identity is corrupt, so no record can be verified. The message includes the file and offset.
     Damaged(String),
 }
 
-impl fmt::Display for Closed {
+impl fmt::Display for OfflineError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Closed::Unreadable(text) | Closed::Damaged(text) => f.write_str(text),
+            OfflineError::Unreadable(text) | OfflineError::Damaged(text) => f.write_str(text),
         }
     }
 }
 
-impl std::error::Error for Closed {}
+impl std::error::Error for OfflineError {}
 
-impl From<DirError> for Closed {
-    fn from(error: DirError) -> Closed {
+impl From<DirError> for OfflineError {
+    fn from(error: DirError) -> OfflineError {
         match error {
-            DirError::Damaged { .. } => Closed::Damaged(error.to_string()),
-            other => Closed::Unreadable(other.to_string()),
+            DirError::Damaged { .. } => OfflineError::Damaged(error.to_string()),
+            other => OfflineError::Unreadable(other.to_string()),
         }
     }
 }
@@ -54,20 +54,20 @@ impl From<DirError> for Closed {
 /// Opens a data directory for reading. Also returns whether a server has it open.
 ///
 /// # Errors
-/// [`Closed`].
-pub fn open(path: &Path) -> Result<(Offline<ReadOnly>, bool), Closed> {
-    let unreadable = |error: io::Error| Closed::Unreadable(format!("{}: {error}", path.display()));
+/// [`OfflineError`].
+pub fn open(path: &Path) -> Result<(OfflineDirectory<ReadOnlyDisk>, bool), OfflineError> {
+    let unreadable = |error: io::Error| OfflineError::Unreadable(format!("{}: {error}", path.display()));
     // This also detects a missing path or a regular file.
     std::fs::read_dir(path).map_err(unreadable)?;
-    let disk = ReadOnly::new(path);
-    let Some(identity) = look_at_identity(&disk, path)? else {
+    let disk = ReadOnlyDisk::new(path);
+    let Some(identity) = read_identity(&disk, path)? else {
         let text = format!("{}: not a syncnetd data directory: no identity file or log found", path.display());
-        return Err(Closed::Unreadable(text));
+        return Err(OfflineError::Unreadable(text));
     };
-    Ok((Offline { disk, identity }, is_in_use(path)?))
+    Ok((OfflineDirectory { disk, identity }, is_in_use(path)?))
 }
 
-impl<D: Disk> Offline<D> {
+impl<D: Disk> OfflineDirectory<D> {
     /// Lists the log's segments in ascending order. Returns none if the log directory does not exist.
     fn segments(&self) -> Result<Vec<Segment>, OpenError> {
         match dry_run::segments(&self.disk) {

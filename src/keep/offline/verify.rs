@@ -9,11 +9,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use super::Offline;
+use super::OfflineDirectory;
 use super::dump::hard_state;
 use super::fields::{FieldValue, Fields};
 use crate::keep::replay::load;
-use crate::limits::OFFLINE_PLACES_MAX;
+use crate::limits::OFFLINE_CORRUPT_RANGES_MAX;
 use crate::log::checked_file::FileError;
 use crate::log::checkpoint::{self, CheckpointInfo, Checkpoints};
 use crate::log::data_directory::DirectoryIdentity;
@@ -23,12 +23,12 @@ use crate::log::recovery::OpenError;
 use crate::log::recovery::dry_run::{DryRun, dry_run};
 use crate::log::segment::record::{Header, RecordKind};
 use crate::log::segment::visit::{Visited, visit_records};
-use crate::log::segment::{FOLDER, Segment, file_name};
+use crate::log::segment::{DIR_NAME, Segment, file_name};
 use crate::types::{GroupId, LogIndex, Lsn, Term};
 
 /// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Weight {
+pub enum Severity {
     /// Informational only.
     Note,
     /// A write was interrupted by a crash. Startup truncates it.
@@ -39,13 +39,13 @@ pub enum Weight {
     Damage,
 }
 
-impl Weight {
+impl Severity {
     fn name(self) -> &'static str {
         match self {
-            Weight::Note => "note",
-            Weight::Torn => "torn",
-            Weight::Unreadable => "unreadable",
-            Weight::Damage => "damage",
+            Severity::Note => "note",
+            Severity::Torn => "torn",
+            Severity::Unreadable => "unreadable",
+            Severity::Damage => "damage",
         }
     }
 }
@@ -54,7 +54,7 @@ impl Weight {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Finding {
     /// The severity.
-    pub weight: Weight,
+    pub weight: Severity,
     /// The file, relative to the data directory.
     pub file: String,
     /// The byte offset in the file.
@@ -67,8 +67,8 @@ impl Finding {
     /// Formats the finding as a human-readable line.
     #[must_use]
     pub fn line(&self) -> String {
-        let Finding { weight, file, offset, text } = self;
-        format!("{}: {file} at offset {offset}: {text}", weight.name())
+        let Finding { weight: severity, file, offset, text } = self;
+        format!("{}: {file} at offset {offset}: {text}", severity.name())
     }
 
     /// Returns the finding as fields for JSON output.
@@ -84,7 +84,7 @@ impl Finding {
 
 /// The overall result of a verification.
 #[derive(Clone, Debug)]
-pub struct Summary {
+pub struct VerifySummary {
     /// The directory's identity.
     pub identity: DirectoryIdentity,
     /// The number of log segments.
@@ -105,7 +105,7 @@ pub struct Summary {
     pub unreadable: u64,
 }
 
-impl Summary {
+impl VerifySummary {
     /// Returns a one-word verdict that reflects the worst finding.
     #[must_use]
     pub fn verdict(&self) -> &'static str {
@@ -190,7 +190,7 @@ impl Summary {
 
 /// A byte range that holds no valid record.
 #[derive(Clone, Debug)]
-struct RecordPlace {
+struct InvalidRange {
     segment: Segment,
     offset: u64,
     bytes: u64,
@@ -199,7 +199,7 @@ struct RecordPlace {
     hidden: Option<(LogIndex, LogIndex)>,
 }
 
-impl RecordPlace {
+impl InvalidRange {
     fn lsn(&self) -> Lsn {
         Lsn(self.segment.base.0 + self.offset)
     }
@@ -207,35 +207,35 @@ impl RecordPlace {
 
 /// The results accumulated while scanning.
 #[derive(Debug, Default)]
-struct Findings {
+struct VerifyState {
     findings: Vec<Finding>,
     damaged: u64,
     unreadable: u64,
     records: u64,
     entries: u64,
-    places: Vec<RecordPlace>,
-    /// The number of invalid ranges that did not fit in `places`.
-    more_places: u64,
+    invalid_ranges: Vec<InvalidRange>,
+    /// The number of invalid ranges that did not fit in `invalid_ranges`.
+    omitted_ranges: u64,
     /// The highest position that any header says was synced.
     synced: Lsn,
     /// The entries that were repaired by a fill.
     filled: BTreeSet<LogIndex>,
     /// The term and running checksum of each checkpoint's last entry.
-    marks: BTreeMap<LogIndex, (Term, u32)>,
+    checkpoint_ends: BTreeMap<LogIndex, (Term, u32)>,
     /// The last entry seen.
     last: LogIndex,
 }
 
-impl Findings {
-    fn add(&mut self, weight: Weight, file: impl Into<String>, offset: u64, text: impl Into<String>) {
-        match weight {
-            Weight::Damage => self.damaged += 1,
-            Weight::Unreadable => self.unreadable += 1,
-            Weight::Note | Weight::Torn => {}
+impl VerifyState {
+    fn add(&mut self, severity: Severity, file: impl Into<String>, offset: u64, text: impl Into<String>) {
+        match severity {
+            Severity::Damage => self.damaged += 1,
+            Severity::Unreadable => self.unreadable += 1,
+            Severity::Note | Severity::Torn => {}
         }
-        if self.findings.len() < OFFLINE_PLACES_MAX {
+        if self.findings.len() < OFFLINE_CORRUPT_RANGES_MAX {
             let (file, text) = (file.into(), text.into());
-            self.findings.push(Finding { weight, file, offset, text });
+            self.findings.push(Finding { weight: severity, file, offset, text });
         }
     }
 
@@ -245,33 +245,33 @@ impl Findings {
     }
 
     /// Records an I/O error for a file.
-    fn refused(&mut self, file: &str, offset: u64, error: &io::Error) {
-        let weight = match error.kind() {
+    fn io_error(&mut self, file: &str, offset: u64, error: &io::Error) {
+        let severity = match error.kind() {
             // A running server removes files that it no longer needs, so a second run may succeed.
-            io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied => Weight::Unreadable,
-            _ => Weight::Damage,
+            io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied => Severity::Unreadable,
+            _ => Severity::Damage,
         };
-        self.add(weight, file, offset, error.to_string());
+        self.add(severity, file, offset, error.to_string());
     }
 
     fn file(&mut self, error: &FileError) {
         match error {
-            FileError::Damaged { file, offset, text } => self.add(Weight::Damage, file, *offset, text),
-            FileError::Newer { file } => self.add(Weight::Unreadable, file, 0, NEWER),
-            FileError::Io { file, error } => self.refused(file, 0, error),
+            FileError::Damaged { file, offset, text } => self.add(Severity::Damage, file, *offset, text),
+            FileError::Newer { file } => self.add(Severity::Unreadable, file, 0, NEWER),
+            FileError::Io { file, error } => self.io_error(file, 0, error),
         }
     }
 
     fn open(&mut self, error: &OpenError, consequence: &str) {
         match error {
             OpenError::Untrusted { file, offset, text } => {
-                self.add(Weight::Damage, file, *offset, format!("{text}{consequence}"));
+                self.add(Severity::Damage, file, *offset, format!("{text}{consequence}"));
             }
             OpenError::Newer { file, offset } if !self.is_known(file, *offset) => {
-                self.add(Weight::Unreadable, file, *offset, NEWER);
+                self.add(Severity::Unreadable, file, *offset, NEWER);
             }
             OpenError::Newer { .. } => {}
-            OpenError::Io { file, error } if !self.is_known(file, 0) => self.refused(file, 0, error),
+            OpenError::Io { file, error } if !self.is_known(file, 0) => self.io_error(file, 0, error),
             OpenError::Io { .. } => {}
         }
     }
@@ -284,35 +284,35 @@ impl Findings {
                 self.entries += 1;
                 self.hidden_until(header.index);
                 self.last = header.index;
-                self.mark(header);
+                self.note_checkpoint_end(header);
             }
             RecordKind::Fill => {
                 self.entries += 1;
                 self.filled.insert(header.index);
-                self.mark(header);
+                self.note_checkpoint_end(header);
             }
             RecordKind::Head | RecordKind::State | RecordKind::Seal => {}
         }
     }
 
-    fn mark(&mut self, header: &Header) {
-        if let Some(mark) = self.marks.get_mut(&header.index) {
-            *mark = (header.term, header.chain);
+    fn note_checkpoint_end(&mut self, header: &Header) {
+        if let Some(checkpoint_end) = self.checkpoint_ends.get_mut(&header.index) {
+            *checkpoint_end = (header.term, header.chain);
         }
     }
 
     /// Records that the last invalid range held the entries before `index`.
     fn hidden_until(&mut self, index: LogIndex) {
         let last = self.last;
-        if let Some(place) = self.places.last_mut()
-            && place.header.is_none()
-            && place.hidden.is_none()
+        if let Some(range) = self.invalid_ranges.last_mut()
+            && range.header.is_none()
+            && range.hidden.is_none()
         {
-            place.hidden = Some((last.next(), index.previous()));
+            range.hidden = Some((last.next(), index.previous()));
         }
     }
 
-    fn place(&mut self, segment: Segment, offset: u64, bytes: u64, header: Option<Header>) {
+    fn add_invalid_range(&mut self, segment: Segment, offset: u64, bytes: u64, header: Option<Header>) {
         if let Some(header) = &header {
             self.synced = self.synced.max(header.synced);
             if header.kind == RecordKind::Entry {
@@ -320,16 +320,16 @@ impl Findings {
                 self.last = header.index;
             }
         }
-        if self.places.len() >= OFFLINE_PLACES_MAX {
-            self.more_places += 1;
+        if self.invalid_ranges.len() >= OFFLINE_CORRUPT_RANGES_MAX {
+            self.omitted_ranges += 1;
             return;
         }
-        self.places.push(RecordPlace { segment, offset, bytes, header, hidden: None });
+        self.invalid_ranges.push(InvalidRange { segment, offset, bytes, header, hidden: None });
     }
 
     /// Returns whether the entries of an invalid range are known and have all been filled.
-    fn is_filled(&self, place: &RecordPlace) -> bool {
-        let (from, to) = match (&place.header, place.hidden) {
+    fn is_filled(&self, range: &InvalidRange) -> bool {
+        let (from, to) = match (&range.header, range.hidden) {
             (Some(header), _) if header.kind == RecordKind::Entry => (header.index, header.index),
             (None, Some(hidden)) => hidden,
             _ => return false,
@@ -340,18 +340,18 @@ impl Findings {
 
 const NEWER: &str = "written by a newer version of this program; use that version to inspect it";
 
-/// Verifies everything and passes each finding to `tell`. Findings come in file order, and those about the log as a
+/// Verifies everything and passes each finding to `report`. Findings come in file order, and those about the log as a
 /// whole follow those about its invalid ranges.
-pub fn verify<D: Disk>(offline: &Offline<D>, tell: &mut dyn FnMut(&Finding)) -> Summary {
-    let mut found = Findings::default();
-    let mut told = 0;
-    let mut flush = |found: &Findings| {
-        found.findings.iter().skip(told).for_each(&mut *tell);
-        told = found.findings.len();
+pub fn verify<D: Disk>(offline: &OfflineDirectory<D>, report: &mut dyn FnMut(&Finding)) -> VerifySummary {
+    let mut found = VerifyState::default();
+    let mut reported = 0;
+    let mut flush = |found: &VerifyState| {
+        found.findings.iter().skip(reported).for_each(&mut *report);
+        reported = found.findings.len();
     };
     let checkpoints = verify_checkpoints(offline, &mut found);
     flush(&found);
-    found.marks = checkpoints.iter().map(|info| (info.id.at.index, Default::default())).collect();
+    found.checkpoint_ends = checkpoints.iter().map(|info| (info.id.at.index, Default::default())).collect();
     let (segments, log) = match offline.segments() {
         Ok(segments) => {
             for segment in &segments {
@@ -368,7 +368,7 @@ pub fn verify<D: Disk>(offline: &Offline<D>, tell: &mut dyn FnMut(&Finding)) -> 
     flush(&found);
     let indexes = verify_indexes(offline, &segments, &mut found);
     flush(&found);
-    Summary {
+    VerifySummary {
         identity: offline.identity,
         segments: segments.len(),
         records: found.records,
@@ -376,22 +376,22 @@ pub fn verify<D: Disk>(offline: &Offline<D>, tell: &mut dyn FnMut(&Finding)) -> 
         indexes,
         checkpoints: checkpoints.iter().map(|info| info.id.at.index).collect(),
         log,
-        damaged: found.damaged + found.more_places,
+        damaged: found.damaged + found.omitted_ranges,
         unreadable: found.unreadable,
     }
 }
 
 /// Returns the intact checkpoints. Each is read in full, and its state must match the digest in its header.
-fn verify_checkpoints<D: Disk>(offline: &Offline<D>, found: &mut Findings) -> Vec<CheckpointInfo> {
-    let checkpoints = match Checkpoints::look(offline.disk.clone(), offline.identity.directory) {
+fn verify_checkpoints<D: Disk>(offline: &OfflineDirectory<D>, found: &mut VerifyState) -> Vec<CheckpointInfo> {
+    let checkpoints = match Checkpoints::open_read_only(offline.disk.clone(), offline.identity.directory) {
         Ok(checkpoints) => checkpoints,
         Err(error) => {
-            found.refused(checkpoint::FOLDER, 0, &error);
+            found.io_error(checkpoint::DIR_NAME, 0, &error);
             return Vec::new();
         }
     };
     for (file, offset, text) in checkpoints.bad() {
-        found.add(Weight::Damage, file, *offset, text);
+        found.add(Severity::Damage, file, *offset, text);
     }
     let mut good = Vec::new();
     for info in checkpoints.list() {
@@ -403,41 +403,41 @@ fn verify_checkpoints<D: Disk>(offline: &Offline<D>, found: &mut Findings) -> Ve
     good
 }
 
-fn scan<D: Disk>(offline: &Offline<D>, segment: Segment, found: &mut Findings) {
+fn scan<D: Disk>(offline: &OfflineDirectory<D>, segment: Segment, found: &mut VerifyState) {
     let mut at = 0;
-    let visited = visit_records(&offline.disk, offline.identity.directory, segment, &mut |seen| {
-        match seen {
+    let visited = visit_records(&offline.disk, offline.identity.directory, segment, &mut |record| {
+        match record {
             Visited::Record(_, offset, header, _) => {
                 at = offset;
                 found.record(&header);
             }
             Visited::Damaged(_, offset, bytes, header) => {
                 at = offset;
-                found.place(segment, offset, bytes, header);
+                found.add_invalid_range(segment, offset, bytes, header);
             }
-            Visited::Newer(_, offset) => found.add(Weight::Unreadable, segment.file(), offset, NEWER),
+            Visited::Newer(_, offset) => found.add(Severity::Unreadable, segment.file(), offset, NEWER),
         }
         true
     });
     if let Err(error) = visited {
-        found.refused(&segment.file(), at, &error);
+        found.io_error(&segment.file(), at, &error);
     }
 }
 
 /// Verifies the log as a whole and classifies its invalid ranges.
 fn verify_log<D: Disk>(
-    offline: &Offline<D>,
+    offline: &OfflineDirectory<D>,
     segments: &[Segment],
     checkpoints: &[CheckpointInfo],
-    found: &mut Findings,
+    found: &mut VerifyState,
 ) -> Option<DryRun> {
     let (disk, identity) = (&offline.disk, &offline.identity);
     let newest = checkpoints.last();
     if segments.is_empty() {
         if identity.log_end > Lsn(0) || newest.is_some() {
-            found.add(Weight::Damage, file_name(Lsn(0)), 0, "the segment is missing");
+            found.add(Severity::Damage, file_name(Lsn(0)), 0, "the segment is missing");
         } else {
-            found.add(Weight::Note, FOLDER, 0, "no log exists yet");
+            found.add(Severity::Note, DIR_NAME, 0, "no log exists yet");
         }
         return None;
     }
@@ -447,17 +447,17 @@ fn verify_log<D: Disk>(
         // The end of the log is unknown, but anything that a valid header reports as synced was once complete.
         Err(_) => (Lsn(0), found.synced.max(identity.log_end)),
     };
-    for place in std::mem::take(&mut found.places) {
-        let (weight, text) = meaning(found, &place, begin, end, examined.is_ok());
-        if let Some(weight) = weight {
-            found.add(weight, place.segment.file(), place.offset, text);
+    for range in std::mem::take(&mut found.invalid_ranges) {
+        let (severity, text) = classify(found, &range, begin, end, examined.is_ok());
+        if let Some(severity) = severity {
+            found.add(severity, range.segment.file(), range.offset, text);
         }
     }
     match examined {
         Ok(examined) => {
             for (file, offset, text) in &examined.report.damaged {
                 if !found.is_known(file, *offset) {
-                    found.add(Weight::Damage, file, *offset, text);
+                    found.add(Severity::Damage, file, *offset, text);
                 }
             }
             if let Some((file, offset)) = &examined.report.cut_at {
@@ -465,10 +465,10 @@ fn verify_log<D: Disk>(
                 let text = format!(
                     "{bytes} bytes of a torn write; this is not corruption, and they are discarded at the next startup"
                 );
-                found.add(Weight::Torn, file, *offset, text);
+                found.add(Severity::Torn, file, *offset, text);
             }
             if let Some(info) = newest {
-                verify_mark(info, &examined, found);
+                verify_checkpoint_matches_log(info, &examined, found);
             }
             Some(examined)
         }
@@ -482,14 +482,20 @@ fn verify_log<D: Disk>(
 }
 
 /// Classifies an invalid range. Returns no severity if the range is reported elsewhere.
-fn meaning(found: &Findings, place: &RecordPlace, begin: Lsn, end: Lsn, walked: bool) -> (Option<Weight>, String) {
-    let bytes = place.bytes;
-    let what = match &place.header {
+fn classify(
+    found: &VerifyState,
+    range: &InvalidRange,
+    begin: Lsn,
+    end: Lsn,
+    walked: bool,
+) -> (Option<Severity>, String) {
+    let bytes = range.bytes;
+    let description = match &range.header {
         Some(header) if matches!(header.kind, RecordKind::Entry | RecordKind::Fill) => {
             format!("payload checksum mismatch in entry {} (term {})", header.index, header.term)
         }
         Some(_) => "record payload checksum mismatch".to_owned(),
-        None => match place.hidden {
+        None => match range.hidden {
             Some((from, to)) if from < to => {
                 format!("{bytes} bytes contain no valid record; they held entries {from} to {to}")
             }
@@ -497,51 +503,54 @@ fn meaning(found: &Findings, place: &RecordPlace, begin: Lsn, end: Lsn, walked: 
             _ => format!("{bytes} bytes contain no valid record"),
         },
     };
-    if place.lsn() < begin {
-        let text = format!("{what}; this is before the start of the log and no longer needed");
-        return (Some(Weight::Note), text);
+    if range.lsn() < begin {
+        let text = format!("{description}; this is before the start of the log and no longer needed");
+        return (Some(Severity::Note), text);
     }
-    if place.lsn() >= end {
+    if range.lsn() >= end {
         // The dry run reports everything past the end as a single finding.
-        let text = format!("{what}; this may be a torn write");
-        return ((!walked).then_some(Weight::Torn), text);
+        let text = format!("{description}; this may be a torn write");
+        return ((!walked).then_some(Severity::Torn), text);
     }
-    if walked && found.is_filled(place) {
-        return (Some(Weight::Note), format!("{what}; already repaired: a valid copy exists elsewhere in the log"));
+    if walked && found.is_filled(range) {
+        return (
+            Some(Severity::Note),
+            format!("{description}; already repaired: a valid copy exists elsewhere in the log"),
+        );
     }
-    (Some(Weight::Damage), what)
+    (Some(Severity::Damage), description)
 }
 
 /// Checks that the log is consistent with its newest checkpoint.
-fn verify_mark(info: &CheckpointInfo, examined: &DryRun, found: &mut Findings) {
+fn verify_checkpoint_matches_log(info: &CheckpointInfo, examined: &DryRun, found: &mut VerifyState) {
     let (file, index) = (checkpoint::file_name(info.id.at.index), info.id.at.index);
     if examined.behind {
-        let (weight, text) = if info.begins {
+        let (severity, text) = if info.begins {
             let text = "received from another server; the log restarts after this checkpoint at the next startup";
-            (Weight::Note, text.to_owned())
+            (Severity::Note, text.to_owned())
         } else {
-            (Weight::Damage, format!("the log does not contain entry {index}, the last entry of this checkpoint"))
+            (Severity::Damage, format!("the log does not contain entry {index}, the last entry of this checkpoint"))
         };
-        found.add(weight, file, 0, text);
+        found.add(severity, file, 0, text);
         return;
     }
-    let Some(&(term, chain)) = found.marks.get(&index) else {
+    let Some(&(term, chain)) = found.checkpoint_ends.get(&index) else {
         return;
     };
     let in_log = examined.groups.iter().any(|(group, tail)| *group == GroupId::ROOT && tail.base.index < index);
     if in_log && chain != 0 && info.id.chain != 0 && (term, chain) != (info.id.at.term, info.id.chain) {
         let text = format!("entry {index} in the log does not match the last entry of this checkpoint");
-        found.add(Weight::Damage, file, 32, text);
+        found.add(Severity::Damage, file, 32, text);
     }
 }
 
 /// Verifies the index files and returns how many are valid.
-fn verify_indexes<D: Disk>(offline: &Offline<D>, segments: &[Segment], found: &mut Findings) -> usize {
-    let names = match offline.disk.list(FOLDER) {
+fn verify_indexes<D: Disk>(offline: &OfflineDirectory<D>, segments: &[Segment], found: &mut VerifyState) -> usize {
+    let names = match offline.disk.list(DIR_NAME) {
         Ok(names) => names,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return 0,
         Err(error) => {
-            found.refused(FOLDER, 0, &error);
+            found.io_error(DIR_NAME, 0, &error);
             return 0;
         }
     };
@@ -549,7 +558,7 @@ fn verify_indexes<D: Disk>(offline: &Offline<D>, segments: &[Segment], found: &m
     for base in names.iter().filter_map(|name| file::base_of(name)) {
         let Some(segment) = segments.iter().find(|segment| segment.base == base) else {
             let text = "unused file: its segment no longer exists";
-            found.add(Weight::Note, file::file_name(base), 0, text);
+            found.add(Severity::Note, file::file_name(base), 0, text);
             continue;
         };
         let opened = IndexFile::open(&offline.disk, offline.identity.directory, *segment);

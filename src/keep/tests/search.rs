@@ -6,30 +6,30 @@ use super::*;
 use crate::log::disk::DiskFile;
 use crate::log::index::words::file_name as words_of;
 use crate::talk::Search;
-use crate::wire::search::Sought;
+use crate::wire::search::PreparedQuery;
 
-impl House {
+impl Fixture {
     /// Runs the worker long enough to build the search indexes, since it pauses between steps.
-    fn list(&mut self) {
+    fn build_search_indexes(&mut self) {
         (0..100).for_each(|_| drop(self.work()));
     }
 
     /// Returns the indexes of the entries whose messages contain these words.
-    fn found(&mut self, words: &[&str], before: Option<Lamport>) -> Vec<u64> {
+    fn search(&mut self, words: &[&str], before: Option<Lamport>) -> Vec<u64> {
         let words = words.iter().map(|word| (*word).to_string()).collect();
-        let sought = Arc::new(Sought::new(&Search { words, ..Search::default() }, None, before));
+        let query = Arc::new(PreparedQuery::new(&Search { words, ..Search::default() }, None, before));
         let (mut all, mut next) = (Vec::new(), Some(self.live.applied().next()));
         while let Some(end) = next {
-            let request = ReadRequest::Search { token: 0, sought: Arc::clone(&sought), end };
-            let ReadAnswer::Found { found, next: more, .. } = self.reader.read(&request).unwrap() else {
+            let request = ReadRequest::Search { token: 0, sought: Arc::clone(&query), end };
+            let ReadResponse::Found { found, next: more, .. } = self.reader.read(&request).unwrap() else {
                 panic!("expected search results")
             };
             assert!(more.is_none_or(|more| more < end), "the search made no progress");
-            all.extend(found.iter().map(|(_, item)| (item.entry.index.0, item.seq)));
+            all.extend(found.iter().map(|(_, event)| (event.entry.index.0, event.seq)));
             next = more;
         }
         assert!(all.is_sorted_by(|one, next| one > next), "{all:?}");
-        let seqs: Vec<_> = self.history().iter().map(|item| (item.entry.index.0, item.seq)).collect();
+        let seqs: Vec<_> = self.history().iter().map(|event| (event.entry.index.0, event.seq)).collect();
         assert!(all.iter().all(|found| seqs.contains(found)), "{all:?}");
         all.into_iter().map(|(index, _)| index).collect()
     }
@@ -37,42 +37,42 @@ impl House {
 
 #[test]
 fn finds_every_message_with_and_without_search_indexes() {
-    let mut house = House::new(HERE);
-    house.say("the Disk is full");
-    house.fill_segments(3);
-    house.make();
-    house.list();
-    house.fill_segments(1);
-    house.say("a disk was full");
-    let full = house.log_files(".idx");
-    assert_eq!((full.len(), house.log_files(".wrd")), (3, full.clone()));
-    let last = house.live.applied().0;
+    let mut fixture = Fixture::new(LOCAL);
+    fixture.post("the Disk is full");
+    fixture.fill_segments(3);
+    fixture.checkpoint();
+    fixture.build_search_indexes();
+    fixture.fill_segments(1);
+    fixture.post("a disk was full");
+    let full = fixture.log_files(".idx");
+    assert_eq!((full.len(), fixture.log_files(".wrd")), (3, full.clone()));
+    let last = fixture.live.applied().0;
     let numbered: Vec<u64> =
-        house.history().iter().filter(|item| item.seq.0 > 1).map(|item| item.entry.index.0).collect();
-    let check = |house: &mut House| {
-        assert_eq!(house.found(&["disk"], None), [last, 3]);
-        assert_eq!(house.found(&["IS FULL", "disk"], None), [3]);
-        assert_eq!(house.found(&["disk"], Some(Lamport((last - 1) * 10))), [3]);
-        assert_eq!(house.found(&["nothing"], None), [0; 0]);
-        assert_eq!(house.found(&["one more"], None).len(), 2);
+        fixture.history().iter().filter(|event| event.seq.0 > 1).map(|event| event.entry.index.0).collect();
+    let check = |fixture: &mut Fixture| {
+        assert_eq!(fixture.search(&["disk"], None), [last, 3]);
+        assert_eq!(fixture.search(&["IS FULL", "disk"], None), [3]);
+        assert_eq!(fixture.search(&["disk"], Some(Lamport((last - 1) * 10))), [3]);
+        assert_eq!(fixture.search(&["nothing"], None), [0; 0]);
+        assert_eq!(fixture.search(&["one more"], None).len(), 2);
         for index in &numbered {
-            let found = house.found(&[&(index - 1).to_string()], None);
+            let found = fixture.search(&[&(index - 1).to_string()], None);
             assert!(found == [*index] || found.is_empty(), "{index}: {found:?}");
         }
-        let all = house.found(&[&"x".repeat(700)], None);
-        assert_eq!(all.len() + 4, house.history().len(), "{all:?}");
+        let all = fixture.search(&[&"x".repeat(700)], None);
+        assert_eq!(all.len() + 4, fixture.history().len(), "{all:?}");
     };
-    check(&mut house);
+    check(&mut fixture);
     // A corrupt search index is ignored and removed, and another one is missing.
-    let file = house.disk.open(&words_of(full[0])).unwrap();
+    let file = fixture.disk.open(&words_of(full[0])).unwrap();
     file.write_at(&[1; 9], 4096 + 200).unwrap();
-    house.disk.remove(&words_of(full[1])).unwrap();
-    check(&mut house);
-    assert_eq!(house.log_files(".wrd"), full[2..]);
+    fixture.disk.remove(&words_of(full[1])).unwrap();
+    check(&mut fixture);
+    assert_eq!(fixture.log_files(".wrd"), full[2..]);
     // After a restart, all are rebuilt, including one with an older format version.
-    house.disk.open(&words_of(full[2])).unwrap().write_at(&[1], 8).unwrap();
-    let mut house = house.again();
-    house.list();
-    check(&mut house);
-    assert_eq!(house.log_files(".wrd"), full);
+    fixture.disk.open(&words_of(full[2])).unwrap().write_at(&[1], 8).unwrap();
+    let mut fixture = fixture.reopen();
+    fixture.build_search_indexes();
+    check(&mut fixture);
+    assert_eq!(fixture.log_files(".wrd"), full);
 }

@@ -28,25 +28,25 @@ pub use writer::{CheckpointSummary, CheckpointWriter};
 
 use std::io;
 
-use super::ItemRef;
+use super::EventRef;
 use super::checked_file::{self, FileError, u32_at, u64_at};
-use super::disk::{Disk, DiskFile, read_patiently};
+use super::disk::{Disk, DiskFile, read_with_retry};
 use crate::cluster::message::{CheckpointId, LogPosition};
-use crate::limits::{CHECKPOINT_BLOCK_BYTES, CHECKPOINT_PIECE_BYTES_MAX, ENTRY_COMMANDS_MAX};
+use crate::limits::{CHECKPOINT_BLOCK_BYTES, CHECKPOINT_CHUNK_BYTES_MAX, ENTRY_COMMANDS_MAX};
 use crate::types::{DirectoryId, GroupId, LogIndex, Part, Position, RoomId, Seq, Term};
 
 /// The checkpoint subdirectory of the data directory.
-pub const FOLDER: &str = "checkpoint";
+pub const DIR_NAME: &str = "checkpoint";
 /// The current file format version.
 pub const VERSION: u32 = 2;
 /// Version 1 is still readable. All its pending events come from the first command of their entry.
-const ONE_COMMAND: u32 = 1;
+const VERSION_1: u32 = 1;
 
 const MAGIC: &[u8; 8] = b"SYNCCKP\n";
 const SUFFIX: &str = ".ckpt";
-const HEAD: usize = 128;
+const HEADER_BYTES: usize = 128;
 /// Size of a block header in bytes.
-const BLOCK_HEAD: usize = 8;
+const BLOCK_HEADER_BYTES: usize = 8;
 const BLOCK: u64 = CHECKPOINT_BLOCK_BYTES as u64;
 
 /// Metadata of a complete checkpoint.
@@ -67,7 +67,7 @@ pub struct Checkpoints<D> {
     disk: D,
     directory: DirectoryId,
     list: Vec<CheckpointInfo>,
-    bad: Vec<(String, u64, String)>,
+    invalid: Vec<(String, u64, String)>,
     /// A file written by a newer version of this program, if any.
     newer: Option<String>,
 }
@@ -75,28 +75,28 @@ pub struct Checkpoints<D> {
 /// Returns the path, relative to the data directory, of the checkpoint whose last entry is `index`.
 #[must_use]
 pub fn file_name(index: LogIndex) -> String {
-    format!("{FOLDER}/{:020}{SUFFIX}", index.0)
+    format!("{DIR_NAME}/{:020}{SUFFIX}", index.0)
 }
 
 /// Parses the last entry index from a bare file name. Returns `None` if it is not a checkpoint file name.
 #[must_use]
 pub fn index_of(name: &str) -> Option<LogIndex> {
     let digits = name.strip_suffix(SUFFIX)?;
-    let clean = digits.len() == 20 && digits.bytes().all(|b| b.is_ascii_digit());
-    if clean { digits.parse().ok().map(LogIndex) } else { None }
+    let is_valid = digits.len() == 20 && digits.bytes().all(|b| b.is_ascii_digit());
+    if is_valid { digits.parse().ok().map(LogIndex) } else { None }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct CheckpointHead {
+struct CheckpointHeader {
     info: CheckpointInfo,
     pending_bytes: u64,
     pending: u64,
     version: u32,
 }
 
-impl CheckpointHead {
-    fn encode(&self, directory: DirectoryId) -> [u8; HEAD] {
-        let mut bytes = [0; HEAD];
+impl CheckpointHeader {
+    fn encode(&self, directory: DirectoryId) -> [u8; HEADER_BYTES] {
+        let mut bytes = [0; HEADER_BYTES];
         let CheckpointInfo { id, age_ms, indexed, begins } = self.info;
         bytes[..8].copy_from_slice(MAGIC);
         checked_file::put_u32(&mut bytes, 8, self.version);
@@ -111,32 +111,32 @@ impl CheckpointHead {
         checked_file::put_u64(&mut bytes, 72, self.pending);
         checked_file::put_u64(&mut bytes, 80, indexed.0);
         checked_file::put_u32(&mut bytes, 88, u32::from(begins));
-        let check = checked_file::check(directory, id.at.index.0, 0, &bytes);
-        checked_file::put_u32(&mut bytes, 12, check);
+        let checksum = checked_file::checksum(directory, id.at.index.0, 0, &bytes);
+        checked_file::put_u32(&mut bytes, 12, checksum);
         bytes
     }
 
     fn parse(
-        bytes: &[u8; HEAD],
+        bytes: &[u8; HEADER_BYTES],
         directory: DirectoryId,
         index: LogIndex,
         size: u64,
-    ) -> Result<CheckpointHead, FileError> {
+    ) -> Result<CheckpointHeader, FileError> {
         let name = file_name(index);
         let bad = |offset, text: &str| Err(FileError::damaged(&name, offset, text));
         if bytes[..8] != MAGIC[..] {
             return bad(0, "not a checkpoint file");
         }
-        let mut blank = *bytes;
-        checked_file::put_u32(&mut blank, 12, 0);
-        if checked_file::check(directory, index.0, 0, &blank) != u32_at(bytes, 12) {
+        let mut zeroed = *bytes;
+        checked_file::put_u32(&mut zeroed, 12, 0);
+        if checked_file::checksum(directory, index.0, 0, &zeroed) != u32_at(bytes, 12) {
             return bad(0, "invalid header");
         }
         let version = u32_at(bytes, 8);
-        if !(ONE_COMMAND..=VERSION).contains(&version) {
+        if !(VERSION_1..=VERSION).contains(&version) {
             return Err(FileError::Newer { file: name });
         }
-        let head = CheckpointHead {
+        let header = CheckpointHeader {
             info: CheckpointInfo {
                 id: CheckpointId {
                     at: LogPosition { term: Term(u64_at(bytes, 16)), index: LogIndex(u64_at(bytes, 24)) },
@@ -153,15 +153,15 @@ impl CheckpointHead {
             pending: u64_at(bytes, 72),
             version,
         };
-        if head.info.id.at.index != index {
+        if header.info.id.at.index != index {
             return bad(24, "the checkpoint is for a different log index");
         }
         // Each field of an event takes at least one byte.
-        let numbers = if version == ONE_COMMAND { 5 } else { 6 };
-        if head.pending > head.pending_bytes / numbers || head.size() != Some(size) {
+        let numbers = if version == VERSION_1 { 5 } else { 6 };
+        if header.pending > header.pending_bytes / numbers || header.size() != Some(size) {
             return bad(size, "the file length does not match the header");
         }
-        Ok(head)
+        Ok(header)
     }
 
     fn blocks(bytes: u64) -> u64 {
@@ -170,8 +170,8 @@ impl CheckpointHead {
 
     fn size(&self) -> Option<u64> {
         let contents = self.info.id.bytes.checked_add(self.pending_bytes)?;
-        let blocks = CheckpointHead::blocks(self.info.id.bytes) + CheckpointHead::blocks(self.pending_bytes);
-        contents.checked_add(blocks * BLOCK_HEAD as u64 + HEAD as u64)
+        let blocks = CheckpointHeader::blocks(self.info.id.bytes) + CheckpointHeader::blocks(self.pending_bytes);
+        contents.checked_add(blocks * BLOCK_HEADER_BYTES as u64 + HEADER_BYTES as u64)
     }
 }
 
@@ -182,32 +182,32 @@ impl<D: Disk> Checkpoints<D> {
     /// # Errors
     /// Returns any disk error.
     pub fn open(disk: D, directory: DirectoryId) -> io::Result<Checkpoints<D>> {
-        disk.create_folder(FOLDER)?;
-        for name in disk.list(FOLDER)?.iter().filter(|name| name.ends_with(".tmp")) {
-            disk.remove(&format!("{FOLDER}/{name}"))?;
+        disk.create_folder(DIR_NAME)?;
+        for name in disk.list(DIR_NAME)?.iter().filter(|name| name.ends_with(".tmp")) {
+            disk.remove(&format!("{DIR_NAME}/{name}"))?;
         }
-        Checkpoints::look(disk, directory)
+        Checkpoints::open_read_only(disk, directory)
     }
 
     /// Lists the checkpoints without modifying the disk.
     ///
     /// # Errors
     /// Returns any disk error.
-    pub fn look(disk: D, directory: DirectoryId) -> io::Result<Checkpoints<D>> {
-        let mut checkpoints = Checkpoints { disk, directory, list: Vec::new(), bad: Vec::new(), newer: None };
-        let names = match checkpoints.disk.list(FOLDER) {
+    pub fn open_read_only(disk: D, directory: DirectoryId) -> io::Result<Checkpoints<D>> {
+        let mut checkpoints = Checkpoints { disk, directory, list: Vec::new(), invalid: Vec::new(), newer: None };
+        let names = match checkpoints.disk.list(DIR_NAME) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
             names => names?,
         };
         for name in names {
-            let path = format!("{FOLDER}/{name}");
+            let path = format!("{DIR_NAME}/{name}");
             let Some(index) = index_of(&name) else { continue };
             match checkpoints.open_file(index) {
-                Ok((_, head)) => checkpoints.list.push(head.info),
+                Ok((_, header)) => checkpoints.list.push(header.info),
                 Err(FileError::Io { error, .. }) => return Err(error),
-                Err(FileError::Damaged { file, offset, text }) => checkpoints.bad.push((file, offset, text)),
+                Err(FileError::Damaged { file, offset, text }) => checkpoints.invalid.push((file, offset, text)),
                 Err(error @ FileError::Newer { .. }) => {
-                    checkpoints.bad.push((path.clone(), 0, error.to_string()));
+                    checkpoints.invalid.push((path.clone(), 0, error.to_string()));
                     checkpoints.newer = Some(path);
                 }
             }
@@ -224,7 +224,7 @@ impl<D: Disk> Checkpoints<D> {
     /// Returns the files with invalid headers as (file, offset, description).
     #[must_use]
     pub fn bad(&self) -> &[(String, u64, String)] {
-        &self.bad
+        &self.invalid
     }
 
     /// Returns one of the invalid files that a newer version of this program wrote, if any.
@@ -248,12 +248,12 @@ impl<D: Disk> Checkpoints<D> {
     pub fn finish(
         &mut self,
         writer: CheckpointWriter<D>,
-        ending: &CheckpointSummary,
-        pending: &[ItemRef],
+        summary: &CheckpointSummary,
+        pending: &[EventRef],
     ) -> io::Result<CheckpointId> {
-        let info = writer.finish(ending, pending)?;
+        let info = writer.finish(summary, pending)?;
         let name = file_name(info.id.at.index);
-        self.bad.retain(|(file, _, _)| *file != name);
+        self.invalid.retain(|(file, _, _)| *file != name);
         self.list.retain(|other| other.id.at.index != info.id.at.index);
         let at = self.list.partition_point(|other| other.id.at.index < info.id.at.index);
         self.list.insert(at, info);
@@ -266,17 +266,17 @@ impl<D: Disk> Checkpoints<D> {
     /// # Errors
     /// [`FileError`]; `NotFound` if there is no such checkpoint.
     pub fn read(&self, id: &CheckpointId, offset: u64, bytes_max: usize) -> Result<Vec<u8>, FileError> {
-        let contents = self.contents(id)?;
-        let length = (bytes_max.min(CHECKPOINT_PIECE_BYTES_MAX) as u64).min(id.bytes.saturating_sub(offset));
-        let mut piece = Vec::with_capacity(length as usize);
-        while (piece.len() as u64) < length {
-            let at = offset + piece.len() as u64;
+        let contents = self.open_checkpoint(id)?;
+        let length = (bytes_max.min(CHECKPOINT_CHUNK_BYTES_MAX) as u64).min(id.bytes.saturating_sub(offset));
+        let mut chunk = Vec::with_capacity(length as usize);
+        while (chunk.len() as u64) < length {
+            let at = offset + chunk.len() as u64;
             let block = contents.block(at / BLOCK)?;
             let rest = block.get((at % BLOCK) as usize..).unwrap_or(&[]);
-            let left = (length - piece.len() as u64) as usize;
-            piece.extend_from_slice(&rest[..rest.len().min(left)]);
+            let left = (length - chunk.len() as u64) as usize;
+            chunk.extend_from_slice(&rest[..rest.len().min(left)]);
         }
-        Ok(piece)
+        Ok(chunk)
     }
 
     /// Streams the snapshot block by block. Each block is verified, and the last one is yielded only if the checksum of
@@ -285,30 +285,30 @@ impl<D: Disk> Checkpoints<D> {
     /// # Errors
     /// [`FileError`].
     pub fn open_stream(&self, id: &CheckpointId) -> Result<CheckpointStream<D::File>, FileError> {
-        Ok(CheckpointStream { source: StreamSource::Blocks(self.contents(id)?), id: *id, next: 0, check: 0 })
+        Ok(CheckpointStream { source: StreamSource::Blocks(self.open_checkpoint(id)?), id: *id, next: 0, check: 0 })
     }
 
     /// Reads the pending events.
     ///
     /// # Errors
     /// [`FileError`].
-    pub fn pending(&self, id: &CheckpointId) -> Result<Vec<ItemRef>, FileError> {
-        let contents = self.contents(id)?;
-        let head = contents.head;
-        let (first, count) = (CheckpointHead::blocks(id.bytes), CheckpointHead::blocks(head.pending_bytes));
+    pub fn pending(&self, id: &CheckpointId) -> Result<Vec<EventRef>, FileError> {
+        let contents = self.open_checkpoint(id)?;
+        let header = contents.header;
+        let (first, count) = (CheckpointHeader::blocks(id.bytes), CheckpointHeader::blocks(header.pending_bytes));
         let mut bytes = Vec::new();
         for number in first..first + count {
             bytes.extend(contents.block(number)?);
         }
-        let (mut rest, mut items) = (bytes.as_slice(), Vec::new());
-        while let Some(item) = take_item(&mut rest, head.version) {
-            items.push(item);
+        let (mut rest, mut events) = (bytes.as_slice(), Vec::new());
+        while let Some(event) = take_event(&mut rest, header.version) {
+            events.push(event);
         }
-        if !rest.is_empty() || items.len() as u64 != head.pending {
+        if !rest.is_empty() || events.len() as u64 != header.pending {
             let text = "invalid pending events";
-            return Err(FileError::damaged(&contents.name, contents.place(first).0, text));
+            return Err(FileError::damaged(&contents.name, contents.block_location(first).0, text));
         }
-        Ok(items)
+        Ok(events)
     }
 
     /// Reads and verifies a whole checkpoint.
@@ -332,74 +332,74 @@ impl<D: Disk> Checkpoints<D> {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => {}
         }
-        self.disk.sync_dir(FOLDER)
+        self.disk.sync_dir(DIR_NAME)
     }
 
     /// Quarantines a file (relative to the data directory) and returns its new path.
     ///
     /// # Errors
     /// Returns any disk error.
-    pub fn set_aside(&mut self, file: &str) -> io::Result<String> {
-        let place = checked_file::set_aside(&self.disk, file)?;
+    pub fn quarantine(&mut self, file: &str) -> io::Result<String> {
+        let path = checked_file::quarantine_file(&self.disk, file)?;
         self.list.retain(|info| file_name(info.id.at.index) != file);
-        self.bad.retain(|(bad, _, _)| bad != file);
-        Ok(place)
+        self.invalid.retain(|(bad, _, _)| bad != file);
+        Ok(path)
     }
 
-    fn open_file(&self, index: LogIndex) -> Result<(D::File, CheckpointHead), FileError> {
+    fn open_file(&self, index: LogIndex) -> Result<(D::File, CheckpointHeader), FileError> {
         let name = file_name(index);
         let file = self.disk.open(&name).map_err(FileError::io(&name, 0))?;
         let size = file.size().map_err(FileError::io(&name, 0))?;
-        let mut bytes = [0; HEAD];
-        read_patiently(&file, &mut bytes, 0).map_err(FileError::io(&name, 0))?;
-        let head = CheckpointHead::parse(&bytes, self.directory, index, size)?;
-        Ok((file, head))
+        let mut bytes = [0; HEADER_BYTES];
+        read_with_retry(&file, &mut bytes, 0).map_err(FileError::io(&name, 0))?;
+        let header = CheckpointHeader::parse(&bytes, self.directory, index, size)?;
+        Ok((file, header))
     }
 
-    fn contents(&self, id: &CheckpointId) -> Result<Contents<D::File>, FileError> {
-        let (file, head) = self.open_file(id.at.index)?;
+    fn open_checkpoint(&self, id: &CheckpointId) -> Result<CheckpointFile<D::File>, FileError> {
+        let (file, header) = self.open_file(id.at.index)?;
         let name = file_name(id.at.index);
-        if head.info.id != *id {
+        if header.info.id != *id {
             let error = io::Error::new(io::ErrorKind::NotFound, "a different checkpoint exists at this index");
             return Err(FileError::Io { file: name, error });
         }
-        Ok(Contents { file, name, directory: self.directory, head })
+        Ok(CheckpointFile { file, name, directory: self.directory, header })
     }
 }
 
 /// An open checkpoint file.
 #[derive(Debug)]
-struct Contents<F> {
+struct CheckpointFile<F> {
     file: F,
     name: String,
     directory: DirectoryId,
-    head: CheckpointHead,
+    header: CheckpointHeader,
 }
 
-impl<F: DiskFile> Contents<F> {
+impl<F: DiskFile> CheckpointFile<F> {
     /// Returns a block's file offset and data length.
-    fn place(&self, number: u64) -> (u64, u64) {
-        let (bytes, whole) = (self.head.info.id.bytes, BLOCK + BLOCK_HEAD as u64);
-        let first_pending = CheckpointHead::blocks(bytes);
+    fn block_location(&self, number: u64) -> (u64, u64) {
+        let (bytes, stride) = (self.header.info.id.bytes, BLOCK + BLOCK_HEADER_BYTES as u64);
+        let first_pending = CheckpointHeader::blocks(bytes);
         if number < first_pending {
-            return (HEAD as u64 + number * whole, BLOCK.min(bytes - number * BLOCK));
+            return (HEADER_BYTES as u64 + number * stride, BLOCK.min(bytes - number * BLOCK));
         }
         let number = number - first_pending;
-        let start = HEAD as u64 + bytes + first_pending * BLOCK_HEAD as u64;
-        let left = self.head.pending_bytes.saturating_sub(number * BLOCK);
-        (start + number * whole, BLOCK.min(left))
+        let start = HEADER_BYTES as u64 + bytes + first_pending * BLOCK_HEADER_BYTES as u64;
+        let left = self.header.pending_bytes.saturating_sub(number * BLOCK);
+        (start + number * stride, BLOCK.min(left))
     }
 
     fn block(&self, number: u64) -> Result<Vec<u8>, FileError> {
-        let (offset, length) = self.place(number);
-        let mut bytes = vec![0; BLOCK_HEAD + length as usize];
-        let read = read_patiently(&self.file, &mut bytes, offset);
+        let (offset, length) = self.block_location(number);
+        let mut bytes = vec![0; BLOCK_HEADER_BYTES + length as usize];
+        let read = read_with_retry(&self.file, &mut bytes, offset);
         read.map_err(FileError::io(&self.name, offset))?;
-        let check = checked_file::check(self.directory, self.head.info.id.at.index.0, number + 1, &bytes[4..]);
-        if check != u32_at(&bytes, 0) || u64::from(u32_at(&bytes, 4)) != length {
+        let checksum = checked_file::checksum(self.directory, self.header.info.id.at.index.0, number + 1, &bytes[4..]);
+        if checksum != u32_at(&bytes, 0) || u64::from(u32_at(&bytes, 4)) != length {
             return Err(FileError::damaged(&self.name, offset, "block checksum mismatch"));
         }
-        Ok(bytes.split_off(BLOCK_HEAD))
+        Ok(bytes.split_off(BLOCK_HEADER_BYTES))
     }
 }
 
@@ -414,19 +414,19 @@ pub struct CheckpointStream<F> {
 
 #[derive(Debug)]
 enum StreamSource<F> {
-    Blocks(Contents<F>),
+    Blocks(CheckpointFile<F>),
     /// The raw snapshot without block framing, as received from another server.
-    Bare(F, String),
+    Raw(F, String),
 }
 
 impl<F: DiskFile> CheckpointStream<F> {
     fn block(&self) -> Result<Vec<u8>, FileError> {
         match &self.source {
             StreamSource::Blocks(contents) => contents.block(self.next),
-            StreamSource::Bare(file, name) => {
+            StreamSource::Raw(file, name) => {
                 let offset = self.next * BLOCK;
                 let mut bytes = vec![0; BLOCK.min(self.id.bytes - offset) as usize];
-                read_patiently(file, &mut bytes, offset).map_err(FileError::io(name, offset))?;
+                read_with_retry(file, &mut bytes, offset).map_err(FileError::io(name, offset))?;
                 Ok(bytes)
             }
         }
@@ -437,7 +437,7 @@ impl<F: DiskFile> Iterator for CheckpointStream<F> {
     type Item = Result<Vec<u8>, FileError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let blocks = CheckpointHead::blocks(self.id.bytes);
+        let blocks = CheckpointHeader::blocks(self.id.bytes);
         if self.next >= blocks {
             return None;
         }
@@ -448,7 +448,7 @@ impl<F: DiskFile> Iterator for CheckpointStream<F> {
             if self.next == blocks && self.check != self.id.check {
                 let name = match &self.source {
                     StreamSource::Blocks(contents) => &contents.name,
-                    StreamSource::Bare(_, name) => name,
+                    StreamSource::Raw(_, name) => name,
                 };
                 return Some(Err(FileError::damaged(name, 0, "whole-file checksum mismatch")));
             }
@@ -458,25 +458,25 @@ impl<F: DiskFile> Iterator for CheckpointStream<F> {
 }
 
 /// Decodes and consumes the next pending event from `bytes`.
-fn take_item(bytes: &mut &[u8], version: u32) -> Option<ItemRef> {
+fn take_event(bytes: &mut &[u8], version: u32) -> Option<EventRef> {
     let mut rest = *bytes;
     let part = |rest: &mut &[u8]| match version {
-        ONE_COMMAND => Some(0),
-        _ => take_number(rest).filter(|&part| part < ENTRY_COMMANDS_MAX as u64),
+        VERSION_1 => Some(0),
+        _ => take_varint(rest).filter(|&part| part < ENTRY_COMMANDS_MAX as u64),
     };
-    let item = ItemRef {
-        room: RoomId(take_number(&mut rest)?),
-        position: Position(take_number(&mut rest)?),
-        seq: Seq(take_number(&mut rest)?),
-        group: GroupId(u32::try_from(take_number(&mut rest)?).ok()?),
-        index: LogIndex(take_number(&mut rest)?),
+    let event = EventRef {
+        room: RoomId(take_varint(&mut rest)?),
+        position: Position(take_varint(&mut rest)?),
+        seq: Seq(take_varint(&mut rest)?),
+        group: GroupId(u32::try_from(take_varint(&mut rest)?).ok()?),
+        index: LogIndex(take_varint(&mut rest)?),
         part: Part(part(&mut rest)? as u8),
     };
     *bytes = rest;
-    Some(item)
+    Some(event)
 }
 
-fn take_number(bytes: &mut &[u8]) -> Option<u64> {
+fn take_varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut value = 0;
     for shift in (0..64).step_by(7) {
         let (&byte, rest) = bytes.split_first()?;

@@ -3,7 +3,7 @@
 
 use std::io;
 
-use super::{CheckpointStream, Checkpoints, FOLDER, StreamSource};
+use super::{CheckpointStream, Checkpoints, DIR_NAME, StreamSource};
 use crate::cluster::message::CheckpointId;
 use crate::log::checked_file::FileError;
 use crate::log::disk::{Disk, DiskFile};
@@ -14,7 +14,7 @@ const SUFFIX: &str = ".part";
 fn partial_name(id: &CheckpointId) -> String {
     let (index, term) = (id.at.index.0, id.at.term.0);
     let CheckpointId { chain, digest, bytes, check, .. } = id;
-    format!("{FOLDER}/{index:020}-{term:x}-{chain:08x}-{digest:016x}-{bytes:x}-{check:08x}{SUFFIX}")
+    format!("{DIR_NAME}/{index:020}-{term:x}-{chain:08x}-{digest:016x}-{bytes:x}-{check:08x}{SUFFIX}")
 }
 
 impl<D: Disk> Checkpoints<D> {
@@ -52,12 +52,12 @@ impl<D: Disk> Checkpoints<D> {
     /// [`FileError`]. Corrupt data is removed, and the next [`Checkpoints::store`] starts over.
     pub fn complete(&mut self, id: &CheckpointId) -> Result<Option<CheckpointStream<D::File>>, FileError> {
         let name = partial_name(id);
-        let whole = match self.bare(id, &name) {
+        let stream = match self.open_raw(id, &name) {
             Err(error) if error.is_missing() => return Ok(None),
             other => other?,
         };
-        let Some(whole) = whole else { return Ok(None) };
-        for block in whole {
+        let Some(stream) = stream else { return Ok(None) };
+        for block in stream {
             if let Err(error) = block {
                 if matches!(error, FileError::Damaged { .. }) {
                     self.drop_partials().map_err(|error| FileError::Io { file: name, error })?;
@@ -65,7 +65,7 @@ impl<D: Disk> Checkpoints<D> {
                 return Err(error);
             }
         }
-        self.bare(id, &name)
+        self.open_raw(id, &name)
     }
 
     /// Removes all partial downloads.
@@ -73,19 +73,19 @@ impl<D: Disk> Checkpoints<D> {
     /// # Errors
     /// Returns any disk error.
     pub fn drop_partials(&mut self) -> io::Result<()> {
-        for name in self.disk.list(FOLDER)? {
+        for name in self.disk.list(DIR_NAME)? {
             if name.ends_with(SUFFIX) {
-                self.disk.remove(&format!("{FOLDER}/{name}"))?;
+                self.disk.remove(&format!("{DIR_NAME}/{name}"))?;
             }
         }
         Ok(())
     }
 
-    fn bare(&self, id: &CheckpointId, name: &str) -> Result<Option<CheckpointStream<D::File>>, FileError> {
+    fn open_raw(&self, id: &CheckpointId, name: &str) -> Result<Option<CheckpointStream<D::File>>, FileError> {
         let file = self.disk.open(name).map_err(FileError::io(name, 0))?;
         let size = file.size().map_err(FileError::io(name, 0))?;
         Ok((size == id.bytes).then(|| CheckpointStream {
-            source: StreamSource::Bare(file, name.to_owned()),
+            source: StreamSource::Raw(file, name.to_owned()),
             id: *id,
             next: 0,
             check: 0,

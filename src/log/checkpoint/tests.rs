@@ -6,8 +6,8 @@ use crate::rng::Rng;
 
 const DIRECTORY: DirectoryId = DirectoryId(0x0123_4567_89AB_CDEF);
 
-fn item(room: u64, position: u64, seq: u64, index: u64) -> ItemRef {
-    ItemRef {
+fn event(room: u64, position: u64, seq: u64, index: u64) -> EventRef {
+    EventRef {
         room: RoomId(room),
         position: Position(position),
         seq: Seq(seq),
@@ -17,7 +17,7 @@ fn item(room: u64, position: u64, seq: u64, index: u64) -> ItemRef {
     }
 }
 
-fn ending(index: u64) -> CheckpointSummary {
+fn summary(index: u64) -> CheckpointSummary {
     CheckpointSummary {
         at: LogPosition { term: Term(3), index: LogIndex(index) },
         chain: 0xAABB_CCDD,
@@ -28,10 +28,15 @@ fn ending(index: u64) -> CheckpointSummary {
     }
 }
 
-fn make(checkpoints: &mut Checkpoints<SimDisk>, index: u64, portable: &[u8], pending: &[ItemRef]) -> CheckpointId {
+fn write_checkpoint(
+    checkpoints: &mut Checkpoints<SimDisk>,
+    index: u64,
+    snapshot: &[u8],
+    pending: &[EventRef],
+) -> CheckpointId {
     let mut writer = checkpoints.create(LogIndex(index)).unwrap();
-    portable.chunks(70_001).for_each(|part| writer.write(part).unwrap());
-    checkpoints.finish(writer, &ending(index), pending).unwrap()
+    snapshot.chunks(70_001).for_each(|part| writer.write(part).unwrap());
+    checkpoints.finish(writer, &summary(index), pending).unwrap()
 }
 
 fn open(disk: &SimDisk) -> Checkpoints<SimDisk> {
@@ -39,8 +44,8 @@ fn open(disk: &SimDisk) -> Checkpoints<SimDisk> {
 }
 
 fn small(disk: &SimDisk) -> CheckpointId {
-    let pending = [item(1, 6, 4, 9), item(300, 1, 0, 8)];
-    make(&mut open(disk), 9, b"hello checkpoint", &pending)
+    let pending = [event(1, 6, 4, 9), event(300, 1, 0, 8)];
+    write_checkpoint(&mut open(disk), 9, b"hello checkpoint", &pending)
 }
 
 fn bytes(seed: u64, length: usize) -> Vec<u8> {
@@ -75,7 +80,7 @@ fn reads_version_1_file() {
     let disk = SimDisk::new();
     let id = small(&disk);
     // The same checkpoint as written by version 1.
-    let was = concat!(
+    let version_1 = concat!(
         "53594e43434b500a0100000066c1463203000000000000000900000000000000ddccbbaaea9e985b",
         "576ed1000000000010000000000000004d000000000000000b000000000000000200000000000000",
         "05000000000000000100000000000000000000000000000000000000000000000000000000000000",
@@ -83,15 +88,15 @@ fn reads_version_1_file() {
         "b129ea711000000068656c6c6f20636865636b706f696e74",
         "338ac0030b0000000106040009ac0201000008",
     );
-    let byte = |at| u8::from_str_radix(&was[at..at + 2], 16).unwrap();
-    let bytes: Vec<u8> = (0..was.len()).step_by(2).map(byte).collect();
+    let byte = |at| u8::from_str_radix(&version_1[at..at + 2], 16).unwrap();
+    let bytes: Vec<u8> = (0..version_1.len()).step_by(2).map(byte).collect();
     let file = disk.open(&file_name(LogIndex(9))).unwrap();
     file.write_at(&bytes, 0).unwrap();
     file.set_size(bytes.len() as u64).unwrap();
     let checkpoints = open(&disk);
     checkpoints.verify(&id).unwrap();
-    let first = |item: ItemRef| ItemRef { part: Part(0), ..item };
-    let pending = [item(1, 6, 4, 9), item(300, 1, 0, 8)].map(first);
+    let first = |event: EventRef| EventRef { part: Part(0), ..event };
+    let pending = [event(1, 6, 4, 9), event(300, 1, 0, 8)].map(first);
     assert_eq!(checkpoints.pending(&id).unwrap(), pending);
 }
 
@@ -101,11 +106,11 @@ fn distinguishes_newer_version_from_corruption() {
     small(&disk);
     assert_eq!(open(&disk).newer(), None);
     let file = disk.open(&file_name(LogIndex(9))).unwrap();
-    let mut head = vec![0; HEAD];
+    let mut head = vec![0; HEADER_BYTES];
     file.read_at(&mut head, 0).unwrap();
     checked_file::put_u32(&mut head, 8, VERSION + 1);
     checked_file::put_u32(&mut head, 12, 0);
-    let check = checked_file::check(DIRECTORY, 9, 0, &head);
+    let check = checked_file::checksum(DIRECTORY, 9, 0, &head);
     checked_file::put_u32(&mut head, 12, check);
     file.write_at(&head, 0).unwrap();
     assert_eq!(open(&disk).newer(), Some(&*file_name(LogIndex(9))));
@@ -115,23 +120,23 @@ fn distinguishes_newer_version_from_corruption() {
 fn round_trips_streamed_and_in_chunks() {
     let disk = SimDisk::new();
     for (index, length) in [(1, 0), (2, 1), (3, 65_536), (4, 65_537), (5, 300_000)] {
-        let portable = bytes(index, length);
-        let pending: Vec<ItemRef> = (1..=length as u64 / 4).map(|n| item(index, n, n, n * 9)).collect();
-        let id = make(&mut open(&disk), index, &portable, &pending);
-        assert_eq!((id.bytes, id.check), (length as u64, crc32c::crc32c(&portable)));
+        let snapshot = bytes(index, length);
+        let pending: Vec<EventRef> = (1..=length as u64 / 4).map(|n| event(index, n, n, n * 9)).collect();
+        let id = write_checkpoint(&mut open(&disk), index, &snapshot, &pending);
+        assert_eq!((id.bytes, id.check), (length as u64, crc32c::crc32c(&snapshot)));
         let checkpoints = open(&disk);
         let info = checkpoints.list()[index as usize - 1];
         assert_eq!((info.id, info.age_ms), (id, 77));
         checkpoints.verify(&id).unwrap();
-        assert_eq!(all(checkpoints.open_stream(&id).unwrap()), portable);
+        assert_eq!(all(checkpoints.open_stream(&id).unwrap()), snapshot);
         assert_eq!(checkpoints.pending(&id).unwrap(), pending);
         let mut rng = Rng::new(index);
         for _ in 0..50 {
             let from = rng.below(length as u64 + 10);
             let count = rng.below(200_000) as usize;
-            let piece = checkpoints.read(&id, from, count).unwrap();
-            let rest = portable.get(from as usize..).unwrap_or(&[]);
-            assert_eq!(piece, rest[..count.min(rest.len())]);
+            let chunk = checkpoints.read(&id, from, count).unwrap();
+            let rest = snapshot.get(from as usize..).unwrap_or(&[]);
+            assert_eq!(chunk, rest[..count.min(rest.len())]);
         }
         assert!(checkpoints.read(&id, u64::MAX, 10).unwrap().is_empty());
         let other = CheckpointId { digest: 1, ..id };
@@ -183,7 +188,7 @@ fn quarantines_invalid_file() {
         disk.flip_bit(&name, 20, 1);
         let mut checkpoints = open(&disk);
         let (file, _, _) = checkpoints.bad()[0].clone();
-        let place = checkpoints.set_aside(&file).unwrap();
+        let place = checkpoints.quarantine(&file).unwrap();
         assert!(checkpoints.bad().is_empty());
         let end = if n == 0 { "" } else { ".1" };
         assert_eq!(place, format!("quarantine/00000000000000000009.ckpt{end}"));
@@ -194,16 +199,16 @@ fn quarantines_invalid_file() {
 
 #[test]
 fn creation_is_atomic_across_power_cuts() {
-    let mut whole = 0;
+    let mut completed = 0;
     for seed in 0..300 {
         let (disk, mut rng) = (SimDisk::new(), Rng::new(seed));
-        let portable = bytes(seed, 150_000);
-        let first = make(&mut open(&disk), 1, &portable, &[]);
+        let snapshot = bytes(seed, 150_000);
+        let first = write_checkpoint(&mut open(&disk), 1, &snapshot, &[]);
         let mut checkpoints = open(&disk);
         disk.stop_after(rng.below(11));
-        let made = checkpoints.create(LogIndex(2)).and_then(|mut writer| {
-            writer.write(&portable)?;
-            checkpoints.finish(writer, &ending(2), &[item(1, 1, 1, 1)])
+        let result = checkpoints.create(LogIndex(2)).and_then(|mut writer| {
+            writer.write(&snapshot)?;
+            checkpoints.finish(writer, &summary(2), &[event(1, 1, 1, 1)])
         });
         disk.power_cut(&mut rng);
         let checkpoints = open(&disk);
@@ -212,12 +217,12 @@ fn creation_is_atomic_across_power_cuts() {
         for info in checkpoints.list() {
             checkpoints.verify(&info.id).unwrap();
         }
-        let there = checkpoints.list().len() == 2;
-        assert!(there || made.is_err(), "seed {seed}");
-        whole += u32::from(there);
-        assert!(disk.list(FOLDER).unwrap().iter().all(|name| index_of(name).is_some()));
+        let exists = checkpoints.list().len() == 2;
+        assert!(exists || result.is_err(), "seed {seed}");
+        completed += u32::from(exists);
+        assert!(disk.list(DIR_NAME).unwrap().iter().all(|name| index_of(name).is_some()));
     }
-    assert!(whole > 50 && whole < 280, "{whole} of 300");
+    assert!(completed > 50 && completed < 280, "{completed} of 300");
 }
 
 #[test]
@@ -226,29 +231,29 @@ fn abandoned_writer_leaves_no_file() {
     let checkpoints = open(&disk);
     let mut writer = checkpoints.create(LogIndex(4)).unwrap();
     writer.write(&[7; 100_000]).unwrap();
-    assert_eq!(disk.list(FOLDER).unwrap().len(), 1);
+    assert_eq!(disk.list(DIR_NAME).unwrap().len(), 1);
     drop(writer);
-    assert!(disk.list(FOLDER).unwrap().is_empty());
+    assert!(disk.list(DIR_NAME).unwrap().is_empty());
 }
 
 #[test]
 fn chunked_download_resumes_after_restart() {
     let (theirs, ours) = (SimDisk::new(), SimDisk::new());
-    let portable = bytes(3, 200_000);
-    let id = make(&mut open(&theirs), 50, &portable, &[]);
+    let snapshot = bytes(3, 200_000);
+    let id = write_checkpoint(&mut open(&theirs), 50, &snapshot, &[]);
     let mut checkpoints = open(&ours);
     assert!(checkpoints.complete(&id).unwrap().is_none());
     let mut next = checkpoints.store(&id, 0, &[]).unwrap();
     let mut rng = Rng::new(1);
     while next < id.bytes {
         assert!(checkpoints.complete(&id).unwrap().is_none());
-        let end = (next as usize + 30_000).min(portable.len());
-        let piece = &portable[next as usize..end];
+        let end = (next as usize + 30_000).min(snapshot.len());
+        let chunk = &snapshot[next as usize..end];
         // Duplicate and out-of-order chunks are ignored.
-        assert_eq!(checkpoints.store(&id, next + 5, piece).unwrap(), next);
-        let after = checkpoints.store(&id, next, piece).unwrap();
+        assert_eq!(checkpoints.store(&id, next + 5, chunk).unwrap(), next);
+        let after = checkpoints.store(&id, next, chunk).unwrap();
         assert_eq!(after, end as u64);
-        assert_eq!(checkpoints.store(&id, next, piece).unwrap(), after);
+        assert_eq!(checkpoints.store(&id, next, chunk).unwrap(), after);
         next = after;
         if rng.chance(30) {
             ours.kill();
@@ -263,28 +268,28 @@ fn chunked_download_resumes_after_restart() {
     for block in stream {
         writer.write(&block.unwrap()).unwrap();
     }
-    assert_eq!(checkpoints.finish(writer, &ending(50), &[]).unwrap(), id);
+    assert_eq!(checkpoints.finish(writer, &summary(50), &[]).unwrap(), id);
     checkpoints.drop_partials().unwrap();
-    assert_eq!(ours.list(FOLDER).unwrap().len(), 1);
-    assert_eq!(all(checkpoints.open_stream(&id).unwrap()), portable);
+    assert_eq!(ours.list(DIR_NAME).unwrap().len(), 1);
+    assert_eq!(all(checkpoints.open_stream(&id).unwrap()), snapshot);
 }
 
 #[test]
 fn corrupt_download_is_discarded_and_restarted() {
-    let portable = bytes(3, 100_000);
-    let id = make(&mut open(&SimDisk::new()), 50, &portable, &[]);
+    let snapshot = bytes(3, 100_000);
+    let id = write_checkpoint(&mut open(&SimDisk::new()), 50, &snapshot, &[]);
     let ours = SimDisk::new();
     let mut checkpoints = open(&ours);
-    assert_eq!(checkpoints.store(&id, 0, &portable).unwrap(), id.bytes);
-    let name = format!("{FOLDER}/{}", ours.list(FOLDER).unwrap()[0]);
+    assert_eq!(checkpoints.store(&id, 0, &snapshot).unwrap(), id.bytes);
+    let name = format!("{DIR_NAME}/{}", ours.list(DIR_NAME).unwrap()[0]);
     ours.flip_bit(&name, 70_000, 4);
     assert!(matches!(checkpoints.complete(&id), Err(FileError::Damaged { .. })));
     assert_eq!(checkpoints.store(&id, 0, &[]).unwrap(), 0);
     // A different checkpoint does not resume the download, and only one download is kept.
-    assert_eq!(checkpoints.store(&id, 0, &portable[..10]).unwrap(), 10);
+    assert_eq!(checkpoints.store(&id, 0, &snapshot[..10]).unwrap(), 10);
     let other = CheckpointId { digest: 5, ..id };
-    assert_eq!(checkpoints.store(&other, 10, &portable[10..]).unwrap(), 0);
-    assert_eq!(ours.list(FOLDER).unwrap().len(), 1);
+    assert_eq!(checkpoints.store(&other, 10, &snapshot[10..]).unwrap(), 0);
+    assert_eq!(ours.list(DIR_NAME).unwrap().len(), 1);
     // A chunk longer than the checkpoint is rejected.
     assert_eq!(checkpoints.store(&other, 0, &[0; 100_001]).unwrap(), 0);
 }

@@ -2,10 +2,10 @@
 
 use std::io;
 
-use super::{BLOCK_HEAD, CheckpointHead, CheckpointInfo, HEAD, VERSION, file_name};
+use super::{BLOCK_HEADER_BYTES, CheckpointHeader, CheckpointInfo, HEADER_BYTES, VERSION, file_name};
 use crate::cluster::message::{CheckpointId, LogPosition};
 use crate::limits::CHECKPOINT_BLOCK_BYTES;
-use crate::log::ItemRef;
+use crate::log::EventRef;
 use crate::log::checked_file::{self, put_u32};
 use crate::log::disk::{Disk, DiskFile};
 use crate::log::index::packed::write_varint;
@@ -38,14 +38,14 @@ pub struct CheckpointWriter<D: Disk> {
     number: u64,
     written: u64,
     bytes: u64,
-    check: u32,
+    checksum: u32,
     finished: bool,
 }
 
 impl<D: Disk> CheckpointWriter<D> {
     pub(super) fn new(disk: &D, directory: DirectoryId, index: LogIndex) -> io::Result<CheckpointWriter<D>> {
         let temporary = format!("{}.tmp", file_name(index));
-        let file = checked_file::create_anew(disk, &temporary)?;
+        let file = checked_file::create_or_replace(disk, &temporary)?;
         Ok(CheckpointWriter {
             disk: disk.clone(),
             directory,
@@ -54,9 +54,9 @@ impl<D: Disk> CheckpointWriter<D> {
             temporary,
             block: Vec::new(),
             number: 1,
-            written: HEAD as u64,
+            written: HEADER_BYTES as u64,
             bytes: 0,
-            check: 0,
+            checksum: 0,
             finished: false,
         })
     }
@@ -67,14 +67,14 @@ impl<D: Disk> CheckpointWriter<D> {
     /// Returns any disk error.
     pub fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.bytes += bytes.len() as u64;
-        self.check = crc32c::crc32c_append(self.check, bytes);
+        self.checksum = crc32c::crc32c_append(self.checksum, bytes);
         self.fill(bytes)
     }
 
     fn fill(&mut self, mut bytes: &[u8]) -> io::Result<()> {
         while !bytes.is_empty() {
-            let room = CHECKPOINT_BLOCK_BYTES - self.block.len();
-            let (now, later) = bytes.split_at(room.min(bytes.len()));
+            let free = CHECKPOINT_BLOCK_BYTES - self.block.len();
+            let (now, later) = bytes.split_at(free.min(bytes.len()));
             self.block.extend_from_slice(now);
             bytes = later;
             if self.block.len() == CHECKPOINT_BLOCK_BYTES {
@@ -88,33 +88,33 @@ impl<D: Disk> CheckpointWriter<D> {
         if self.block.is_empty() {
             return Ok(());
         }
-        let mut bytes = vec![0; BLOCK_HEAD];
+        let mut bytes = vec![0; BLOCK_HEADER_BYTES];
         put_u32(&mut bytes, 4, self.block.len() as u32);
         bytes.append(&mut self.block);
-        let check = checked_file::check(self.directory, self.index.0, self.number, &bytes[4..]);
-        put_u32(&mut bytes, 0, check);
+        let checksum = checked_file::checksum(self.directory, self.index.0, self.number, &bytes[4..]);
+        put_u32(&mut bytes, 0, checksum);
         self.file.write_at(&bytes, self.written)?;
         self.written += bytes.len() as u64;
         self.number += 1;
         Ok(())
     }
 
-    pub(super) fn finish(mut self, ending: &CheckpointSummary, pending: &[ItemRef]) -> io::Result<CheckpointInfo> {
-        if ending.at.index != self.index {
+    pub(super) fn finish(mut self, summary: &CheckpointSummary, pending: &[EventRef]) -> io::Result<CheckpointInfo> {
+        if summary.at.index != self.index {
             return Err(io::Error::other("cannot finish checkpoint: it was started at a different index"));
         }
         self.end_block()?;
         let mut pending_bytes = 0;
         let mut bytes = Vec::new();
-        for item in pending {
+        for event in pending {
             bytes.clear();
             for number in [
-                item.room.0,
-                item.position.0,
-                item.seq.0,
-                u64::from(item.group.0),
-                item.index.0,
-                u64::from(item.part.0),
+                event.room.0,
+                event.position.0,
+                event.seq.0,
+                u64::from(event.group.0),
+                event.index.0,
+                u64::from(event.part.0),
             ] {
                 write_varint(&mut bytes, number);
             }
@@ -124,19 +124,19 @@ impl<D: Disk> CheckpointWriter<D> {
         self.end_block()?;
         let info = CheckpointInfo {
             id: CheckpointId {
-                at: ending.at,
-                chain: ending.chain,
-                digest: ending.digest,
+                at: summary.at,
+                chain: summary.chain,
+                digest: summary.digest,
                 bytes: self.bytes,
-                check: self.check,
+                check: self.checksum,
             },
-            age_ms: ending.age_ms,
-            indexed: ending.indexed,
-            begins: ending.begins,
+            age_ms: summary.age_ms,
+            indexed: summary.indexed,
+            begins: summary.begins,
         };
-        let head = CheckpointHead { info, pending_bytes, pending: pending.len() as u64, version: VERSION };
-        self.file.write_at(&head.encode(self.directory), 0)?;
-        checked_file::put_in_place(&self.disk, &self.file, &self.temporary, &file_name(self.index))?;
+        let header = CheckpointHeader { info, pending_bytes, pending: pending.len() as u64, version: VERSION };
+        self.file.write_at(&header.encode(self.directory), 0)?;
+        checked_file::commit_file(&self.disk, &self.file, &self.temporary, &file_name(self.index))?;
         self.finished = true;
         Ok(info)
     }

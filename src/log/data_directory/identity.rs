@@ -2,7 +2,7 @@
 
 use std::io;
 
-use crate::log::disk::{Disk, DiskFile, read_patiently};
+use crate::log::disk::{Disk, DiskFile, read_with_retry};
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
 pub(super) const IDENTITY: &str = "identity";
@@ -52,22 +52,22 @@ impl DirectoryIdentity {
 pub(super) fn read_file<D: Disk>(disk: &D, name: &str) -> io::Result<Vec<u8>> {
     let file = disk.open(name)?;
     let mut bytes = vec![0; file.size()?.min(FILE_BYTES_MAX) as usize];
-    read_patiently(&file, &mut bytes, 0)?;
+    read_with_retry(&file, &mut bytes, 0)?;
     Ok(bytes)
 }
 
 /// Replaces a file atomically and durably: a crash leaves either the old or the new contents.
 pub(super) fn replace_file<D: Disk>(disk: &D, name: &str, bytes: &[u8]) -> io::Result<()> {
     let temporary = format!("{name}.tmp");
-    remove_if_there(disk, &temporary)?;
+    remove_if_exists(disk, &temporary)?;
     let file = disk.create(&temporary)?;
     file.write_at(bytes, 0)?;
     file.sync_data()?;
     disk.rename(&temporary, name)?;
-    disk.sync_dir(name.rsplit_once('/').map_or("", |(folder, _)| folder))
+    disk.sync_dir(name.rsplit_once('/').map_or("", |(dir, _)| dir))
 }
 
-fn remove_if_there<D: Disk>(disk: &D, name: &str) -> io::Result<()> {
+fn remove_if_exists<D: Disk>(disk: &D, name: &str) -> io::Result<()> {
     match disk.remove(name) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),

@@ -16,11 +16,11 @@ use std::path::{Path, PathBuf};
 use rustix::fs::{FlockOperation, flock};
 
 use super::disk::{Disk, RealDisk, is_unreadable};
-use super::segment::{self, FOLDER};
+use super::segment::{self, DIR_NAME};
 use crate::log::CORRUPTION_PREFIX;
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 use identity::{IDENTITY, read_file, replace_file};
-use quarantine::{go_on_setting_aside, set_aside};
+use quarantine::{move_to_quarantine, resume_quarantine};
 
 const LOCK: &str = "lock";
 /// An open data directory, locked until this is dropped.
@@ -97,7 +97,7 @@ impl fmt::Display for DirError {
 impl std::error::Error for DirError {}
 
 /// Returns a converter that attaches the path to an I/O error.
-fn at(path: &Path) -> impl FnOnce(io::Error) -> DirError + use<> {
+fn with_path(path: &Path) -> impl FnOnce(io::Error) -> DirError + use<> {
     let path = path.to_path_buf();
     move |error| match error.kind() {
         io::ErrorKind::PermissionDenied
@@ -114,13 +114,13 @@ impl DataDir {
     /// # Errors
     /// [`DirError`]. Unless it is `Io`, only the lock file was modified.
     ///
-    /// After `Damaged` or `Unreadable`, the caller can recover with [`set_aside`](DataDir::set_aside).
+    /// After `Damaged` or `Unreadable`, the caller can recover with [`quarantine`](DataDir::quarantine).
     pub fn open(path: &Path, server: ServerId) -> Result<DataDir, DirError> {
         let made = DirBuilder::new().recursive(true).mode(0o700).create(path);
-        made.map_err(at(path))?;
+        made.map_err(with_path(path))?;
         let lock = take_lock(path)?;
         if !path.join(IDENTITY).exists() {
-            sync_way_to(path).map_err(at(path))?;
+            sync_ancestors(path).map_err(with_path(path))?;
         }
         let disk = RealDisk::new(path);
         let identity = open_identity(&disk, path, server)?;
@@ -140,10 +140,10 @@ impl DataDir {
     ///
     /// # Errors
     /// [`DirError::Io`] or [`DirError::NotPermitted`].
-    pub fn log_reached(&mut self, end: Lsn) -> Result<(), DirError> {
+    pub fn record_log_end(&mut self, end: Lsn) -> Result<(), DirError> {
         self.identity.log_end = end;
         let name = self.path.join(IDENTITY);
-        replace_file(&self.disk, IDENTITY, self.identity.to_text().as_bytes()).map_err(at(&name))
+        replace_file(&self.disk, IDENTITY, self.identity.to_text().as_bytes()).map_err(with_path(&name))
     }
 
     /// Moves the contents of an untrusted directory to `quarantine/N`, together with the reason, and gives the
@@ -153,11 +153,11 @@ impl DataDir {
     ///
     /// # Errors
     /// [`DirError`].
-    pub fn set_aside(path: &Path, server: ServerId, why: &str) -> Result<PathBuf, DirError> {
+    pub fn quarantine(path: &Path, server: ServerId, why: &str) -> Result<PathBuf, DirError> {
         let _lock = take_lock(path)?;
         let disk = RealDisk::new(path);
-        let directory = random_id().map_err(at(path))?;
-        let folder = set_aside(&disk, server, directory, why).map_err(at(path))?;
+        let directory = random_id().map_err(with_path(path))?;
+        let folder = move_to_quarantine(&disk, server, directory, why).map_err(with_path(path))?;
         Ok(path.join(folder))
     }
 
@@ -170,7 +170,7 @@ impl DataDir {
 
 /// Syncs every ancestor directory up to the root of the file system, because losing one of their entries would lose the
 /// new directory. Existing ancestors are synced too: an earlier run may have created them and died before syncing.
-fn sync_way_to(path: &Path) -> io::Result<()> {
+fn sync_ancestors(path: &Path) -> io::Result<()> {
     let path = path.canonicalize()?;
     let device = path.metadata()?.dev();
     for folder in path.ancestors().skip(1) {
@@ -190,13 +190,13 @@ fn take_lock(path: &Path) -> Result<File, DirError> {
     let name = path.join(LOCK);
     let mut options = OpenOptions::new();
     let file = options.write(true).create(true).truncate(false).mode(0o600).open(&name);
-    let mut file = file.map_err(at(&name))?;
+    let mut file = file.map_err(with_path(&name))?;
     match flock(&file, FlockOperation::NonBlockingLockExclusive) {
         Ok(()) => {}
         Err(rustix::io::Errno::WOULDBLOCK) => {
             return Err(DirError::Taken { path: path.to_path_buf() });
         }
-        Err(error) => return Err(at(&name)(error.into())),
+        Err(error) => return Err(with_path(&name)(error.into())),
     }
     // The PID is informational only, to show who holds the lock.
     let _ = file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id()));
@@ -212,12 +212,12 @@ pub fn is_in_use(path: &Path) -> Result<bool, DirError> {
     let name = path.join(LOCK);
     let file = match File::open(&name) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
-        file => file.map_err(at(&name))?,
+        file => file.map_err(with_path(&name))?,
     };
     match flock(&file, FlockOperation::NonBlockingLockShared) {
         Ok(()) => Ok(false),
         Err(rustix::io::Errno::WOULDBLOCK) => Ok(true),
-        Err(error) => Err(at(&name)(error.into())),
+        Err(error) => Err(with_path(&name)(error.into())),
     }
 }
 
@@ -226,7 +226,7 @@ pub fn is_in_use(path: &Path) -> Result<bool, DirError> {
 ///
 /// # Errors
 /// [`DirError`]: `Damaged` if there is a log but no valid identity.
-pub fn look_at_identity<D: Disk>(disk: &D, path: &Path) -> Result<Option<DirectoryIdentity>, DirError> {
+pub fn read_identity<D: Disk>(disk: &D, path: &Path) -> Result<Option<DirectoryIdentity>, DirError> {
     let name = path.join(IDENTITY);
     let damaged = |text: &str| DirError::Damaged { path: name.clone(), text: text.to_owned() };
     match read_file(disk, IDENTITY) {
@@ -235,13 +235,13 @@ pub fn look_at_identity<D: Disk>(disk: &D, path: &Path) -> Result<Option<Directo
             identity.map(Some).ok_or_else(|| damaged("invalid identity file"))
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let files = disk.list(FOLDER).unwrap_or_default();
+            let files = disk.list(DIR_NAME).unwrap_or_default();
             if files.iter().any(|file| segment::base_of(file).is_some()) {
                 return Err(damaged("the identity file is missing, but a log exists"));
             }
             Ok(None)
         }
-        Err(error) => Err(at(&name)(error)),
+        Err(error) => Err(with_path(&name)(error)),
     }
 }
 
@@ -249,7 +249,7 @@ pub fn look_at_identity<D: Disk>(disk: &D, path: &Path) -> Result<Option<Directo
 pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) -> Result<DirectoryIdentity, DirError> {
     let name = path.join(IDENTITY);
     let damaged = |text: &str| DirError::Damaged { path: name.clone(), text: text.to_owned() };
-    go_on_setting_aside(disk).map_err(at(path))?;
+    resume_quarantine(disk).map_err(with_path(path))?;
     let mut identity = match read_file(disk, IDENTITY) {
         Ok(bytes) => {
             let text = String::from_utf8(bytes).ok();
@@ -258,33 +258,35 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             // With a new id, all records would look torn and recovery would truncate them.
-            let files = disk.list(FOLDER).unwrap_or_default();
+            let files = disk.list(DIR_NAME).unwrap_or_default();
             if files.iter().any(|file| segment::base_of(file).is_some()) {
                 return Err(damaged("the identity file is missing, but a log exists"));
             }
             DirectoryIdentity {
                 server,
-                directory: random_id().map_err(at(path))?,
+                directory: random_id().map_err(with_path(path))?,
                 boot: Boot(0),
                 log_end: Lsn(0),
                 replaced: false,
             }
         }
         // If the log is unreadable too, the whole disk is unavailable and nothing may be quarantined.
-        Err(error) if is_unreadable(&error) && reads_log(disk) => return Err(DirError::Unreadable { path: name }),
-        Err(error) => return Err(at(&name)(error)),
+        Err(error) if is_unreadable(&error) && is_log_readable(disk) => {
+            return Err(DirError::Unreadable { path: name });
+        }
+        Err(error) => return Err(with_path(&name)(error)),
     };
     if identity.server != server {
         return Err(DirError::OtherServer { path: path.to_path_buf(), theirs: identity.server, ours: server });
     }
     identity.boot = identity.boot.next();
-    replace_file(disk, IDENTITY, identity.to_text().as_bytes()).map_err(at(&name))?;
+    replace_file(disk, IDENTITY, identity.to_text().as_bytes()).map_err(with_path(&name))?;
     Ok(identity)
 }
 
 /// Returns whether the start of the last segment is readable.
-fn reads_log<D: Disk>(disk: &D) -> bool {
-    let files = disk.list(FOLDER).unwrap_or_default();
+fn is_log_readable<D: Disk>(disk: &D) -> bool {
+    let files = disk.list(DIR_NAME).unwrap_or_default();
     let last = files.iter().filter_map(|file| segment::base_of(file)).next_back();
     last.is_some_and(|base| read_file(disk, &segment::file_name(base)).is_ok())
 }
@@ -372,7 +374,7 @@ mod tests {
     fn does_not_create_identity_for_existing_log() {
         let folder = tempfile::tempdir().unwrap();
         let opened = DataDir::open(folder.path(), server("server1")).unwrap();
-        opened.disk().create_folder(FOLDER).unwrap();
+        opened.disk().create_folder(DIR_NAME).unwrap();
         opened.disk().create(&segment::file_name(crate::types::Lsn(0))).unwrap();
         drop(opened);
         std::fs::remove_file(folder.path().join(IDENTITY)).unwrap();
@@ -386,14 +388,14 @@ mod tests {
         let opened = DataDir::open(folder.path(), server("server1")).unwrap();
         assert!(!opened.replaced);
         let old = opened.directory;
-        opened.disk().create_folder(FOLDER).unwrap();
+        opened.disk().create_folder(DIR_NAME).unwrap();
         opened.disk().create(&segment::file_name(Lsn(0))).unwrap();
-        assert!(matches!(DataDir::set_aside(folder.path(), server("server1"), "why"), Err(DirError::Taken { .. })));
+        assert!(matches!(DataDir::quarantine(folder.path(), server("server1"), "why"), Err(DirError::Taken { .. })));
         drop(opened);
         std::fs::write(folder.path().join(IDENTITY), b"nonsense").unwrap();
         let error = DataDir::open(folder.path(), server("server1")).unwrap_err();
         assert!(matches!(error, DirError::Damaged { .. }));
-        let aside = DataDir::set_aside(folder.path(), server("server1"), "a vote\nis lost").unwrap();
+        let aside = DataDir::quarantine(folder.path(), server("server1"), "a vote\nis lost").unwrap();
         assert_eq!(aside, folder.path().join("quarantine/1"));
         assert_eq!(std::fs::read_to_string(aside.join("reason")).unwrap(), "a vote is lost\n");
         assert_eq!(std::fs::read(aside.join(IDENTITY)).unwrap(), b"nonsense");
@@ -404,7 +406,7 @@ mod tests {
         assert_eq!(opened.disk().list("").unwrap(), ["identity", "lock"]);
         drop(opened);
         // Quarantine again, this time without a log.
-        let again = DataDir::set_aside(folder.path(), server("server1"), "again").unwrap();
+        let again = DataDir::quarantine(folder.path(), server("server1"), "again").unwrap();
         assert_eq!(again, folder.path().join("quarantine/2"));
         assert!(DataDir::open(folder.path(), server("server1")).unwrap().replaced);
     }

@@ -6,7 +6,7 @@ use std::io;
 use super::identity::{DirectoryIdentity, IDENTITY, read_file, replace_file};
 use crate::log::CORRUPTION_PREFIX;
 use crate::log::disk::{Disk, is_unreadable};
-use crate::log::segment::FOLDER;
+use crate::log::segment::DIR_NAME;
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
 /// The checkpoint subdirectory.
@@ -20,7 +20,7 @@ const IDENTITY_LINES: usize = 7;
 /// Longer reasons are truncated so that the plan stays within the read limit for small files.
 const REASON_CHARS_MAX: usize = 500;
 
-/// Implements [`DataDir::set_aside`](super::DataDir::set_aside) for any disk and returns the quarantine path.
+/// Implements [`DataDir::quarantine`](super::DataDir::quarantine) for any disk and returns the quarantine path.
 /// `directory` is the new id.
 ///
 /// 1. Write a plan with the target directory and the new identity. From here on, any startup completes the move.
@@ -31,40 +31,45 @@ const REASON_CHARS_MAX: usize = 500;
 ///
 /// # Errors
 /// Returns any disk error.
-pub fn set_aside<D: Disk>(disk: &D, server: ServerId, directory: DirectoryId, why: &str) -> io::Result<String> {
+pub fn move_to_quarantine<D: Disk>(
+    disk: &D,
+    server: ServerId,
+    directory: DirectoryId,
+    reason: &str,
+) -> io::Result<String> {
     // Finish any interrupted move first, so that its plan is not overwritten.
-    go_on_setting_aside(disk)?;
+    resume_quarantine(disk)?;
     let mut number = 1u64;
     while disk.list(&format!("{QUARANTINE}/{number}")).is_ok() {
         number += 1;
     }
     let identity = DirectoryIdentity { server, directory, boot: Boot(0), log_end: Lsn(0), replaced: true };
-    let why: String = why.chars().map(|c| if c.is_control() { ' ' } else { c }).take(REASON_CHARS_MAX).collect();
-    let plan = format!("{}{number}\n{why}\n", identity.to_text());
+    let reason: String = reason.chars().map(|c| if c.is_control() { ' ' } else { c }).take(REASON_CHARS_MAX).collect();
+    let plan = format!("{}{number}\n{reason}\n", identity.to_text());
     replace_file(disk, PLAN, format!("{plan}check {:08x}\n", crc32c::crc32c(plan.as_bytes())).as_bytes())?;
-    go_on_setting_aside(disk)?;
+    resume_quarantine(disk)?;
     Ok(format!("{QUARANTINE}/{number}"))
 }
 
 /// Completes an interrupted move, if there is one.
-pub(super) fn go_on_setting_aside<D: Disk>(disk: &D) -> io::Result<()> {
+pub(super) fn resume_quarantine<D: Disk>(disk: &D) -> io::Result<()> {
     let bytes = match read_file(disk, PLAN) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         bytes => bytes?,
     };
     let plan = String::from_utf8(bytes).ok();
-    let Some((identity, number, why)) = plan.as_deref().and_then(parse_plan) else {
+    let Some((identity, number, reason)) = plan.as_deref().and_then(parse_plan) else {
         let text = format!(
             "{CORRUPTION_PREFIX} {PLAN} at offset 0: invalid contents; inspect {QUARANTINE}, then remove this file"
         );
         return Err(io::Error::new(io::ErrorKind::InvalidData, text));
     };
-    let folder = format!("{QUARANTINE}/{number}");
+    let dir = format!("{QUARANTINE}/{number}");
     disk.create_folder(QUARANTINE)?;
-    disk.create_folder(&folder)?;
-    replace_file(disk, &format!("{folder}/reason"), format!("{why}\n").as_bytes())?;
-    for moved in [FOLDER, CHECKPOINTS] {
-        match disk.rename_folder(moved, &format!("{folder}/{moved}")) {
+    disk.create_folder(&dir)?;
+    replace_file(disk, &format!("{dir}/reason"), format!("{reason}\n").as_bytes())?;
+    for moved in [DIR_NAME, CHECKPOINTS] {
+        match disk.rename_folder(moved, &format!("{dir}/{moved}")) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => {}
         }
@@ -73,13 +78,13 @@ pub(super) fn go_on_setting_aside<D: Disk>(disk: &D) -> io::Result<()> {
     match read_file(disk, IDENTITY) {
         Ok(bytes) if bytes == new.as_bytes() => {}
         Ok(bytes) => {
-            replace_file(disk, &format!("{folder}/{IDENTITY}"), &bytes)?;
+            replace_file(disk, &format!("{dir}/{IDENTITY}"), &bytes)?;
             replace_file(disk, IDENTITY, new.as_bytes())?;
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => replace_file(disk, IDENTITY, new.as_bytes())?,
         // An unreadable file cannot be copied, but it can be renamed. The disk itself works: it just read the plan.
         Err(error) if is_unreadable(&error) => {
-            disk.rename(IDENTITY, &format!("{folder}/{IDENTITY}"))?;
+            disk.rename(IDENTITY, &format!("{dir}/{IDENTITY}"))?;
             replace_file(disk, IDENTITY, new.as_bytes())?;
         }
         Err(error) => return Err(error),
@@ -96,8 +101,8 @@ fn parse_plan(text: &str) -> Option<(DirectoryIdentity, u64, &str)> {
     }
     let end = body.match_indices('\n').nth(IDENTITY_LINES - 1)?.0 + 1;
     let identity = DirectoryIdentity::parse(&body[..end])?;
-    let (number, why) = body[end..].split_once('\n')?;
-    Some((identity, number.parse().ok()?, why.trim_end_matches('\n')))
+    let (number, reason) = body[end..].split_once('\n')?;
+    Some((identity, number.parse().ok()?, reason.trim_end_matches('\n')))
 }
 
 #[cfg(test)]
@@ -119,14 +124,14 @@ mod tests {
         for seed in 0..300 {
             let (disk, mut rng) = (SimDisk::new(), Rng::new(seed));
             open_identity(&disk, Path::new("data"), server("server1")).unwrap();
-            disk.create_folder(FOLDER).unwrap();
+            disk.create_folder(DIR_NAME).unwrap();
             let file = disk.create(&segment::file_name(Lsn(0))).unwrap();
             file.write_at(b"records", 0).unwrap();
             file.sync_data().unwrap();
-            disk.sync_dir(FOLDER).unwrap();
+            disk.sync_dir(DIR_NAME).unwrap();
             let old = disk.contents(IDENTITY).unwrap();
             disk.stop_after(rng.below(30));
-            let done = set_aside(&disk, server("server1"), DirectoryId(5), "why").is_ok();
+            let done = move_to_quarantine(&disk, server("server1"), DirectoryId(5), "why").is_ok();
             disk.power_cut(&mut rng);
             for _ in 0..3 {
                 disk.stop_after(rng.below(30));
@@ -137,12 +142,12 @@ mod tests {
             assert!(disk.open(PLAN).is_err());
             if identity.directory == DirectoryId(5) {
                 assert!(identity.replaced);
-                let kept = disk.contents(&format!("{QUARANTINE}/1/{}", segment::file_name(Lsn(0))));
-                assert_eq!(kept.unwrap(), b"records", "seed {seed}");
-                let kept = disk.contents(&format!("{QUARANTINE}/1/{IDENTITY}")).unwrap();
+                let preserved = disk.contents(&format!("{QUARANTINE}/1/{}", segment::file_name(Lsn(0))));
+                assert_eq!(preserved.unwrap(), b"records", "seed {seed}");
+                let preserved = disk.contents(&format!("{QUARANTINE}/1/{IDENTITY}")).unwrap();
                 // This is the old identity, though its boot counter may have advanced if the plan was not durable yet.
-                assert_eq!(kept[..50], old[..50], "seed {seed}");
-                assert!(disk.list(FOLDER).is_err());
+                assert_eq!(preserved[..50], old[..50], "seed {seed}");
+                assert!(disk.list(DIR_NAME).is_err());
             } else {
                 // Nothing changed, because not even the plan was durable.
                 assert!(!done && !identity.replaced, "seed {seed}");
@@ -156,14 +161,14 @@ mod tests {
         let disk = SimDisk::new();
         let open = || open_identity(&disk, Path::new("data"), server("server1"));
         open().unwrap();
-        disk.create_folder(FOLDER).unwrap();
+        disk.create_folder(DIR_NAME).unwrap();
         let log = segment::file_name(Lsn(0));
         disk.create(&log).unwrap().write_at(&[1; 4096], 0).unwrap();
         assert!(disk.lose_page(IDENTITY, 0) && disk.lose_page(&log, 0));
         assert!(matches!(open(), Err(DirError::Io { .. })), "the whole disk is unavailable");
         disk.open(&log).unwrap().write_at(&[1; 4096], 0).unwrap();
         assert!(matches!(open(), Err(DirError::Unreadable { .. })));
-        set_aside(&disk, server("server1"), DirectoryId(5), "why").unwrap();
+        move_to_quarantine(&disk, server("server1"), DirectoryId(5), "why").unwrap();
         let identity = open().unwrap();
         assert_eq!((identity.directory, identity.replaced), (DirectoryId(5), true));
     }

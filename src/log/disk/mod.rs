@@ -13,9 +13,7 @@ use std::time::{Duration, Instant};
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::io::Errno;
 
-use crate::limits::{
-    BLOCK_BYTES, DESCRIPTORS_PATIENCE, DESCRIPTORS_RETRY, PREWRITE_STEP_BYTES, READ_RETRY, READ_TRIES,
-};
+use crate::limits::{BLOCK_BYTES, DESCRIPTORS_RETRY, DESCRIPTORS_TIMEOUT, PREWRITE_STEP_BYTES, READ_RETRY, READ_TRIES};
 
 /// The maximum number of zero bytes per write.
 const ZEROS_BYTES: u64 = 1 << 20;
@@ -29,13 +27,13 @@ pub trait Disk: std::fmt::Debug + Send + Sync + Clone + 'static {
     ///
     /// # Errors
     /// `NotFound` if the directory does not exist.
-    fn list(&self, folder: &str) -> io::Result<Vec<String>>;
+    fn list(&self, dir: &str) -> io::Result<Vec<String>>;
 
     /// Durably creates a directory if it does not exist.
     ///
     /// # Errors
     /// Returns any I/O error.
-    fn create_folder(&self, folder: &str) -> io::Result<()>;
+    fn create_folder(&self, dir: &str) -> io::Result<()>;
 
     /// Creates an empty file and opens it for reading and writing.
     ///
@@ -72,7 +70,7 @@ pub trait Disk: std::fmt::Debug + Send + Sync + Clone + 'static {
     ///
     /// # Errors
     /// Returns any I/O error, after which it is unknown what is durable.
-    fn sync_dir(&self, folder: &str) -> io::Result<()>;
+    fn sync_dir(&self, dir: &str) -> io::Result<()>;
 
     /// Returns the free and total disk space.
     ///
@@ -109,7 +107,7 @@ pub fn is_unreadable(error: &io::Error) -> bool {
 ///
 /// # Errors
 /// Returns the error of the last attempt.
-pub fn read_patiently<F: DiskFile>(file: &F, buffer: &mut [u8], offset: u64) -> io::Result<()> {
+pub fn read_with_retry<F: DiskFile>(file: &F, buffer: &mut [u8], offset: u64) -> io::Result<()> {
     for _ in 1..READ_TRIES {
         match file.read_at(buffer, offset) {
             Err(error) if is_unreadable(&error) => file.rest(),
@@ -121,7 +119,7 @@ pub fn read_patiently<F: DiskFile>(file: &F, buffer: &mut [u8], offset: u64) -> 
 
 /// Returns whether a file has an unreadable block.
 pub fn has_unreadable<D: Disk>(disk: &D, name: &str) -> bool {
-    let look = || -> io::Result<()> {
+    let read_all = || -> io::Result<()> {
         let file = disk.open(name)?;
         let (size, mut bytes) = (file.size()?, vec![0; 1 << 20]);
         for offset in (0..size).step_by(bytes.len()) {
@@ -130,7 +128,7 @@ pub fn has_unreadable<D: Disk>(disk: &D, name: &str) -> bool {
         }
         Ok(())
     };
-    look().is_err_and(|error| is_unreadable(&error))
+    read_all().is_err_and(|error| is_unreadable(&error))
 }
 
 /// Zeroes the range `from..to`. Writes end on block boundaries, because an unreadable block can only be overwritten as
@@ -150,7 +148,7 @@ pub fn write_zeros<F: DiskFile>(file: &F, from: u64, to: u64) -> io::Result<()> 
 }
 
 /// Wraps a sync error so that it is never mistaken for a retryable disk-full error.
-pub(super) fn of_sync(error: io::Error) -> io::Error {
+pub(super) fn sync_error(error: io::Error) -> io::Error {
     if is_full(&error) { io::Error::other(error) } else { error }
 }
 
@@ -230,15 +228,15 @@ impl RealDisk {
 
 /// Retries `open` for a while if the process or the system is out of file descriptors. This is safe because the failed
 /// call did not touch the disk. Writes and syncs are never retried.
-fn patiently<T>(mut open: impl FnMut() -> io::Result<T>) -> io::Result<T> {
-    let began = Instant::now();
+fn open_with_retry<T>(mut open: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+    let started = Instant::now();
     loop {
         let error = match open() {
             Ok(opened) => return Ok(opened),
             Err(error) => error,
         };
-        let scarce = matches!(Errno::from_io_error(&error), Some(Errno::MFILE | Errno::NFILE));
-        if !scarce || began.elapsed() >= Duration::from_micros(DESCRIPTORS_PATIENCE.0) {
+        let out_of_descriptors = matches!(Errno::from_io_error(&error), Some(Errno::MFILE | Errno::NFILE));
+        if !out_of_descriptors || started.elapsed() >= Duration::from_micros(DESCRIPTORS_TIMEOUT.0) {
             return Err(error);
         }
         std::thread::sleep(Duration::from_micros(DESCRIPTORS_RETRY.0));
@@ -248,9 +246,9 @@ fn patiently<T>(mut open: impl FnMut() -> io::Result<T>) -> io::Result<T> {
 impl Disk for RealDisk {
     type File = File;
 
-    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
+    fn list(&self, dir: &str) -> io::Result<Vec<String>> {
         let mut names = Vec::new();
-        for entry in patiently(|| std::fs::read_dir(self.path(folder)))? {
+        for entry in open_with_retry(|| std::fs::read_dir(self.path(dir)))? {
             let entry = entry?;
             // Our file names are always UTF-8, so skip any others.
             if entry.file_type()?.is_file()
@@ -263,23 +261,23 @@ impl Disk for RealDisk {
         Ok(names)
     }
 
-    fn create_folder(&self, folder: &str) -> io::Result<()> {
+    fn create_folder(&self, dir: &str) -> io::Result<()> {
         // Messages are private: only the server's own user may read them.
-        match std::fs::DirBuilder::new().mode(0o700).create(self.path(folder)) {
+        match std::fs::DirBuilder::new().mode(0o700).create(self.path(dir)) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             other => other?,
         }
-        self.sync_dir(parent(folder))
+        self.sync_dir(parent(dir))
     }
 
     fn create(&self, name: &str) -> io::Result<File> {
         let mut options = OpenOptions::new();
         options.read(true).write(true).create_new(true).mode(0o600);
-        patiently(|| options.open(self.path(name)))
+        open_with_retry(|| options.open(self.path(name)))
     }
 
     fn open(&self, name: &str) -> io::Result<File> {
-        patiently(|| OpenOptions::new().read(true).write(true).open(self.path(name)))
+        open_with_retry(|| OpenOptions::new().read(true).write(true).open(self.path(name)))
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
@@ -297,8 +295,8 @@ impl Disk for RealDisk {
         self.sync_dir(parent(from))
     }
 
-    fn sync_dir(&self, folder: &str) -> io::Result<()> {
-        patiently(|| File::open(self.path(folder)))?.sync_all()
+    fn sync_dir(&self, dir: &str) -> io::Result<()> {
+        open_with_retry(|| File::open(self.path(dir)))?.sync_all()
     }
 
     fn space(&self) -> io::Result<Space> {
@@ -310,7 +308,7 @@ impl Disk for RealDisk {
 
 /// Returns the parent directory of a file or directory.
 fn parent(name: &str) -> &str {
-    name.rsplit_once('/').map_or("", |(folder, _)| folder)
+    name.rsplit_once('/').map_or("", |(dir, _)| dir)
 }
 
 impl DiskFile for File {
@@ -339,14 +337,14 @@ impl DiskFile for File {
             at += step;
         }
         fcntl_setfl(self, flags)?;
-        let refused = |error: &io::Error| Errno::from_io_error(error) == Some(Errno::INVAL);
+        let is_unsupported = |error: &io::Error| Errno::from_io_error(error) == Some(Errno::INVAL);
         match written {
             Ok(()) if is_direct => return Ok(()),
-            Err(error) if !refused(&error) => return Err(error),
+            Err(error) if !is_unsupported(&error) => return Err(error),
             _ => {}
         }
         write_zeros(self, from, to)?;
-        self.sync_data().map_err(of_sync)
+        self.sync_data().map_err(sync_error)
     }
 
     fn sync_data(&self) -> io::Result<()> {
@@ -369,8 +367,8 @@ mod tests {
 
     #[test]
     fn real_disk_follows_the_trait_contract() {
-        let folder = tempfile::tempdir().unwrap();
-        let disk = RealDisk::new(folder.path());
+        let dir = tempfile::tempdir().unwrap();
+        let disk = RealDisk::new(dir.path());
         assert_eq!(disk.list("log").unwrap_err().kind(), io::ErrorKind::NotFound);
         disk.create_folder("log").unwrap();
         disk.create_folder("log").unwrap();
@@ -405,8 +403,8 @@ mod tests {
     fn prewrite_zero_fills_and_leaves_the_file_usable() {
         // The second size ends mid-block, which direct I/O does not allow.
         for size in [3 * PREWRITE_STEP_BYTES as u64, PREWRITE_STEP_BYTES as u64 + 100] {
-            let folder = tempfile::tempdir().unwrap();
-            let disk = RealDisk::new(folder.path());
+            let dir = tempfile::tempdir().unwrap();
+            let disk = RealDisk::new(dir.path());
             let file = disk.create("a").unwrap();
             let before = fcntl_getfl(&file).unwrap();
             for from in (0..size).step_by(PREWRITE_STEP_BYTES) {
@@ -426,19 +424,19 @@ mod tests {
 
     #[test]
     fn open_is_retried_only_when_out_of_descriptors() {
-        let folder = tempfile::tempdir().unwrap();
-        let mut refusals = vec![Errno::MFILE, Errno::NFILE, Errno::MFILE];
-        let opened = patiently(|| match refusals.pop() {
-            Some(refusal) => Err(refusal.into()),
-            None => File::open(folder.path()),
+        let dir = tempfile::tempdir().unwrap();
+        let mut errors = vec![Errno::MFILE, Errno::NFILE, Errno::MFILE];
+        let opened = open_with_retry(|| match errors.pop() {
+            Some(errno) => Err(errno.into()),
+            None => File::open(dir.path()),
         });
-        assert!(opened.is_ok() && refusals.is_empty());
+        assert!(opened.is_ok() && errors.is_empty());
         let mut tries = 0;
-        let refused: io::Result<File> = patiently(|| {
+        let result: io::Result<File> = open_with_retry(|| {
             tries += 1;
             Err(Errno::IO.into())
         });
-        assert!(refused.is_err());
+        assert!(result.is_err());
         assert_eq!(tries, 1);
     }
 

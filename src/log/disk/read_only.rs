@@ -9,39 +9,39 @@ use crate::log::disk::{Disk, DiskFile, RealDisk, Space};
 
 /// A read-only view of a directory.
 #[derive(Clone, Debug)]
-pub struct ReadOnly {
+pub struct ReadOnlyDisk {
     root: PathBuf,
-    names: RealDisk,
+    inner: RealDisk,
 }
 
 #[derive(Debug)]
 pub struct ReadOnlyFile(File);
 
-impl ReadOnly {
+impl ReadOnlyDisk {
     #[must_use]
-    pub fn new(root: &Path) -> ReadOnly {
-        ReadOnly { root: root.to_path_buf(), names: RealDisk::new(root) }
+    pub fn new(root: &Path) -> ReadOnlyDisk {
+        ReadOnlyDisk { root: root.to_path_buf(), inner: RealDisk::new(root) }
     }
 }
 
-fn refused<T>() -> io::Result<T> {
+fn read_only_error<T>() -> io::Result<T> {
     let text = "the data directory is open read-only";
     Err(io::Error::new(io::ErrorKind::ReadOnlyFilesystem, text))
 }
 
-impl Disk for ReadOnly {
+impl Disk for ReadOnlyDisk {
     type File = ReadOnlyFile;
 
-    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
-        self.names.list(folder)
+    fn list(&self, dir: &str) -> io::Result<Vec<String>> {
+        self.inner.list(dir)
     }
 
     fn create_folder(&self, _: &str) -> io::Result<()> {
-        refused()
+        read_only_error()
     }
 
     fn create(&self, _: &str) -> io::Result<ReadOnlyFile> {
-        refused()
+        read_only_error()
     }
 
     fn open(&self, name: &str) -> io::Result<ReadOnlyFile> {
@@ -49,23 +49,23 @@ impl Disk for ReadOnly {
     }
 
     fn remove(&self, _: &str) -> io::Result<()> {
-        refused()
+        read_only_error()
     }
 
     fn rename(&self, _: &str, _: &str) -> io::Result<()> {
-        refused()
+        read_only_error()
     }
 
     fn rename_folder(&self, _: &str, _: &str) -> io::Result<()> {
-        refused()
+        read_only_error()
     }
 
     fn sync_dir(&self, _: &str) -> io::Result<()> {
-        refused()
+        read_only_error()
     }
 
     fn space(&self) -> io::Result<Space> {
-        self.names.space()
+        self.inner.space()
     }
 }
 
@@ -79,11 +79,11 @@ impl DiskFile for ReadOnlyFile {
     }
 
     fn write_at(&self, _: &[u8], _: u64) -> io::Result<()> {
-        refused()
+        read_only_error()
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        refused()
+        read_only_error()
     }
 
     fn size(&self) -> io::Result<u64> {
@@ -91,7 +91,7 @@ impl DiskFile for ReadOnlyFile {
     }
 
     fn set_size(&self, _: u64) -> io::Result<()> {
-        refused()
+        read_only_error()
     }
 }
 
@@ -101,17 +101,17 @@ mod tests {
 
     #[test]
     fn allows_reads_and_rejects_writes() {
-        let folder = tempfile::tempdir().unwrap();
-        let real = RealDisk::new(folder.path());
+        let dir = tempfile::tempdir().unwrap();
+        let real = RealDisk::new(dir.path());
         real.create_folder("log").unwrap();
         real.create("log/a").unwrap().write_at(b"hello", 0).unwrap();
-        let disk = ReadOnly::new(folder.path());
+        let disk = ReadOnlyDisk::new(dir.path());
         assert_eq!(disk.list("log").unwrap(), ["a"]);
         let file = disk.open("log/a").unwrap();
         let mut bytes = [0; 4];
         file.read_at(&mut bytes, 1).unwrap();
         assert_eq!((&bytes, file.size().unwrap()), (b"ello", 5));
-        let tries = [
+        let results = [
             file.write_at(b"x", 0),
             file.set_size(0),
             file.sync_data(),
@@ -122,9 +122,9 @@ mod tests {
             disk.rename_folder("log", "old"),
             disk.sync_dir("log"),
         ];
-        for tried in tries {
-            assert_eq!(tried.unwrap_err().kind(), io::ErrorKind::ReadOnlyFilesystem);
+        for result in results {
+            assert_eq!(result.unwrap_err().kind(), io::ErrorKind::ReadOnlyFilesystem);
         }
-        assert_eq!(std::fs::read(folder.path().join("log/a")).unwrap(), b"hello");
+        assert_eq!(std::fs::read(dir.path().join("log/a")).unwrap(), b"hello");
     }
 }

@@ -4,30 +4,30 @@
 
 use std::io;
 
-use crate::limits::INDEX_BLOCKS_KEPT;
+use crate::limits::INDEX_BLOCKS_CACHED;
 use crate::log::checked_file::{self, FileError, put_u32, u32_at};
 use crate::log::disk::DiskFile;
 use crate::types::{DirectoryId, Lsn};
 
 pub const BLOCK: usize = 4096;
 /// Size of a block header in bytes.
-pub const BLOCK_HEAD: usize = 8;
+pub const BLOCK_HEADER_BYTES: usize = 8;
 /// The number of bytes buffered per write.
-const STEP: usize = 64 * BLOCK;
+const WRITE_BATCH_BYTES: usize = 64 * BLOCK;
 
 #[must_use]
-pub fn blank() -> Vec<u8> {
+pub fn zeroed_block() -> Vec<u8> {
     vec![0; BLOCK]
 }
 
 /// Computes the checksum of a file header, treating its checksum field as zero.
 #[must_use]
-pub fn head_check(directory: DirectoryId, of: Lsn, head: &[u8]) -> u32 {
-    let mut blank = head.to_vec();
-    if let Some(check) = blank.get_mut(12..16) {
-        check.fill(0);
+pub fn header_checksum(directory: DirectoryId, base: Lsn, header: &[u8]) -> u32 {
+    let mut zeroed = header.to_vec();
+    if let Some(checksum) = zeroed.get_mut(12..16) {
+        checksum.fill(0);
     }
-    checked_file::check(directory, of.0, 0, &blank)
+    checked_file::checksum(directory, base.0, 0, &zeroed)
 }
 
 /// A caching block reader for an open file.
@@ -37,14 +37,14 @@ pub struct Blocks<F> {
     pub name: String,
     directory: DirectoryId,
     /// The base LSN of the file's segment.
-    of: Lsn,
+    base: Lsn,
     /// Verified blocks, most recently used last.
-    kept: Vec<(u64, Vec<u8>)>,
+    cache: Vec<(u64, Vec<u8>)>,
 }
 
 impl<F: DiskFile> Blocks<F> {
-    pub fn new(file: F, name: String, directory: DirectoryId, of: Lsn) -> Blocks<F> {
-        Blocks { file, name, directory, of, kept: Vec::new() }
+    pub fn new(file: F, name: String, directory: DirectoryId, base: Lsn) -> Blocks<F> {
+        Blocks { file, name, directory, base, cache: Vec::new() }
     }
 
     /// Reads and verifies a block.
@@ -52,38 +52,38 @@ impl<F: DiskFile> Blocks<F> {
     /// # Errors
     /// [`FileError`].
     pub fn get(&mut self, number: u64) -> Result<&[u8], FileError> {
-        let at = self.kept.iter().rposition(|&(other, _)| other == number);
+        let at = self.cache.iter().rposition(|&(other, _)| other == number);
         match at {
-            Some(at) if at + 1 == self.kept.len() => {}
+            Some(at) if at + 1 == self.cache.len() => {}
             Some(at) => {
-                let block = self.kept.remove(at);
-                self.kept.push(block);
+                let block = self.cache.remove(at);
+                self.cache.push(block);
             }
             None => {
                 let offset = number * BLOCK as u64;
-                let mut bytes = blank();
+                let mut bytes = zeroed_block();
                 let read = self.file.read_at(&mut bytes, offset);
                 read.map_err(FileError::io(&self.name, offset))?;
-                if checked_file::check(self.directory, self.of.0, number, &bytes[4..]) != u32_at(&bytes, 0) {
-                    return Err(self.wrong(number, "block checksum mismatch"));
+                if checked_file::checksum(self.directory, self.base.0, number, &bytes[4..]) != u32_at(&bytes, 0) {
+                    return Err(self.corrupt(number, "block checksum mismatch"));
                 }
-                if self.kept.len() >= INDEX_BLOCKS_KEPT {
-                    self.kept.remove(0);
+                if self.cache.len() >= INDEX_BLOCKS_CACHED {
+                    self.cache.remove(0);
                 }
-                self.kept.push((number, bytes));
+                self.cache.push((number, bytes));
             }
         }
-        Ok(self.kept.last().map_or(&[], |(_, bytes)| bytes))
+        Ok(self.cache.last().map_or(&[], |(_, bytes)| bytes))
     }
 
     /// Returns the number of cached blocks.
     #[cfg(test)]
     pub fn count(&self) -> usize {
-        self.kept.len()
+        self.cache.len()
     }
 
     #[must_use]
-    pub fn wrong(&self, number: u64, text: &str) -> FileError {
+    pub fn corrupt(&self, number: u64, text: &str) -> FileError {
         FileError::damaged(&self.name, number * BLOCK as u64, text)
     }
 }
@@ -92,7 +92,7 @@ impl<F: DiskFile> Blocks<F> {
 pub struct BlockWriter<'f, F> {
     file: &'f F,
     directory: DirectoryId,
-    of: Lsn,
+    base: Lsn,
     number: u64,
     written: u64,
     bytes: Vec<u8>,
@@ -100,8 +100,8 @@ pub struct BlockWriter<'f, F> {
 
 impl<'f, F: DiskFile> BlockWriter<'f, F> {
     /// Starts a file with the given header, which must already contain its checksum.
-    pub fn new(file: &'f F, directory: DirectoryId, of: Lsn, head: Vec<u8>) -> BlockWriter<'f, F> {
-        BlockWriter { file, directory, of, number: 1, written: 0, bytes: head }
+    pub fn new(file: &'f F, directory: DirectoryId, base: Lsn, header: Vec<u8>) -> BlockWriter<'f, F> {
+        BlockWriter { file, directory, base, number: 1, written: 0, bytes: header }
     }
 
     /// Sets a block's checksum and appends the block.
@@ -109,11 +109,11 @@ impl<'f, F: DiskFile> BlockWriter<'f, F> {
     /// # Errors
     /// Returns any disk error.
     pub fn block(&mut self, mut block: Vec<u8>) -> io::Result<()> {
-        let check = checked_file::check(self.directory, self.of.0, self.number, &block[4..]);
-        put_u32(&mut block, 0, check);
+        let checksum = checked_file::checksum(self.directory, self.base.0, self.number, &block[4..]);
+        put_u32(&mut block, 0, checksum);
         self.bytes.append(&mut block);
         self.number += 1;
-        if self.bytes.len() >= STEP {
+        if self.bytes.len() >= WRITE_BATCH_BYTES {
             self.flush()?;
         }
         Ok(())
@@ -124,16 +124,16 @@ impl<'f, F: DiskFile> BlockWriter<'f, F> {
     /// # Errors
     /// Returns any disk error.
     pub fn rows<const N: usize>(&mut self, rows: impl Iterator<Item = [u8; N]>) -> io::Result<()> {
-        let (mut block, mut at) = (blank(), BLOCK_HEAD);
+        let (mut block, mut at) = (zeroed_block(), BLOCK_HEADER_BYTES);
         for row in rows {
             if at + N > BLOCK {
-                self.block(std::mem::replace(&mut block, blank()))?;
-                at = BLOCK_HEAD;
+                self.block(std::mem::replace(&mut block, zeroed_block()))?;
+                at = BLOCK_HEADER_BYTES;
             }
             block[at..at + N].copy_from_slice(&row);
             at += N;
         }
-        if at > BLOCK_HEAD {
+        if at > BLOCK_HEADER_BYTES {
             self.block(block)?;
         }
         Ok(())

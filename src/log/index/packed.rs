@@ -18,7 +18,7 @@ pub struct PackedNumbers<N = ()> {
 struct Chunk<N> {
     first: u64,
     /// The varint deltas of the values after the first.
-    rest: Vec<u8>,
+    deltas: Vec<u8>,
     note: N,
 }
 
@@ -49,11 +49,11 @@ impl<N: Default> PackedNumbers<N> {
         assert!(self.length == 0 || value >= self.last, "a packed sequence must not decrease");
         if self.length.is_multiple_of(CHUNK) {
             if let Some(full) = self.chunks.last_mut() {
-                full.rest.shrink_to_fit();
+                full.deltas.shrink_to_fit();
             }
-            self.chunks.push(Chunk { first: value, rest: Vec::new(), note: N::default() });
+            self.chunks.push(Chunk { first: value, deltas: Vec::new(), note: N::default() });
         } else if let Some(chunk) = self.chunks.last_mut() {
-            write_varint(&mut chunk.rest, value - self.last);
+            write_varint(&mut chunk.deltas, value - self.last);
         }
         self.last = value;
         self.length += 1;
@@ -66,7 +66,7 @@ impl<N: Default> PackedNumbers<N> {
 
     #[must_use]
     pub fn iter_from(&self, at: usize) -> PackedIter<'_, N> {
-        let mut iter = PackedIter { packed: self, at: at - at % CHUNK, value: 0, rest: &[] };
+        let mut iter = PackedIter { packed: self, at: at - at % CHUNK, value: 0, deltas: &[] };
         if at >= self.length {
             iter.at = self.length;
             return iter;
@@ -97,10 +97,10 @@ impl<N: Default> PackedNumbers<N> {
         };
         let mut iter = self.iter_from(at);
         let last = iter.next().unwrap_or(0);
-        let left = iter.rest.len();
+        let left = iter.deltas.len();
         self.chunks.truncate(length.div_ceil(CHUNK));
         if let Some(chunk) = self.chunks.last_mut() {
-            chunk.rest.truncate(chunk.rest.len() - left);
+            chunk.deltas.truncate(chunk.deltas.len() - left);
         }
         self.last = last;
         self.length = length;
@@ -127,16 +127,16 @@ impl<N: Default> PackedNumbers<N> {
         Some(&mut self.chunks.last_mut()?.note)
     }
 
-    /// Returns the number of leading chunks whose notes satisfy `holds`. The chunks must be partitioned by it.
+    /// Returns the number of leading chunks whose notes satisfy `predicate`. The chunks must be partitioned by it.
     #[must_use]
-    pub fn chunks_with(&self, holds: impl Fn(&N) -> bool) -> usize {
-        self.chunks.partition_point(|chunk| holds(&chunk.note))
+    pub fn chunks_with(&self, predicate: impl Fn(&N) -> bool) -> usize {
+        self.chunks.partition_point(|chunk| predicate(&chunk.note))
     }
 
     /// Returns the approximate memory usage in bytes.
     #[must_use]
-    pub fn memory(&self) -> usize {
-        let rest: usize = self.chunks.iter().map(|chunk| chunk.rest.capacity()).sum();
+    pub fn memory_usage(&self) -> usize {
+        let rest: usize = self.chunks.iter().map(|chunk| chunk.deltas.capacity()).sum();
         rest + self.chunks.capacity() * size_of::<Chunk<N>>()
     }
 }
@@ -146,7 +146,7 @@ pub struct PackedIter<'a, N> {
     packed: &'a PackedNumbers<N>,
     at: usize,
     value: u64,
-    rest: &'a [u8],
+    deltas: &'a [u8],
 }
 
 impl<N> Iterator for PackedIter<'_, N> {
@@ -159,9 +159,9 @@ impl<N> Iterator for PackedIter<'_, N> {
         if self.at.is_multiple_of(CHUNK) {
             let chunk = self.packed.chunks.get(self.at / CHUNK)?;
             self.value = chunk.first;
-            self.rest = &chunk.rest;
+            self.deltas = &chunk.deltas;
         } else {
-            self.value += read_varint(&mut self.rest);
+            self.value += read_varint(&mut self.deltas);
         }
         self.at += 1;
         Some(self.value)
@@ -238,7 +238,7 @@ mod tests {
         for i in 0..100_000u64 {
             packed.push(i * 35);
         }
-        assert!(packed.memory() < 200_000, "{} bytes", packed.memory());
+        assert!(packed.memory_usage() < 200_000, "{} bytes", packed.memory_usage());
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 use super::packed::{CHUNK, PackedNumbers};
 use crate::limits;
-use crate::log::ItemRef;
+use crate::log::EventRef;
 use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 
 const PARTS: u64 = limits::ENTRY_COMMANDS_MAX as u64;
@@ -18,8 +18,8 @@ pub(super) fn pack(index: LogIndex, part: Part) -> u64 {
 }
 
 /// The inverse of [`pack`].
-pub(super) fn unpack(place: u64) -> (LogIndex, Part) {
-    (LogIndex(place / PARTS), Part((place % PARTS) as u8))
+pub(super) fn unpack(location: u64) -> (LogIndex, Part) {
+    (LogIndex(location / PARTS), Part((location % PARTS) as u8))
 }
 
 fn after(index: LogIndex) -> u64 {
@@ -28,12 +28,12 @@ fn after(index: LogIndex) -> u64 {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RoomIndex {
-    rooms: HashMap<RoomId, RoomItems>,
+    rooms: HashMap<RoomId, RoomEventIndex>,
 }
 
 /// A room event and the command that produced it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct ItemPlace {
+pub struct IndexedEvent {
     pub position: Position,
     /// The message number, or 0 if the event is not a message.
     pub seq: Seq,
@@ -44,18 +44,18 @@ pub struct ItemPlace {
 
 /// A room's events in position order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct RoomItems {
+struct RoomEventIndex {
     group: GroupId,
     /// The number of events before those in memory.
     base: u64,
     /// Encoded by [`pack`].
-    commands: PackedNumbers<Messages>,
+    commands: PackedNumbers<MessageBitmap>,
     count: u64,
 }
 
 /// Records which events of a chunk are messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-struct Messages {
+struct MessageBitmap {
     bits: u128,
     before: u64,
 }
@@ -66,7 +66,7 @@ impl RoomIndex {
     /// Resets the index so that each room continues after the given position and message number.
     pub fn seed(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position, Seq)>) {
         let rooms = rooms.into_iter();
-        let rooms = rooms.map(|(room, position, seq)| (room, RoomItems::new(GroupId::ROOT, position, seq)));
+        let rooms = rooms.map(|(room, position, seq)| (room, RoomEventIndex::new(GroupId::ROOT, position, seq)));
         self.rooms = rooms.collect();
     }
 
@@ -74,19 +74,19 @@ impl RoomIndex {
     ///
     /// # Panics
     /// If an event is missing or out of order. The node reports all events in order.
-    pub fn put(&mut self, item: &ItemRef) {
-        let room = self.rooms.entry(item.room);
-        let room = room.or_insert_with(|| RoomItems::new(item.group, Position(0), Seq(0)));
+    pub fn put(&mut self, event: &EventRef) {
+        let room = self.rooms.entry(event.room);
+        let room = room.or_insert_with(|| RoomEventIndex::new(event.group, Position(0), Seq(0)));
         let length = room.commands.len() as u64;
-        if item.position.0 <= room.base + length {
+        if event.position.0 <= room.base + length {
             return;
         }
-        assert_eq!(item.position.0, room.base + length + 1, "room events must be added in order");
+        assert_eq!(event.position.0, room.base + length + 1, "room events must be added in order");
         if length == 0 {
-            room.group = item.group;
+            room.group = event.group;
         }
-        assert_eq!(item.group, room.group, "a room must stay in one group");
-        let command = pack(item.index, item.part);
+        assert_eq!(event.group, room.group, "a room must stay in one group");
+        let command = pack(event.index, event.part);
         assert!(room.commands.last().is_none_or(|last| last < command), "room events must be in log order");
         room.commands.push(command);
         let bit = length % CHUNK as u64;
@@ -94,18 +94,18 @@ impl RoomIndex {
             if bit == 0 {
                 messages.before = room.count;
             }
-            messages.bits |= u128::from(item.seq != Seq(0)) << bit;
+            messages.bits |= u128::from(event.seq != Seq(0)) << bit;
         }
-        if item.seq != Seq(0) {
+        if event.seq != Seq(0) {
             room.count += 1;
-            assert_eq!(item.seq.0, room.count, "message numbers of a room must be contiguous");
+            assert_eq!(event.seq.0, room.count, "message numbers of a room must be contiguous");
         }
     }
 
     /// Evicts the events of entries up to `last`, which are now in index files. The most recent of them may remain.
-    pub fn forget(&mut self, group: GroupId, last: LogIndex) {
+    pub fn evict(&mut self, group: GroupId, last: LogIndex) {
         for room in self.rooms.values_mut().filter(|room| room.group == group) {
-            room.forget(room.commands.lower_bound(after(last)));
+            room.evict(room.commands.lower_bound(after(last)));
         }
     }
 
@@ -159,7 +159,7 @@ impl RoomIndex {
 
     /// Returns up to `count` events starting at `from`, if they are in memory.
     #[must_use]
-    pub fn range(&self, room: RoomId, from: Position, count: usize) -> Vec<ItemPlace> {
+    pub fn range(&self, room: RoomId, from: Position, count: usize) -> Vec<IndexedEvent> {
         let Some(room) = self.rooms.get(&room) else {
             return Vec::new();
         };
@@ -167,10 +167,10 @@ impl RoomIndex {
             return Vec::new();
         };
         let at = usize::try_from(at).unwrap_or(usize::MAX);
-        let places = room.commands.iter_from(at).take(count).zip(at..);
-        let places = places.map(|(command, at)| {
+        let locations = room.commands.iter_from(at).take(count).zip(at..);
+        let locations = locations.map(|(command, at)| {
             let (index, part) = unpack(command);
-            ItemPlace {
+            IndexedEvent {
                 position: Position(room.base + at as u64 + 1),
                 seq: room.seq(at),
                 group: room.group,
@@ -178,29 +178,29 @@ impl RoomIndex {
                 part,
             }
         });
-        places.collect()
+        locations.collect()
     }
 
     /// Returns the approximate memory usage in bytes.
     #[must_use]
-    pub fn memory(&self) -> usize {
-        let rooms = self.rooms.values().map(|room| room.commands.memory());
-        rooms.sum::<usize>() + self.rooms.capacity() * (size_of::<(RoomId, RoomItems)>() + 1)
+    pub fn memory_usage(&self) -> usize {
+        let rooms = self.rooms.values().map(|room| room.commands.memory_usage());
+        rooms.sum::<usize>() + self.rooms.capacity() * (size_of::<(RoomId, RoomEventIndex)>() + 1)
     }
 }
 
-impl RoomItems {
-    fn new(group: GroupId, last: Position, messages: Seq) -> RoomItems {
-        RoomItems { group, base: last.0, commands: PackedNumbers::new(), count: messages.0 }
+impl RoomEventIndex {
+    fn new(group: GroupId, last: Position, messages: Seq) -> RoomEventIndex {
+        RoomEventIndex { group, base: last.0, commands: PackedNumbers::new(), count: messages.0 }
     }
 
     /// Evicts the oldest events, in whole chunks unless all are evicted.
-    fn forget(&mut self, items: usize) {
-        if items >= self.commands.len() {
-            *self = RoomItems::new(self.group, Position(self.base + self.commands.len() as u64), Seq(self.count));
+    fn evict(&mut self, events: usize) {
+        if events >= self.commands.len() {
+            *self = RoomEventIndex::new(self.group, Position(self.base + self.commands.len() as u64), Seq(self.count));
             return;
         }
-        self.base += self.commands.drop_front(items) as u64;
+        self.base += self.commands.drop_front(events) as u64;
     }
 
     fn first_messages(&self) -> u64 {
@@ -209,7 +209,7 @@ impl RoomItems {
 
     /// Returns the message number of the event at zero-based index `at`, or 0 if it is not a message.
     fn seq(&self, at: usize) -> Seq {
-        let Some(&Messages { bits, before }) = self.commands.note(at) else {
+        let Some(&MessageBitmap { bits, before }) = self.commands.note(at) else {
             return Seq(0);
         };
         let bit = at % CHUNK;
@@ -222,7 +222,7 @@ impl RoomItems {
     /// Returns the number of messages before the event at zero-based index `at`.
     fn messages_before(&self, at: u64) -> u64 {
         let at = usize::try_from(at).unwrap_or(usize::MAX);
-        let Some(&Messages { bits, before }) = self.commands.note(at) else {
+        let Some(&MessageBitmap { bits, before }) = self.commands.note(at) else {
             return self.count;
         };
         let below = (1u128 << (at % CHUNK)) - 1;
@@ -235,7 +235,7 @@ impl RoomItems {
         }
         let chunks = self.commands.chunks_with(|messages| messages.before < seq.0);
         let at = chunks.checked_sub(1)? * CHUNK;
-        let Messages { mut bits, before } = *self.commands.note(at)?;
+        let MessageBitmap { mut bits, before } = *self.commands.note(at)?;
         for _ in before + 1..seq.0 {
             bits &= bits - 1;
         }
@@ -250,8 +250,8 @@ mod tests {
 
     const ROOM: RoomId = RoomId(4);
 
-    fn item(position: u64, seq: u64, index: u64) -> ItemRef {
-        ItemRef {
+    fn event(position: u64, seq: u64, index: u64) -> EventRef {
+        EventRef {
             room: ROOM,
             position: Position(position),
             seq: Seq(seq),
@@ -265,7 +265,7 @@ mod tests {
     fn finds_every_position_and_message_number() {
         for seed in 0..20 {
             let mut rng = Rng::new(seed);
-            let (mut rooms, mut items) = (RoomIndex::default(), Vec::new());
+            let (mut rooms, mut events) = (RoomIndex::default(), Vec::new());
             let (base, mut seq, mut index, mut part) = (rng.below(300), rng.below(2) * 100, 1000, 0);
             let base_seq = seq;
             rooms.seed([(ROOM, Position(base), Seq(seq))]);
@@ -278,12 +278,12 @@ mod tests {
                 }
                 let message = rng.chance(80);
                 seq += u64::from(message);
-                items.push(ItemRef { part: Part(part), ..item(position, if message { seq } else { 0 }, index) });
+                events.push(EventRef { part: Part(part), ..event(position, if message { seq } else { 0 }, index) });
             }
-            items.iter().for_each(|item| rooms.put(item));
+            events.iter().for_each(|event| rooms.put(event));
             // Adding the events again changes nothing.
-            items.iter().for_each(|item| rooms.put(item));
-            let next = base + items.len() as u64 + 1;
+            events.iter().for_each(|event| rooms.put(event));
+            let next = base + events.len() as u64 + 1;
             assert_eq!(rooms.next(ROOM), (Position(next), Seq(seq)));
             assert_eq!(rooms.first(ROOM), (Position(base + 1), Seq(base_seq)));
             for round in 0..3 {
@@ -291,35 +291,35 @@ mod tests {
                 let known = (first.0 - base - 1) as usize;
                 assert!(round > 0 || known == 0);
                 let mut messages = before;
-                for item in &items[known..] {
-                    let place = rooms.range(ROOM, item.position, 1)[0];
-                    assert_eq!((place.position, place.seq), (item.position, item.seq));
-                    assert_eq!((place.index, place.part), (item.index, item.part));
-                    assert_eq!(rooms.messages_before(ROOM, item.position), messages);
-                    let up_to = |index| items.partition_point(|item| item.index <= index) as u64;
-                    for index in [item.index.previous(), item.index] {
+                for event in &events[known..] {
+                    let location = rooms.range(ROOM, event.position, 1)[0];
+                    assert_eq!((location.position, location.seq), (event.position, event.seq));
+                    assert_eq!((location.index, location.part), (event.index, event.part));
+                    assert_eq!(rooms.messages_before(ROOM, event.position), messages);
+                    let up_to = |index| events.partition_point(|event| event.index <= index) as u64;
+                    for index in [event.index.previous(), event.index] {
                         let after = Position(base + up_to(index) + 1);
                         assert_eq!(rooms.first_after(ROOM, index), after.max(first));
                     }
-                    if item.seq != Seq(0) {
-                        messages = item.seq;
-                        assert_eq!(rooms.position_of(ROOM, item.seq), Some(item.position));
+                    if event.seq != Seq(0) {
+                        messages = event.seq;
+                        assert_eq!(rooms.position_of(ROOM, event.seq), Some(event.position));
                     }
                 }
-                assert_eq!(rooms.range(ROOM, first, usize::MAX).len(), items.len() - known);
+                assert_eq!(rooms.range(ROOM, first, usize::MAX).len(), events.len() - known);
                 assert!(rooms.range(ROOM, first.previous(), usize::MAX).is_empty());
                 assert_eq!(rooms.position_of(ROOM, Seq(seq + 1)), None);
                 assert_eq!(rooms.messages_before(ROOM, Position(next)), Seq(seq));
                 assert!(rooms.range(ROOM, Position(next), 9).is_empty());
                 // Events covered by index files are evicted, except for less than one chunk.
-                let gone = (items.len() / 2 + known / 2).max(known);
-                rooms.forget(GroupId::ROOT, LogIndex(items[gone].index.0 - 1));
+                let evicted = (events.len() / 2 + known / 2).max(known);
+                rooms.evict(GroupId::ROOT, LogIndex(events[evicted].index.0 - 1));
                 let left = rooms.range(ROOM, rooms.first(ROOM).0, usize::MAX).len();
-                assert!(left >= items.len() - gone && left < items.len() - gone + CHUNK);
+                assert!(left >= events.len() - evicted && left < events.len() - evicted + CHUNK);
             }
-            rooms.forget(GroupId::ROOT, LogIndex(index));
+            rooms.evict(GroupId::ROOT, LogIndex(index));
             assert_eq!(rooms.first(ROOM), (Position(next), Seq(seq)));
-            rooms.put(&item(next, seq + 1, index + 1));
+            rooms.put(&event(next, seq + 1, index + 1));
             assert_eq!(rooms.position_of(ROOM, Seq(seq + 1)), Some(Position(next)));
         }
     }
@@ -327,8 +327,8 @@ mod tests {
     #[test]
     fn rooms_sharing_an_entry_are_independent() {
         let mut rooms = RoomIndex::default();
-        rooms.put(&item(1, 1, 7));
-        rooms.put(&ItemRef { room: RoomId(5), ..item(1, 0, 7) });
+        rooms.put(&event(1, 1, 7));
+        rooms.put(&EventRef { room: RoomId(5), ..event(1, 0, 7) });
         assert_eq!(rooms.range(ROOM, Position(1), 9).len(), 1);
         assert_eq!(rooms.range(RoomId(5), Position(1), 9)[0].seq, Seq(0));
         assert_eq!(rooms.next(RoomId(6)), (Position(1), Seq(0)));
@@ -340,10 +340,10 @@ mod tests {
         let mut rooms = RoomIndex::default();
         for index in 1..=1_000_000 {
             let position = (index - 1) / 100 + 1;
-            rooms.put(&ItemRef { room: RoomId(index % 100), ..item(position, position, index) });
+            rooms.put(&EventRef { room: RoomId(index % 100), ..event(position, position, index) });
             if index % 10_000 == 0 {
-                rooms.forget(GroupId::ROOT, LogIndex(index));
-                assert!(rooms.memory() < 50_000, "{} bytes", rooms.memory());
+                rooms.evict(GroupId::ROOT, LogIndex(index));
+                assert!(rooms.memory_usage() < 50_000, "{} bytes", rooms.memory_usage());
             }
         }
     }
@@ -351,6 +351,6 @@ mod tests {
     #[test]
     #[should_panic(expected = "added in order")]
     fn panics_on_skipped_event() {
-        RoomIndex::default().put(&item(2, 1, 7));
+        RoomIndex::default().put(&event(2, 1, 7));
     }
 }

@@ -3,10 +3,10 @@
 use std::io;
 use std::ops::Range;
 
-use super::{LogReader, ReadTrouble, Spot, WantedEntry};
+use super::{EntryLocation, LogReader, ReadError, WantedEntry};
 use crate::cluster::chain::chain;
 use crate::cluster::message::{Entry, Hole};
-use crate::limits::{DAMAGE_LOOKAHEAD, READ_BYTES_MAX, READ_GAP_BYTES, READ_WINDOW_BYTES, RECORD_HEADER_BYTES};
+use crate::limits::{CORRUPTION_LOOKAHEAD, READ_BYTES_MAX, READ_GAP_BYTES, READ_WINDOW_BYTES, RECORD_HEADER_BYTES};
 use crate::log::disk::Disk;
 use crate::log::index::entries::Lookup;
 use crate::log::segment::Segment;
@@ -14,19 +14,19 @@ use crate::log::segment::record::{self, Header, ParsedRecord, RecordKind};
 use crate::types::{Blob, GroupId, LogIndex, Lsn, Term};
 
 /// How many bytes to read for the last requested record. Most records are shorter.
-const GUESS: u64 = 2048;
+const RECORD_BYTES_ESTIMATE: u64 = 2048;
 
 /// The entries collected for a response so far.
 #[derive(Debug)]
-pub(super) struct Gathered {
+pub(super) struct EntryBatch {
     entries: Vec<Entry>,
     limit: usize,
-    taken: usize,
+    bytes: usize,
 }
 
-impl Gathered {
-    pub fn new(bytes_max: usize) -> Gathered {
-        Gathered { entries: Vec::new(), limit: bytes_max.min(READ_BYTES_MAX), taken: 0 }
+impl EntryBatch {
+    pub fn new(bytes_max: usize) -> EntryBatch {
+        EntryBatch { entries: Vec::new(), limit: bytes_max.min(READ_BYTES_MAX), bytes: 0 }
     }
 
     pub fn len(&self) -> usize {
@@ -37,8 +37,8 @@ impl Gathered {
         self.entries
     }
 
-    fn full(&self) -> bool {
-        self.taken >= self.limit && !self.entries.is_empty()
+    fn is_full(&self) -> bool {
+        self.bytes >= self.limit && !self.entries.is_empty()
     }
 
     fn push(&mut self, header: &Header, payload: &[u8]) {
@@ -51,10 +51,10 @@ impl Gathered {
     }
 
     /// Returns the entries collected before corruption was hit, or the error if there are none.
-    pub fn or(self, trouble: ReadTrouble) -> Result<Gathered, ReadTrouble> {
-        match trouble {
-            ReadTrouble::Damaged { .. } if !self.entries.is_empty() => Ok(self),
-            trouble => Err(trouble),
+    pub fn or_error(self, error: ReadError) -> Result<EntryBatch, ReadError> {
+        match error {
+            ReadError::Corrupt { .. } if !self.entries.is_empty() => Ok(self),
+            error => Err(error),
         }
     }
 }
@@ -81,74 +81,76 @@ impl<D: Disk> LogReader<D> {
         at: Option<Lsn>,
         before: u32,
     ) -> io::Result<Option<bool>> {
-        let looked = match at {
+        let lookup = match at {
             Some(lsn) => Lookup::Places(vec![lsn]),
-            None => self.entries.read().look(group, index, index, 1),
+            None => self.entries.read().lookup(group, index, index, 1),
         };
         let mut buffer = ReadBuffer::default();
-        let found = self.spots(looked, index, index, 1).and_then(|spots| {
-            let wanted = spots.into_iter().map(|spot| WantedEntry { group, index, spot });
+        let found = self.entry_locations(lookup, index, index, 1).and_then(|locations| {
+            let wanted = locations.into_iter().map(|spot| WantedEntry { group, index, location: spot });
             self.find(&mut buffer, &wanted.collect::<Vec<_>>(), 0)
         });
         match found {
-            Ok(FoundRecord::Entry(header, place)) => {
-                let payload = buffer.bytes.get(place).unwrap_or_default();
-                let check = chain(before, header.term, index, header.entry_kind, payload);
-                Ok(Some(before != 0 && header.chain == check))
+            Ok(FoundRecord::Entry(header, range)) => {
+                let payload = buffer.bytes.get(range).unwrap_or_default();
+                let checksum = chain(before, header.term, index, header.entry_kind, payload);
+                Ok(Some(before != 0 && header.chain == checksum))
             }
-            Err(ReadTrouble::Io(error)) => Err(error),
+            Err(ReadError::Io(error)) => Err(error),
             _ => Ok(None),
         }
     }
 
     /// Collects at least one entry, up to about the byte limit. Returns false if it stopped early at the limit or at an
     /// unreadable entry. An unreadable first entry is an error.
-    pub(super) fn fetch(&mut self, wanted: &[WantedEntry], gathered: &mut Gathered) -> Result<bool, ReadTrouble> {
+    pub(super) fn fetch(&mut self, wanted: &[WantedEntry], batch: &mut EntryBatch) -> Result<bool, ReadError> {
         let mut buffer = ReadBuffer::default();
         for at in 0..wanted.len() {
             // Avoid a wasted read once the limit is reached.
-            if gathered.full() {
+            if batch.is_full() {
                 return Ok(false);
             }
-            let left = gathered.limit - gathered.taken.min(gathered.limit);
+            let left = batch.limit - batch.bytes.min(batch.limit);
             match self.find(&mut buffer, &wanted[at..], left)? {
-                FoundRecord::Entry(header, place) => {
-                    gathered.taken += place.len();
-                    if gathered.taken > gathered.limit && gathered.len() > 0 {
+                FoundRecord::Entry(header, range) => {
+                    batch.bytes += range.len();
+                    if batch.bytes > batch.limit && batch.len() > 0 {
                         return Ok(false);
                     }
-                    gathered.push(&header, buffer.bytes.get(place).unwrap_or_default());
+                    batch.push(&header, buffer.bytes.get(range).unwrap_or_default());
                 }
-                FoundRecord::Bad(..) if gathered.len() > 0 => return Ok(false),
-                FoundRecord::Bad(segment, term) => return Err(self.damage(&mut buffer, &wanted[at..], segment, term)),
+                FoundRecord::Bad(..) if batch.len() > 0 => return Ok(false),
+                FoundRecord::Bad(segment, term) => {
+                    return Err(self.corruption_error(&mut buffer, &wanted[at..], segment, term));
+                }
             }
         }
         Ok(true)
     }
 
     /// Builds the error for an unreadable entry. Looks ahead for nearby holes, so that one request can fill them all.
-    fn damage(
+    fn corruption_error(
         &mut self,
         buffer: &mut ReadBuffer,
         wanted: &[WantedEntry],
         segment: Option<Segment>,
         term: Option<Term>,
-    ) -> ReadTrouble {
+    ) -> ReadError {
         let Some(first) = wanted.first() else {
-            return ReadTrouble::Moved;
+            return ReadError::SegmentRemoved;
         };
-        let (place, near) = match first.spot {
-            Spot::At(lsn) => (lsn, "at"),
-            Spot::Hole(lsn) => (lsn, "at or after"),
+        let (location, near) = match first.location {
+            EntryLocation::At(lsn) => (lsn, "at"),
+            EntryLocation::Hole(lsn) => (lsn, "at or after"),
         };
-        let place = segment.map_or("the log".to_owned(), |segment| {
-            format!("{} {near} offset {}", segment.file(), place.0 - segment.base.0)
+        let location = segment.map_or("the log".to_owned(), |segment| {
+            format!("{} {near} offset {}", segment.file(), location.0 - segment.base.0)
         });
-        let what = format!("{place}: entry {} of group {} is unreadable", first.index, first.group);
+        let description = format!("{location}: entry {} of group {} is unreadable", first.index, first.group);
         let index = first.index;
         let mut holes = vec![Hole { index, term }];
         let from = buffer.read;
-        for at in 1..wanted.len().min(DAMAGE_LOOKAHEAD) {
+        for at in 1..wanted.len().min(CORRUPTION_LOOKAHEAD) {
             if buffer.read - from > READ_WINDOW_BYTES {
                 break;
             }
@@ -158,43 +160,38 @@ impl<D: Disk> LogReader<D> {
                 Err(_) => break,
             }
         }
-        ReadTrouble::Damaged { holes, what }
+        ReadError::Corrupt { holes, description }
     }
 
     /// Reads the first of these entries, with about `left` bytes of read-ahead for the others.
-    fn find(
-        &mut self,
-        buffer: &mut ReadBuffer,
-        wanted: &[WantedEntry],
-        left: usize,
-    ) -> Result<FoundRecord, ReadTrouble> {
-        let Some(one) = wanted.first() else {
-            return Err(ReadTrouble::Moved);
+    fn find(&mut self, buffer: &mut ReadBuffer, wanted: &[WantedEntry], left: usize) -> Result<FoundRecord, ReadError> {
+        let Some(entry) = wanted.first() else {
+            return Err(ReadError::SegmentRemoved);
         };
-        let (Spot::At(lsn) | Spot::Hole(lsn)) = one.spot;
+        let (EntryLocation::At(lsn) | EntryLocation::Hole(lsn)) = entry.location;
         let segment = match buffer.segment {
             Some(segment) if lsn >= segment.base && lsn < segment.end() => Some(segment),
             _ => self.entries.read().segment_of(lsn),
         };
-        if let Spot::Hole(_) = one.spot {
+        if let EntryLocation::Hole(_) = entry.location {
             return Ok(FoundRecord::Bad(segment, None));
         }
-        let segment = segment.ok_or(ReadTrouble::Moved)?;
-        if !buffer.holds(segment, lsn, RECORD_HEADER_BYTES) {
-            self.fill(buffer, segment, lsn, reach(wanted, segment, left as u64))?;
+        let segment = segment.ok_or(ReadError::SegmentRemoved)?;
+        if !buffer.contains(segment, lsn, RECORD_HEADER_BYTES) {
+            self.fill(buffer, segment, lsn, read_length(wanted, segment, left as u64))?;
         }
         let mut parsed = record::parse(buffer.from(lsn), lsn, self.directory);
-        if let ParsedRecord::Short(whole) = parsed {
-            let reach = reach(wanted, segment, left as u64);
-            self.fill(buffer, segment, lsn, reach.max(whole as u64))?;
+        if let ParsedRecord::Short(record_size) = parsed {
+            let read_length = read_length(wanted, segment, left as u64);
+            self.fill(buffer, segment, lsn, read_length.max(record_size as u64))?;
             parsed = record::parse(buffer.from(lsn), lsn, self.directory);
         }
         Ok(match parsed {
-            ParsedRecord::Record(header, payload, _) if is_wanted(one, &header) => {
+            ParsedRecord::Record(header, payload, _) if is_wanted(entry, &header) => {
                 let start = (lsn.0 - buffer.start.0) as usize + RECORD_HEADER_BYTES;
                 FoundRecord::Entry(header, start..start + payload.len())
             }
-            ParsedRecord::BadBody(header, _) if is_wanted(one, &header) => {
+            ParsedRecord::BadBody(header, _) if is_wanted(entry, &header) => {
                 FoundRecord::Bad(Some(segment), Some(header.term))
             }
             _ => FoundRecord::Bad(Some(segment), None),
@@ -202,7 +199,7 @@ impl<D: Disk> LogReader<D> {
     }
 
     /// Reads `length` bytes starting at `from`, stopping at the end of the segment.
-    fn fill(&mut self, buffer: &mut ReadBuffer, segment: Segment, from: Lsn, length: u64) -> Result<(), ReadTrouble> {
+    fn fill(&mut self, buffer: &mut ReadBuffer, segment: Segment, from: Lsn, length: u64) -> Result<(), ReadError> {
         let length = length.min(segment.end().0 - from.0);
         buffer.segment = Some(segment);
         buffer.start = from;
@@ -232,7 +229,7 @@ struct ReadBuffer {
 }
 
 impl ReadBuffer {
-    fn holds(&self, segment: Segment, lsn: Lsn, length: usize) -> bool {
+    fn contains(&self, segment: Segment, lsn: Lsn, length: usize) -> bool {
         let end = self.start.0 + self.bytes.len() as u64;
         self.segment == Some(segment) && lsn >= self.start && lsn.0 + length as u64 <= end
     }
@@ -244,16 +241,16 @@ impl ReadBuffer {
 }
 
 /// Returns the length of a single read that covers the first record and the requested records close after it.
-fn reach(wanted: &[WantedEntry], segment: Segment, bytes: u64) -> u64 {
-    let mut places = wanted.iter().map_while(|one| match one.spot {
-        Spot::At(lsn) => Some(lsn),
-        Spot::Hole(_) => None,
+fn read_length(wanted: &[WantedEntry], segment: Segment, bytes: u64) -> u64 {
+    let mut positions = wanted.iter().map_while(|entry| match entry.location {
+        EntryLocation::At(lsn) => Some(lsn),
+        EntryLocation::Hole(_) => None,
     });
-    let Some(first) = places.next() else {
+    let Some(first) = positions.next() else {
         return 0;
     };
     let mut last = first;
-    for lsn in places {
+    for lsn in positions {
         let near = lsn >= last && lsn.0 - last.0 <= READ_GAP_BYTES;
         let span = lsn.0.saturating_sub(first.0);
         if !near || lsn >= segment.end() || span > bytes.min(READ_WINDOW_BYTES) {
@@ -261,5 +258,5 @@ fn reach(wanted: &[WantedEntry], segment: Segment, bytes: u64) -> u64 {
         }
         last = lsn;
     }
-    (last.0 - first.0 + GUESS).min(READ_WINDOW_BYTES)
+    (last.0 - first.0 + RECORD_BYTES_ESTIMATE).min(READ_WINDOW_BYTES)
 }

@@ -11,7 +11,7 @@ use crate::types::{LogIndex, Lsn};
 
 /// A disk that records, whenever a file is closed, whether the index lock is held.
 #[derive(Clone, Debug, Default)]
-struct Watched {
+struct WatchedDisk {
     disk: SimDisk,
     index: Arc<OnceLock<SharedIndex>>,
     /// For each closed file, whether the index was unlocked.
@@ -21,33 +21,33 @@ struct Watched {
 #[derive(Debug)]
 struct WatchedFile {
     file: SimFile,
-    watched: Watched,
+    watched: WatchedDisk,
 }
 
 impl Drop for WatchedFile {
     fn drop(&mut self) {
         if let Some(index) = self.watched.index.get() {
-            self.watched.closed.lock().unwrap().push(index.is_free());
+            self.watched.closed.lock().unwrap().push(index.is_unlocked());
         }
     }
 }
 
-impl Watched {
+impl WatchedDisk {
     fn file(&self, file: SimFile) -> WatchedFile {
         let watched = self.clone();
         WatchedFile { file, watched }
     }
 }
 
-impl Disk for Watched {
+impl Disk for WatchedDisk {
     type File = WatchedFile;
 
-    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
-        self.disk.list(folder)
+    fn list(&self, dir: &str) -> io::Result<Vec<String>> {
+        self.disk.list(dir)
     }
 
-    fn create_folder(&self, folder: &str) -> io::Result<()> {
-        self.disk.create_folder(folder)
+    fn create_folder(&self, dir: &str) -> io::Result<()> {
+        self.disk.create_folder(dir)
     }
 
     fn create(&self, name: &str) -> io::Result<WatchedFile> {
@@ -70,8 +70,8 @@ impl Disk for Watched {
         self.disk.rename_folder(from, to)
     }
 
-    fn sync_dir(&self, folder: &str) -> io::Result<()> {
-        self.disk.sync_dir(folder)
+    fn sync_dir(&self, dir: &str) -> io::Result<()> {
+        self.disk.sync_dir(dir)
     }
 
     fn space(&self) -> io::Result<Space> {
@@ -103,18 +103,18 @@ impl DiskFile for WatchedFile {
 
 #[test]
 fn files_of_removed_segments_are_closed_outside_the_index_lock() {
-    let disk = Watched::default();
-    let mut bench = TestLog::open(&disk, LogModel::default());
+    let disk = WatchedDisk::default();
+    let mut fixture = TestLog::open(&disk, LogModel::default());
     let long = "x".repeat(3000);
-    while bench.log.end().0 < 3 * SEGMENT {
-        bench.say(&[&long]);
+    while fixture.log.end().0 < 3 * SEGMENT {
+        fixture.post(&[&long]);
     }
-    let index = bench.log.index();
-    assert_eq!(read_from(&mut bench.reader, LogIndex(1)), bench.model.entries);
+    let index = fixture.log.index();
+    assert_eq!(read_from(&mut fixture.reader, LogIndex(1)), fixture.model.entries);
     disk.index.set(index.clone()).unwrap();
     index.write().remove_before(Lsn(2 * SEGMENT));
     let first = index.read().first(ROOT);
     assert!(first > LogIndex(1));
-    read_from(&mut bench.reader, first);
+    read_from(&mut fixture.reader, first);
     assert_eq!(*disk.closed.lock().unwrap(), [true, true]);
 }

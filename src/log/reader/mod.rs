@@ -24,14 +24,14 @@ use super::index::entries::{IndexedSegment, Lookup, SharedIndex};
 use super::index::file::IndexFile;
 use super::index::rooms::RoomIndex;
 use super::segment::{self, Segment};
-use super::{ItemRef, ReadAnswer, ReadRequest};
+use super::{EventRef, ReadRequest, ReadResponse};
 use crate::cluster::message::{Entry, Hole};
 use crate::limits::{READ_ENTRIES_MAX, READ_FILES_MAX, READ_INDEXES_MAX, READ_SEGMENTS_MAX};
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Position, RoomId, Seq};
-use entries::Gathered;
+use entries::EntryBatch;
 
 /// The maximum number of attempts for a request that races with segment removal.
-const TRIES: usize = 4;
+const ATTEMPTS_MAX: usize = 4;
 
 /// A read handle to a server's log.
 #[derive(Debug)]
@@ -42,8 +42,8 @@ pub struct LogReader<D: Disk> {
     rooms: RoomIndex,
     /// Events from entries up to this index are trimmed.
     trimmed: LogIndex,
-    /// The index [generation](super::index::entries::EntryIndex::shape) at which `indexed` was copied.
-    shape: u64,
+    /// The index [generation](super::index::entries::EntryIndex::generation) at which `indexed` was copied.
+    generation: u64,
     /// A copy of the indexed segments, in ascending order.
     indexed: BTreeMap<GroupId, Vec<IndexedSegment>>,
     /// Open segments, most recently used last.
@@ -52,7 +52,7 @@ pub struct LogReader<D: Disk> {
     indexes: Vec<(Segment, IndexFile<D::File>)>,
     /// Segments where a read failed despite retries. Later reads there are not retried, since that would delay other
     /// requests.
-    waited: Vec<Segment>,
+    retries_exhausted: Vec<Segment>,
 }
 
 /// A requested entry and its location.
@@ -60,11 +60,11 @@ pub struct LogReader<D: Disk> {
 struct WantedEntry {
     group: GroupId,
     index: LogIndex,
-    spot: Spot,
+    location: EntryLocation,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Spot {
+enum EntryLocation {
     At(Lsn),
     /// Unreadable. The entry should be at or after this position.
     Hole(Lsn),
@@ -72,20 +72,20 @@ enum Spot {
 
 /// Why a read failed.
 #[derive(Debug)]
-enum ReadTrouble {
+enum ReadError {
     /// A segment was removed concurrently, so the read should be retried.
-    Moved,
+    SegmentRemoved,
     /// These entries, or an index file, are unreadable.
-    Damaged {
+    Corrupt {
         holes: Vec<Hole>,
-        what: String,
+        description: String,
     },
     Io(io::Error),
 }
 
-impl From<io::Error> for ReadTrouble {
-    fn from(error: io::Error) -> ReadTrouble {
-        ReadTrouble::Io(error)
+impl From<io::Error> for ReadError {
+    fn from(error: io::Error) -> ReadError {
+        ReadError::Io(error)
     }
 }
 
@@ -97,17 +97,17 @@ impl<D: Disk> LogReader<D> {
             entries,
             rooms: RoomIndex::default(),
             trimmed: LogIndex(0),
-            shape: u64::MAX,
+            generation: u64::MAX,
             indexed: BTreeMap::new(),
             files: Vec::new(),
             indexes: Vec::new(),
-            waited: Vec::new(),
+            retries_exhausted: Vec::new(),
         }
     }
 
     /// Returns another reader of the same log with an empty room index, for a thread that reads only entries.
     #[must_use]
-    pub fn another(&self) -> LogReader<D> {
+    pub fn fork(&self) -> LogReader<D> {
         LogReader::new(self.disk.clone(), self.directory, self.entries.clone())
     }
 
@@ -121,11 +121,11 @@ impl<D: Disk> LogReader<D> {
     /// # Errors
     /// Returns any disk error.
     pub fn entry_at(&mut self, group: GroupId, index: LogIndex, lsn: Lsn) -> io::Result<Option<Entry>> {
-        let spot = Spot::At(lsn);
-        let mut gathered = Gathered::new(0);
-        match self.fetch(&[WantedEntry { group, index, spot }], &mut gathered) {
-            Err(ReadTrouble::Io(error)) => Err(error),
-            _ => Ok(gathered.entries().pop()),
+        let location = EntryLocation::At(lsn);
+        let mut batch = EntryBatch::new(0);
+        match self.fetch(&[WantedEntry { group, index, location }], &mut batch) {
+            Err(ReadError::Io(error)) => Err(error),
+            _ => Ok(batch.entries().pop()),
         }
     }
 
@@ -134,22 +134,22 @@ impl<D: Disk> LogReader<D> {
     ///
     /// # Panics
     /// If a room's events are missing or out of order.
-    pub fn seed(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position, Seq)>, pending: &[ItemRef]) {
+    pub fn seed(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position, Seq)>, pending: &[EventRef]) {
         self.rooms.seed(rooms);
         self.index(pending);
         // Force a refresh, since index files may already cover some of the events.
-        self.shape = u64::MAX;
+        self.generation = u64::MAX;
     }
 
     /// Adds applied events to the room index. Duplicates are ignored.
     ///
     /// # Panics
     /// If a room's events are missing or out of order. The node reports all events in order.
-    pub fn index(&mut self, items: &[ItemRef]) {
-        items.iter().for_each(|item| self.rooms.put(item));
+    pub fn index(&mut self, events: &[EventRef]) {
+        events.iter().for_each(|event| self.rooms.put(event));
         let indexed = |group| self.indexed.get(&group).and_then(|indexed| indexed.last());
-        if items.iter().any(|item| indexed(item.group).is_some_and(|indexed| item.index <= indexed.last)) {
-            self.shape = u64::MAX;
+        if events.iter().any(|event| indexed(event.group).is_some_and(|indexed| event.index <= indexed.last)) {
+            self.generation = u64::MAX;
         }
         self.refresh();
     }
@@ -161,9 +161,9 @@ impl<D: Disk> LogReader<D> {
 
     /// Returns the approximate memory usage in bytes, excluding the entry index.
     #[must_use]
-    pub fn memory(&self) -> usize {
+    pub fn memory_usage(&self) -> usize {
         let indexed = self.indexed.values().map(|indexed| indexed.capacity() * size_of::<IndexedSegment>());
-        self.rooms.memory() + indexed.sum::<usize>()
+        self.rooms.memory_usage() + indexed.sum::<usize>()
     }
 
     /// Serves a request. The work is bounded:
@@ -174,16 +174,16 @@ impl<D: Disk> LogReader<D> {
     /// - Search: `SEARCH_BYTES`, plus the results.
     ///
     /// # Errors
-    /// Returns any disk error. Corrupt records are reported as [`ReadAnswer::Damaged`] instead.
-    pub fn read(&mut self, request: &ReadRequest) -> io::Result<ReadAnswer> {
-        let mut trouble = ReadTrouble::Moved;
-        for _ in 0..TRIES {
+    /// Returns any disk error. Corrupt records are reported as [`ReadResponse::Damaged`] instead.
+    pub fn read(&mut self, request: &ReadRequest) -> io::Result<ReadResponse> {
+        let mut failure = ReadError::SegmentRemoved;
+        for _ in 0..ATTEMPTS_MAX {
             self.refresh();
             match self.try_read(request) {
-                Ok(answer) => return Ok(answer),
-                Err(ReadTrouble::Moved) => self.shape = u64::MAX,
+                Ok(response) => return Ok(response),
+                Err(ReadError::SegmentRemoved) => self.generation = u64::MAX,
                 Err(other) => {
-                    trouble = other;
+                    failure = other;
                     break;
                 }
             }
@@ -193,36 +193,40 @@ impl<D: Disk> LogReader<D> {
             ReadRequest::Items { token, room, .. } => (*token, self.rooms.group(*room)),
             ReadRequest::Search { token, .. } => (*token, GroupId::ROOT),
         };
-        match (trouble, request) {
-            (ReadTrouble::Io(error), _) => Err(error),
-            (ReadTrouble::Damaged { holes, what }, _) => Ok(ReadAnswer::Damaged { token, group, holes, what }),
-            (ReadTrouble::Moved, &ReadRequest::Entries { from, .. }) => {
-                Ok(ReadAnswer::Entries { token, group, from, entries: Vec::new() })
+        match (failure, request) {
+            (ReadError::Io(error), _) => Err(error),
+            (ReadError::Corrupt { holes, description }, _) => {
+                Ok(ReadResponse::Damaged { token, group, holes, what: description })
             }
-            (ReadTrouble::Moved, ReadRequest::Items { .. } | ReadRequest::Search { .. }) => Ok(ReadAnswer::Damaged {
-                token,
-                group,
-                holes: Vec::new(),
-                what: "segments are being removed faster than they can be read".to_owned(),
-            }),
+            (ReadError::SegmentRemoved, &ReadRequest::Entries { from, .. }) => {
+                Ok(ReadResponse::Entries { token, group, from, entries: Vec::new() })
+            }
+            (ReadError::SegmentRemoved, ReadRequest::Items { .. } | ReadRequest::Search { .. }) => {
+                Ok(ReadResponse::Damaged {
+                    token,
+                    group,
+                    holes: Vec::new(),
+                    what: "segments are being removed faster than they can be read".to_owned(),
+                })
+            }
         }
     }
 
-    fn try_read(&mut self, request: &ReadRequest) -> Result<ReadAnswer, ReadTrouble> {
+    fn try_read(&mut self, request: &ReadRequest) -> Result<ReadResponse, ReadError> {
         match request {
-            &ReadRequest::Entries { token, group, from, to, bytes_max } => Ok(ReadAnswer::Entries {
+            &ReadRequest::Entries { token, group, from, to, bytes_max } => Ok(ReadResponse::Entries {
                 token,
                 group,
                 from,
                 entries: self.read_entries(group, from, to, bytes_max)?.entries(),
             }),
             &ReadRequest::Items { token, room, from, bytes_max } => {
-                let (start, before, items) = self.read_items(room, from, bytes_max)?;
-                Ok(ReadAnswer::Items { token, room, start, before, items })
+                let (start, before, events) = self.read_events(room, from, bytes_max)?;
+                Ok(ReadResponse::Items { token, room, start, before, items: events })
             }
-            ReadRequest::Search { token, sought, end } => {
-                let (found, next) = self.search(sought, *end)?;
-                Ok(ReadAnswer::Found { token: *token, found, next })
+            ReadRequest::Search { token, sought: query, end } => {
+                let (found, next) = self.search(query, *end)?;
+                Ok(ReadResponse::Found { token: *token, found, next })
             }
         }
     }
@@ -233,45 +237,51 @@ impl<D: Disk> LogReader<D> {
         from: LogIndex,
         to: LogIndex,
         bytes_max: usize,
-    ) -> Result<Gathered, ReadTrouble> {
-        let mut gathered = Gathered::new(bytes_max);
+    ) -> Result<EntryBatch, ReadError> {
+        let mut batch = EntryBatch::new(bytes_max);
         let mut next = from;
         for _ in 0..READ_SEGMENTS_MAX {
-            let left = READ_ENTRIES_MAX - gathered.len().min(READ_ENTRIES_MAX);
-            let looked = self.entries.read().look(group, next, to, left);
-            let wanted = match self.spots(looked, next, to, left) {
-                Ok(spots) => spots,
-                Err(trouble) => return gathered.or(trouble),
+            let left = READ_ENTRIES_MAX - batch.len().min(READ_ENTRIES_MAX);
+            let lookup = self.entries.read().lookup(group, next, to, left);
+            let wanted = match self.entry_locations(lookup, next, to, left) {
+                Ok(locations) => locations,
+                Err(error) => return batch.or_error(error),
             };
             let wanted: Vec<WantedEntry> = wanted
                 .into_iter()
                 .zip(next.0..)
-                .map(|(spot, index)| WantedEntry { group, index: LogIndex(index), spot })
+                .map(|(location, index)| WantedEntry { group, index: LogIndex(index), location })
                 .collect();
             next.0 += wanted.len() as u64;
-            if wanted.is_empty() || !self.fetch(&wanted, &mut gathered)? {
+            if wanted.is_empty() || !self.fetch(&wanted, &mut batch)? {
                 break;
             }
         }
-        Ok(gathered)
+        Ok(batch)
     }
 
     /// Returns the locations of up to `count` entries in `from..=to`, from memory or an index file.
-    fn spots(&mut self, looked: Lookup, from: LogIndex, to: LogIndex, count: usize) -> Result<Vec<Spot>, ReadTrouble> {
-        match looked {
+    fn entry_locations(
+        &mut self,
+        lookup: Lookup,
+        from: LogIndex,
+        to: LogIndex,
+        count: usize,
+    ) -> Result<Vec<EntryLocation>, ReadError> {
+        match lookup {
             Lookup::Nothing => Ok(Vec::new()),
-            Lookup::Places(places) => Ok(places.into_iter().map(Spot::At).collect()),
-            Lookup::Holes(holes, near) => Ok(holes.iter().map(|_| Spot::Hole(near)).collect()),
+            Lookup::Places(positions) => Ok(positions.into_iter().map(EntryLocation::At).collect()),
+            Lookup::Holes(holes, near) => Ok(holes.iter().map(|_| EntryLocation::Hole(near)).collect()),
             Lookup::InFile(indexed, changed) => {
                 let wanted = to.0.saturating_sub(from.0).saturating_add(1).min(count as u64) as usize;
-                let places = self.index_file(indexed.segment, |file| file.places(from, wanted))?;
-                let spots = places.into_iter().zip(from.0..);
-                let spots = spots.map(|(lsn, index)| match changed.get(&LogIndex(index)) {
-                    None => Spot::At(lsn),
-                    Some(Some(filled)) => Spot::At(*filled),
-                    Some(None) => Spot::Hole(lsn),
+                let positions = self.index_file(indexed.segment, |file| file.positions(from, wanted))?;
+                let locations = positions.into_iter().zip(from.0..);
+                let locations = locations.map(|(lsn, index)| match changed.get(&LogIndex(index)) {
+                    None => EntryLocation::At(lsn),
+                    Some(Some(filled)) => EntryLocation::At(*filled),
+                    Some(None) => EntryLocation::Hole(lsn),
                 });
-                Ok(spots.collect())
+                Ok(locations.collect())
             }
         }
     }
@@ -279,34 +289,34 @@ impl<D: Disk> LogReader<D> {
     /// Picks up newly indexed and removed segments. This is cheap if nothing changed.
     fn refresh(&mut self) {
         let index = self.entries.read();
-        if index.shape() == self.shape {
+        if index.generation() == self.generation {
             return;
         }
-        self.shape = index.shape();
+        self.generation = index.generation();
         let indexed = |group| (group, index.indexed_after(group, LogIndex(0)));
         self.indexed = index.groups().map(indexed).collect();
         let open = self.files.iter().map(|&(segment, _)| segment);
-        let gone: Vec<Segment> = open.filter(|segment| !index.has_segment(*segment)).collect();
-        self.waited.retain(|segment| index.has_segment(*segment));
+        let removed: Vec<Segment> = open.filter(|segment| !index.has_segment(*segment)).collect();
+        self.retries_exhausted.retain(|segment| index.has_segment(*segment));
         // Release the lock, which blocks the writer. The rest can be slow with many rooms or large files to close.
         drop(index);
         for (&group, indexed) in &self.indexed {
             if let Some(last) = indexed.last() {
-                self.rooms.forget(group, last.last);
+                self.rooms.evict(group, last.last);
             }
         }
         // Close the files of removed segments to free their space, and all index files, which may have been rewritten.
-        self.files.retain(|(segment, _)| !gone.contains(segment));
+        self.files.retain(|(segment, _)| !removed.contains(segment));
         self.indexes.clear();
     }
 
-    /// Runs `ask` on an index file, opening it if necessary.
+    /// Runs `query` on an index file, opening it if necessary.
     fn index_file<T>(
         &mut self,
         segment: Segment,
-        ask: impl FnOnce(&mut IndexFile<D::File>) -> Result<T, FileError>,
-    ) -> Result<T, ReadTrouble> {
-        let answer = match self.indexes.iter().position(|(open, _)| *open == segment) {
+        query: impl FnOnce(&mut IndexFile<D::File>) -> Result<T, FileError>,
+    ) -> Result<T, ReadError> {
+        let opened = match self.indexes.iter().position(|(open, _)| *open == segment) {
             Some(at) => {
                 let entry = self.indexes.remove(at);
                 self.indexes.push(entry);
@@ -319,35 +329,35 @@ impl<D: Disk> LogReader<D> {
                 self.indexes.push((segment, file));
             }),
         };
-        let asked = match (answer, self.indexes.last_mut()) {
-            (Ok(()), Some((_, file))) => ask(file),
+        let result = match (opened, self.indexes.last_mut()) {
+            (Ok(()), Some((_, file))) => query(file),
             (Err(error), _) => Err(error),
-            (Ok(()), None) => return Err(ReadTrouble::Io(io::Error::other("no index file is open"))),
+            (Ok(()), None) => return Err(ReadError::Io(io::Error::other("no index file is open"))),
         };
-        asked.map_err(|error| self.index_trouble(segment, error))
+        result.map_err(|error| self.index_error(segment, error))
     }
 
-    fn index_trouble(&mut self, segment: Segment, error: FileError) -> ReadTrouble {
+    fn index_error(&mut self, segment: Segment, error: FileError) -> ReadError {
         let missing = error.is_missing();
-        let what = error.to_string();
+        let description = error.to_string();
         match error {
-            FileError::Io { error, .. } if !missing => return ReadTrouble::Io(io::Error::new(error.kind(), what)),
-            _ if !self.entries.read().has_segment(segment) => return ReadTrouble::Moved,
+            FileError::Io { error, .. } if !missing => return ReadError::Io(io::Error::new(error.kind(), description)),
+            _ if !self.entries.read().has_segment(segment) => return ReadError::SegmentRemoved,
             _ => {}
         }
         // Drop the handle, because the file will be replaced.
         self.indexes.retain(|(open, _)| *open != segment);
-        self.entries.lost_index(segment);
+        self.entries.mark_index_lost(segment);
         let holes = Vec::new();
-        ReadTrouble::Damaged { holes, what }
+        ReadError::Corrupt { holes, description }
     }
 
-    fn file(&mut self, segment: Segment) -> Result<&D::File, ReadTrouble> {
+    fn file(&mut self, segment: Segment) -> Result<&D::File, ReadError> {
         let entry = match self.files.iter().position(|(open, _)| *open == segment) {
             Some(at) => self.files.remove(at),
             None => {
                 let file = self.disk.open(&segment.file());
-                let file = file.map_err(|error| self.file_trouble(segment, &error))?;
+                let file = file.map_err(|error| self.file_error(segment, &error))?;
                 if self.files.len() >= READ_FILES_MAX {
                     self.files.remove(0);
                 }
@@ -356,23 +366,23 @@ impl<D: Disk> LogReader<D> {
         };
         self.files.push(entry);
         let last = self.files.last();
-        last.map(|(_, file)| file).ok_or_else(|| ReadTrouble::Io(io::Error::other("no segment is open")))
+        last.map(|(_, file)| file).ok_or_else(|| ReadError::Io(io::Error::other("no segment is open")))
     }
 
-    fn file_trouble(&self, segment: Segment, error: &io::Error) -> ReadTrouble {
+    fn file_error(&self, segment: Segment, error: &io::Error) -> ReadError {
         if error.kind() == io::ErrorKind::NotFound && !self.entries.read().has_segment(segment) {
-            return ReadTrouble::Moved;
+            return ReadError::SegmentRemoved;
         }
-        ReadTrouble::Io(io::Error::new(error.kind(), format!("{}: {error}", segment.file())))
+        ReadError::Io(io::Error::new(error.kind(), format!("{}: {error}", segment.file())))
     }
 
     /// Fills the buffer starting at `from`. Records in unreadable blocks will fail their checksums.
-    fn read_at(&mut self, segment: Segment, bytes: &mut [u8], from: Lsn) -> Result<(), ReadTrouble> {
-        let patient = !self.waited.contains(&segment);
-        let read = segment::read(self.file(segment)?, bytes, from.0 - segment.base.0, patient);
-        let unreadable = read.map_err(|error| self.file_trouble(segment, &error))?;
-        if patient && !unreadable.is_empty() {
-            self.waited.push(segment);
+    fn read_at(&mut self, segment: Segment, bytes: &mut [u8], from: Lsn) -> Result<(), ReadError> {
+        let retry = !self.retries_exhausted.contains(&segment);
+        let read = segment::read(self.file(segment)?, bytes, from.0 - segment.base.0, retry);
+        let unreadable = read.map_err(|error| self.file_error(segment, &error))?;
+        if retry && !unreadable.is_empty() {
+            self.retries_exhausted.push(segment);
         }
         Ok(())
     }

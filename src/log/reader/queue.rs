@@ -3,14 +3,14 @@
 
 use std::collections::VecDeque;
 
-use crate::limits::INDEX_ITEMS_HELD;
-use crate::log::{ItemRef, ReadRequest};
+use crate::limits::INDEX_EVENTS_BUFFERED;
+use crate::log::{EventRef, ReadRequest};
 use crate::types::{LogIndex, Position, RoomId, Seq};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ReaderJob {
     /// Adds these applied events to the room index.
-    Index(Vec<ItemRef>),
+    Index(Vec<EventRef>),
     /// Resets the room index so that each room ends at the given position and message number.
     Seed(Vec<(RoomId, Position, Seq)>),
     /// Hides the events from entries up to this index.
@@ -27,7 +27,7 @@ impl ReaderQueue {
     /// Appends a job.
     pub fn push(&mut self, job: ReaderJob) {
         match (self.jobs.back_mut(), job) {
-            (Some(ReaderJob::Index(before)), ReaderJob::Index(mut items)) => before.append(&mut items),
+            (Some(ReaderJob::Index(before)), ReaderJob::Index(mut events)) => before.append(&mut events),
             (_, job) => self.jobs.push_back(job),
         }
     }
@@ -41,14 +41,14 @@ impl ReaderQueue {
     #[must_use]
     pub fn is_due(&self) -> bool {
         match self.jobs.front() {
-            Some(ReaderJob::Index(items)) => self.jobs.len() > 1 || items.len() >= INDEX_ITEMS_HELD,
+            Some(ReaderJob::Index(events)) => self.jobs.len() > 1 || events.len() >= INDEX_EVENTS_BUFFERED,
             Some(_) => true,
             None => false,
         }
     }
 
     #[must_use]
-    pub fn is_question(&self) -> bool {
+    pub fn is_read(&self) -> bool {
         matches!(self.jobs.front(), Some(ReaderJob::Read(_)))
     }
 
@@ -73,8 +73,8 @@ mod tests {
     use super::*;
     use crate::types::{GroupId, Part};
 
-    fn items(count: usize) -> ReaderJob {
-        let item = ItemRef {
+    fn events(count: usize) -> ReaderJob {
+        let event = EventRef {
             room: RoomId::LOBBY,
             position: Position(1),
             seq: Seq(1),
@@ -82,24 +82,24 @@ mod tests {
             index: LogIndex(1),
             part: Part(0),
         };
-        ReaderJob::Index(vec![item; count])
+        ReaderJob::Index(vec![event; count])
     }
 
     #[test]
     fn events_are_held_until_the_next_job_and_precede_it() {
         let mut queue = ReaderQueue::default();
-        queue.push(items(2));
-        queue.push(items(3));
+        queue.push(events(2));
+        queue.push(events(3));
         assert_eq!((queue.pop(), queue.len()), (None, 1));
         let trim = ReaderJob::Trim(LogIndex(7));
         queue.push(trim.clone());
-        queue.push(items(1));
-        assert_eq!(queue.pop(), Some(items(5)));
-        queue.put_back(items(5));
-        assert_eq!(queue.pop(), Some(items(5)));
+        queue.push(events(1));
+        assert_eq!(queue.pop(), Some(events(5)));
+        queue.put_back(events(5));
+        assert_eq!(queue.pop(), Some(events(5)));
         assert_eq!(queue.pop(), Some(trim));
         assert_eq!((queue.pop(), queue.is_due(), queue.is_empty()), (None, false, false));
-        queue.push(items(INDEX_ITEMS_HELD - 1));
-        assert_eq!(queue.pop(), Some(items(INDEX_ITEMS_HELD)));
+        queue.push(events(INDEX_EVENTS_BUFFERED - 1));
+        assert_eq!(queue.pop(), Some(events(INDEX_EVENTS_BUFFERED)));
     }
 }

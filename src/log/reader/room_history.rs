@@ -1,45 +1,45 @@
 //! Finds a room's events anywhere in its history: old ones by binary search in index files, recent ones in memory.
 
-use super::{LogReader, ReadTrouble, Spot, WantedEntry};
+use super::{EntryLocation, LogReader, ReadError, WantedEntry};
 use crate::limits::{READ_ENTRIES_MAX, READ_SEGMENTS_MAX};
 use crate::log::disk::Disk;
 use crate::log::index::entries::{IndexedSegment, Lookup};
 use crate::log::index::file::RoomRow;
-use crate::log::index::rooms::ItemPlace;
-use crate::log::reader::entries::Gathered;
-use crate::log::{FoundItem, ReadFrom};
+use crate::log::index::rooms::IndexedEvent;
+use crate::log::reader::entries::EntryBatch;
+use crate::log::{FoundEvent, ReadFrom};
 use crate::types::{GroupId, Lamport, LogIndex, Position, RoomId, Seq};
-use crate::wire::entry::moment;
+use crate::wire::entry::timestamps;
 
 /// The first position, the number of messages before it, and the events.
-type RoomPage = (Position, Seq, Vec<FoundItem>);
+type RoomPage = (Position, Seq, Vec<FoundEvent>);
 
 /// The untrimmed part of a room's history: its first position with the number of messages before it, and the indexed
 /// segments that may hold some of it.
-pub(super) struct ShownHistory {
+pub(super) struct VisibleHistory {
     pub first: (Position, Seq),
     pub indexed: Vec<IndexedSegment>,
 }
 
 impl<D: Disk> LogReader<D> {
-    pub(super) fn read_items(
+    pub(super) fn read_events(
         &mut self,
         room: RoomId,
         from: ReadFrom,
         bytes_max: usize,
-    ) -> Result<RoomPage, ReadTrouble> {
+    ) -> Result<RoomPage, ReadError> {
         let group = self.rooms.group(room);
-        let shown = self.shown(group, room)?;
-        let start = self.start(&shown, group, room, from)?;
-        let mut gathered = Gathered::new(bytes_max);
-        let (mut begin, mut places) = (None, Vec::<ItemPlace>::new());
+        let visible = self.visible(group, room)?;
+        let start = self.start(&visible, group, room, from)?;
+        let mut entry_batch = EntryBatch::new(bytes_max);
+        let (mut begin, mut locations) = (None, Vec::<IndexedEvent>::new());
         let mut next = start;
         for _ in 0..READ_SEGMENTS_MAX {
-            let left = READ_ENTRIES_MAX - places.len().min(READ_ENTRIES_MAX);
-            let batch = match self.places(&shown, group, room, next, left) {
+            let left = READ_ENTRIES_MAX - locations.len().min(READ_ENTRIES_MAX);
+            let batch = match self.event_locations(&visible, group, room, next, left) {
                 Ok(batch) => batch,
-                Err(trouble) => {
-                    gathered = gathered.or(trouble)?;
+                Err(error) => {
+                    entry_batch = entry_batch.or_error(error)?;
                     break;
                 }
             };
@@ -50,35 +50,35 @@ impl<D: Disk> LogReader<D> {
             }
             begin = begin.or(Some((at, before)));
             // Read an entry only once even if it produced several events.
-            let entries: Vec<&ItemPlace> = found.chunk_by(is_same_entry).filter_map(<[_]>::first).collect();
+            let entries: Vec<&IndexedEvent> = found.chunk_by(is_same_entry).filter_map(<[_]>::first).collect();
             let wanted = match self.locate(&entries) {
                 Ok(wanted) => wanted,
-                Err(trouble) => {
-                    gathered = gathered.or(trouble)?;
+                Err(error) => {
+                    entry_batch = entry_batch.or_error(error)?;
                     break;
                 }
             };
             next = Position(at.0 + found.len() as u64);
             let all = wanted.len() == entries.len() && !found.is_empty();
-            places.extend(found);
-            if !self.fetch(&wanted, &mut gathered)? || !all {
+            locations.extend(found);
+            if !self.fetch(&wanted, &mut entry_batch)? || !all {
                 break;
             }
         }
         let (start, before) = begin.unwrap_or((start, Seq(0)));
-        let items = places.chunk_by(is_same_entry).zip(gathered.entries());
-        let items = items.flat_map(|(places, entry)| {
-            places.iter().map(move |place| FoundItem {
-                position: place.position,
-                seq: place.seq,
+        let events = locations.chunk_by(is_same_entry).zip(entry_batch.entries());
+        let events = events.flat_map(|(locations, entry)| {
+            locations.iter().map(move |location| FoundEvent {
+                position: location.position,
+                seq: location.seq,
                 entry: entry.clone(),
-                part: place.part,
+                part: location.part,
             })
         });
-        Ok((start, before, items.collect()))
+        Ok((start, before, events.collect()))
     }
 
-    fn shown(&mut self, group: GroupId, room: RoomId) -> Result<ShownHistory, ReadTrouble> {
+    fn visible(&mut self, group: GroupId, room: RoomId) -> Result<VisibleHistory, ReadError> {
         let held = self.entries.read().first(group).previous();
         let hidden = self.trimmed.max(held);
         let indexed = self.indexed.get(&group).map_or(&[][..], Vec::as_slice);
@@ -87,9 +87,9 @@ impl<D: Disk> LogReader<D> {
         let first = match indexed.first().copied() {
             Some(indexed) => match self.row(indexed, room)? {
                 Some(row) => {
-                    let items = self.index_file(indexed.segment, |file| file.items_up_to(&row, hidden))?;
-                    let messages = self.index_file(indexed.segment, |file| file.messages_before(&row, items))?;
-                    let position = Position(row.position.0 + u64::from(items) + 1);
+                    let events = self.index_file(indexed.segment, |file| file.events_up_to(&row, hidden))?;
+                    let messages = self.index_file(indexed.segment, |file| file.messages_before(&row, events))?;
+                    let position = Position(row.position.0 + u64::from(events) + 1);
                     (position, Seq(row.messages.0 + u64::from(messages)))
                 }
                 None => (Position(1), Seq(0)),
@@ -99,27 +99,27 @@ impl<D: Disk> LogReader<D> {
                 (position, self.rooms.messages_before(room, position))
             }
         };
-        Ok(ShownHistory { first, indexed })
+        Ok(VisibleHistory { first, indexed })
     }
 
     /// Returns the position to start reading at, which is at most that of the next event.
     fn start(
         &mut self,
-        shown: &ShownHistory,
+        visible: &VisibleHistory,
         group: GroupId,
         room: RoomId,
         from: ReadFrom,
-    ) -> Result<Position, ReadTrouble> {
-        let (first, messages) = shown.first;
+    ) -> Result<Position, ReadError> {
+        let (first, messages) = visible.first;
         let (next, count) = self.rooms.next(room);
         let position = match from {
             ReadFrom::Position(position) => position,
-            ReadFrom::Since(lamport, time_ms) => self.since(shown, (group, room), lamport, time_ms)?,
+            ReadFrom::Since(lamport, time_ms) => self.since(visible, (group, room), lamport, time_ms)?,
             ReadFrom::AfterSeq(seq) if seq <= messages => first,
             ReadFrom::AfterSeq(seq) if seq > count => next,
             ReadFrom::AfterSeq(seq) => match self.rooms.position_of(room, seq) {
                 Some(position) => position.next(),
-                None => self.after_message(shown, room, seq)?,
+                None => self.after_message(visible, room, seq)?,
             },
         };
         Ok(position.max(first).min(next))
@@ -129,24 +129,24 @@ impl<D: Disk> LogReader<D> {
     /// which allows binary search.
     fn since(
         &mut self,
-        shown: &ShownHistory,
+        visible: &VisibleHistory,
         (group, room): (GroupId, RoomId),
         lamport: Lamport,
         time_ms: u64,
-    ) -> Result<Position, ReadTrouble> {
-        let (mut low, mut high) = (shown.first.0, self.rooms.next(room).0);
+    ) -> Result<Position, ReadError> {
+        let (mut low, mut high) = (visible.first.0, self.rooms.next(room).0);
         while low < high {
             let middle = Position(low.0.midpoint(high.0));
-            let (_, _, places) = self.places(shown, group, room, middle, 1)?;
-            let mut gathered = Gathered::new(0);
-            for place in &places {
-                let wanted = self.locate(&[place])?;
-                self.fetch(&wanted, &mut gathered)?;
+            let (_, _, locations) = self.event_locations(visible, group, room, middle, 1)?;
+            let mut entry_batch = EntryBatch::new(0);
+            for location in &locations {
+                let wanted = self.locate(&[location])?;
+                self.fetch(&wanted, &mut entry_batch)?;
             }
-            let made = places.first().zip(gathered.entries().pop());
-            let made = made.and_then(|(place, entry)| moment(&entry.payload, place.part));
+            let timestamp = locations.first().zip(entry_batch.entries().pop());
+            let timestamp = timestamp.and_then(|(location, entry)| timestamps(&entry.payload, location.part));
             // An entry that is not written locally yet counts as newest.
-            if made.is_some_and(|(made, at_ms)| made <= lamport || at_ms < time_ms) {
+            if timestamp.is_some_and(|(timestamp, at_ms)| timestamp <= lamport || at_ms < time_ms) {
                 low = middle.next();
             } else {
                 high = middle;
@@ -156,12 +156,12 @@ impl<D: Disk> LogReader<D> {
     }
 
     /// Returns the position after a message that is only in index files.
-    fn after_message(&mut self, shown: &ShownHistory, room: RoomId, seq: Seq) -> Result<Position, ReadTrouble> {
-        let found = self.last_row(&shown.indexed, room, |row| row.messages < seq)?;
+    fn after_message(&mut self, visible: &VisibleHistory, room: RoomId, seq: Seq) -> Result<Position, ReadError> {
+        let found = self.last_row(&visible.indexed, room, |row| row.messages < seq)?;
         let position = match found {
             Some((indexed, row)) => {
-                let which = seq.0 - row.messages.0;
-                let at = self.index_file(indexed.segment, |file| file.message(&row, which))?;
+                let nth = seq.0 - row.messages.0;
+                let at = self.index_file(indexed.segment, |file| file.message(&row, nth))?;
                 at.map(|at| Position(row.position.0 + u64::from(at) + 2))
             }
             None => None,
@@ -172,55 +172,55 @@ impl<D: Disk> LogReader<D> {
 
     /// Locates events starting at `from`, using one index file or memory. Returns the position of the first event
     /// (later than `from` if older ones were removed), the number of messages before it, and the events.
-    pub(super) fn places(
+    pub(super) fn event_locations(
         &mut self,
-        shown: &ShownHistory,
+        visible: &VisibleHistory,
         group: GroupId,
         room: RoomId,
         from: Position,
         count: usize,
-    ) -> Result<(Position, Seq, Vec<ItemPlace>), ReadTrouble> {
+    ) -> Result<(Position, Seq, Vec<IndexedEvent>), ReadError> {
         let (memory, _) = self.rooms.first(room);
         if from < memory
-            && let Some((indexed, row)) = self.last_row(&shown.indexed, room, |row| row.position < from)?
+            && let Some((indexed, row)) = self.last_row(&visible.indexed, room, |row| row.position < from)?
             && from.0 - row.position.0 <= u64::from(row.items)
         {
             let skipped = (from.0 - row.position.0 - 1) as u32;
             let before = self.index_file(indexed.segment, |file| file.messages_before(&row, skipped))?;
             let before = Seq(row.messages.0 + u64::from(before));
-            let items = self.index_file(indexed.segment, |file| file.items(&row, skipped, count))?;
+            let events = self.index_file(indexed.segment, |file| file.events(&row, skipped, count))?;
             let mut messages = before.0;
-            let places = items.iter().zip(from.0..).map(|(item, position)| {
-                messages += u64::from(item.message);
-                ItemPlace {
+            let locations = events.iter().zip(from.0..).map(|(event, position)| {
+                messages += u64::from(event.message);
+                IndexedEvent {
                     position: Position(position),
-                    seq: Seq(if item.message { messages } else { 0 }),
+                    seq: Seq(if event.message { messages } else { 0 }),
                     group,
-                    index: item.index,
-                    part: item.part,
+                    index: event.index,
+                    part: event.part,
                 }
             });
-            return Ok((from, before, places.collect()));
+            return Ok((from, before, locations.collect()));
         }
         let from = from.max(memory);
-        let places = self.rooms.range(room, from, count);
-        Ok((from, self.rooms.messages_before(room, from), places))
+        let locations = self.rooms.range(room, from, count);
+        Ok((from, self.rooms.messages_before(room, from), locations))
     }
 
-    /// Binary searches for the last segment whose row for the room satisfies `holds`. Segments from before the room
+    /// Binary searches for the last segment whose row for the room satisfies `predicate`. Segments from before the room
     /// existed count as satisfying it.
     fn last_row(
         &mut self,
         indexed: &[IndexedSegment],
         room: RoomId,
-        holds: impl Fn(&RoomRow) -> bool,
-    ) -> Result<Option<(IndexedSegment, RoomRow)>, ReadTrouble> {
+        predicate: impl Fn(&RoomRow) -> bool,
+    ) -> Result<Option<(IndexedSegment, RoomRow)>, ReadError> {
         let (mut low, mut high) = (0, indexed.len());
         let mut found = None;
         while low < high {
             let middle = low.midpoint(high);
             let row = self.row(indexed[middle], room)?;
-            if row.as_ref().is_none_or(&holds) {
+            if row.as_ref().is_none_or(&predicate) {
                 found = row.map(|row| (indexed[middle], row));
                 low = middle + 1;
             } else {
@@ -230,39 +230,39 @@ impl<D: Disk> LogReader<D> {
         Ok(found)
     }
 
-    pub(super) fn row(&mut self, indexed: IndexedSegment, room: RoomId) -> Result<Option<RoomRow>, ReadTrouble> {
+    pub(super) fn row(&mut self, indexed: IndexedSegment, room: RoomId) -> Result<Option<RoomRow>, ReadError> {
         self.index_file(indexed.segment, |file| file.room(room))
     }
 
     /// Locates the entries of these events, stopping at the first that is not written locally: a leader may apply
     /// entries that only other servers have on disk. Corruption after the first event just ends the list.
-    fn locate(&mut self, places: &[&ItemPlace]) -> Result<Vec<WantedEntry>, ReadTrouble> {
-        let looked: Vec<Lookup> = {
+    fn locate(&mut self, locations: &[&IndexedEvent]) -> Result<Vec<WantedEntry>, ReadError> {
+        let lookups: Vec<Lookup> = {
             let index = self.entries.read();
-            let look = |place: &&ItemPlace| index.look(place.group, place.index, place.index, 1);
-            places.iter().map(look).collect()
+            let look = |location: &&IndexedEvent| index.lookup(location.group, location.index, location.index, 1);
+            locations.iter().map(look).collect()
         };
         let mut wanted = Vec::new();
-        for (place, looked) in places.iter().zip(looked) {
-            let LogIndex(index) = place.index;
-            match self.spots(looked, LogIndex(index), LogIndex(index), 1) {
+        for (location, lookups) in locations.iter().zip(lookups) {
+            let LogIndex(index) = location.index;
+            match self.entry_locations(lookups, LogIndex(index), LogIndex(index), 1) {
                 Ok(spots) => match spots.first() {
-                    Some(&spot) => wanted.push(self.wanted(place, spot)),
+                    Some(&spot) => wanted.push(self.wanted(location, spot)),
                     None => break,
                 },
-                Err(trouble @ ReadTrouble::Damaged { .. }) if wanted.is_empty() => return Err(trouble),
-                Err(ReadTrouble::Damaged { .. }) => break,
-                Err(trouble) => return Err(trouble),
+                Err(error @ ReadError::Corrupt { .. }) if wanted.is_empty() => return Err(error),
+                Err(ReadError::Corrupt { .. }) => break,
+                Err(error) => return Err(error),
             }
         }
         Ok(wanted)
     }
 
-    fn wanted(&self, place: &ItemPlace, spot: Spot) -> WantedEntry {
-        WantedEntry { group: place.group, index: place.index, spot }
+    fn wanted(&self, location: &IndexedEvent, spot: EntryLocation) -> WantedEntry {
+        WantedEntry { group: location.group, index: location.index, location: spot }
     }
 }
 
-fn is_same_entry(one: &ItemPlace, next: &ItemPlace) -> bool {
-    (one.group, one.index) == (next.group, next.index)
+fn is_same_entry(a: &IndexedEvent, next: &IndexedEvent) -> bool {
+    (a.group, a.index) == (next.group, next.index)
 }

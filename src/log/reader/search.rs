@@ -1,39 +1,39 @@
 //! Searches for messages by their words, newest first. Uses a segment's search index if it has one, and otherwise scans
 //! the entries.
 
-use super::room_history::ShownHistory;
-use super::{LogReader, ReadTrouble};
+use super::room_history::VisibleHistory;
+use super::{LogReader, ReadError};
 use crate::cluster::message::{Entry, EntryKind};
 use crate::limits::{
     ENTRY_COMMANDS_MAX, READ_BYTES_MAX, SEARCH_BYTES, SEARCH_ENTRIES, SEARCH_HITS, SEARCH_SEGMENT_BYTES,
 };
-use crate::log::FoundItem;
+use crate::log::FoundEvent;
 use crate::log::disk::Disk;
 use crate::log::index::entries::IndexedSegment;
-use crate::log::index::words::{WordFile, file_name};
+use crate::log::index::words::{SearchIndexFile, file_name};
 use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
-use crate::wire::search::Sought;
+use crate::wire::search::PreparedQuery;
 
 /// The matches, newest first, and the index before which to continue if the search is incomplete.
-type Findings = (Vec<(RoomId, FoundItem)>, Option<LogIndex>);
+type SearchResults = (Vec<(RoomId, FoundEvent)>, Option<LogIndex>);
 
 const GROUP: GroupId = GroupId::ROOT;
 
 impl<D: Disk> LogReader<D> {
     /// Searches the entries before `end` until about `SEARCH_BYTES` are read or `SEARCH_HITS` messages are found.
-    pub(super) fn search(&mut self, sought: &Sought, end: LogIndex) -> Result<Findings, ReadTrouble> {
+    pub(super) fn search(&mut self, query: &PreparedQuery, end: LogIndex) -> Result<SearchResults, ReadError> {
         let first = self.entries.read().first(GROUP).max(self.trimmed.next());
-        let (mut end, mut found, mut left) = (self.narrow(sought, first, end)?, Vec::new(), SEARCH_BYTES);
+        let (mut end, mut found, mut left) = (self.narrow(query, first, end)?, Vec::new(), SEARCH_BYTES);
         while end > first && left > 0 {
             let (segment, floor) = self.segment_before(end);
             let floor = floor.max(first);
             left = left.saturating_sub(SEARCH_SEGMENT_BYTES);
-            let stretches = segment.and_then(|segment| self.stretches(segment, sought));
-            let stretches = stretches.unwrap_or_else(|| {
+            let buckets = segment.and_then(|segment| self.buckets(segment, query));
+            let buckets = buckets.unwrap_or_else(|| {
                 let starts = (floor.0..end.0).step_by(SEARCH_ENTRIES);
                 starts.map(|from| (LogIndex(from), LogIndex(from + SEARCH_ENTRIES as u64 - 1))).collect()
             });
-            for (from, to) in stretches.into_iter().rev() {
+            for (from, to) in buckets.into_iter().rev() {
                 let (from, to) = (from.max(floor), to.min(end.previous()));
                 if from > to {
                     continue;
@@ -41,15 +41,15 @@ impl<D: Disk> LogReader<D> {
                 if left == 0 {
                     return Ok((found, Some(end)));
                 }
-                let entries = self.all_between(from, to)?;
+                let entries = self.read_range(from, to)?;
                 for entry in entries.iter().rev().filter(|entry| entry.kind == EntryKind::Command) {
-                    if sought.is_earlier(&entry.payload) {
+                    if query.is_too_old(&entry.payload) {
                         return Ok((found, None));
                     }
                     left = left.saturating_sub(entry.payload.len());
-                    for (part, room) in sought.find(&entry.payload).into_iter().rev() {
+                    for (part, room) in query.find(&entry.payload).into_iter().rev() {
                         // A command that produced no event was rejected.
-                        found.extend(self.item_of(segment, room, entry, part)?.map(|item| (room, item)));
+                        found.extend(self.event_of(segment, room, entry, part)?.map(|event| (room, event)));
                     }
                     if found.len() >= SEARCH_HITS {
                         return Ok((found, (entry.index > first).then_some(entry.index)));
@@ -76,31 +76,31 @@ impl<D: Disk> LogReader<D> {
 
     /// Returns the buckets of a segment that may contain matches, or `None` without a usable search index. A corrupt
     /// search index is removed so that it gets rebuilt.
-    fn stretches(&self, indexed: IndexedSegment, sought: &Sought) -> Option<Vec<(LogIndex, LogIndex)>> {
-        let file = WordFile::open(&self.disk, self.directory, indexed.segment);
-        let stretches = file.and_then(|mut file| file.stretches_in(sought.terms(), |room| sought.covers(room)));
-        if stretches.as_ref().is_err_and(|error| !error.is_missing()) {
+    fn buckets(&self, indexed: IndexedSegment, query: &PreparedQuery) -> Option<Vec<(LogIndex, LogIndex)>> {
+        let file = SearchIndexFile::open(&self.disk, self.directory, indexed.segment);
+        let buckets = file.and_then(|mut file| file.buckets_in(query.terms(), |room| query.covers(room)));
+        if buckets.as_ref().is_err_and(|error| !error.is_missing()) {
             // If removal fails, every search scans the whole segment.
             let _ = self.disk.remove(&file_name(indexed.segment.base));
         }
-        stretches.ok()
+        buckets.ok()
     }
 
     /// Reads the entries `from..=to`, skipping unreadable ones. Those are fetched from other servers when needed.
-    fn all_between(&mut self, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, ReadTrouble> {
+    fn read_range(&mut self, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, ReadError> {
         let (mut next, mut all) = (from, Vec::new());
         while next <= to {
             match self.read_entries(GROUP, next, to, READ_BYTES_MAX) {
-                Ok(gathered) => {
-                    all.extend(gathered.entries());
+                Ok(batch) => {
+                    all.extend(batch.entries());
                     match all.last() {
                         Some(last) if last.index >= next => next = last.index.next(),
                         // The rest is not written locally yet.
                         _ => break,
                     }
                 }
-                Err(ReadTrouble::Damaged { holes, .. }) if !holes.is_empty() => next = next.next(),
-                Err(trouble) => return Err(trouble),
+                Err(ReadError::Corrupt { holes, .. }) if !holes.is_empty() => next = next.next(),
+                Err(error) => return Err(error),
             }
         }
         Ok(all)
@@ -108,12 +108,12 @@ impl<D: Disk> LogReader<D> {
 
     /// Returns the index from which all entries are too new for the query. Time is monotonic, which allows binary
     /// search.
-    fn narrow(&mut self, sought: &Sought, first: LogIndex, end: LogIndex) -> Result<LogIndex, ReadTrouble> {
-        let is_later = |reader: &mut Self, index: LogIndex| -> Result<bool, ReadTrouble> {
+    fn narrow(&mut self, query: &PreparedQuery, first: LogIndex, end: LogIndex) -> Result<LogIndex, ReadError> {
+        let is_later = |reader: &mut Self, index: LogIndex| -> Result<bool, ReadError> {
             // Eight consecutive entries are enough to include a command.
-            let near = reader.all_between(index, LogIndex(index.0 + 7).min(end.previous()))?;
+            let near = reader.read_range(index, LogIndex(index.0 + 7).min(end.previous()))?;
             let command = near.iter().find(|entry| entry.kind == EntryKind::Command);
-            Ok(command.is_some_and(|entry| sought.is_later(&entry.payload)))
+            Ok(command.is_some_and(|entry| query.is_too_new(&entry.payload)))
         };
         if end <= first || !is_later(self, end.previous())? {
             return Ok(end);
@@ -131,25 +131,30 @@ impl<D: Disk> LogReader<D> {
     }
 
     /// Returns the event that a command produced, if any.
-    fn item_of(
+    fn event_of(
         &mut self,
         segment: Option<IndexedSegment>,
         room: RoomId,
         entry: &Entry,
         part: Part,
-    ) -> Result<Option<FoundItem>, ReadTrouble> {
+    ) -> Result<Option<FoundEvent>, ReadError> {
         let before = entry.index.previous();
         let from = match segment {
             Some(indexed) => {
                 let Some(row) = self.row(indexed, room)? else { return Ok(None) };
-                let items = self.index_file(indexed.segment, |file| file.items_up_to(&row, before))?;
-                Position(row.position.0 + u64::from(items) + 1)
+                let events = self.index_file(indexed.segment, |file| file.events_up_to(&row, before))?;
+                Position(row.position.0 + u64::from(events) + 1)
             }
             None => self.rooms.first_after(room, before),
         };
-        let shown = ShownHistory { first: (Position(0), Seq(0)), indexed: segment.into_iter().collect() };
-        let (_, _, places) = self.places(&shown, GROUP, room, from, ENTRY_COMMANDS_MAX)?;
-        let place = places.iter().find(|place| (place.index, place.part) == (entry.index, part));
-        Ok(place.map(|place| FoundItem { position: place.position, seq: place.seq, entry: entry.clone(), part }))
+        let visible = VisibleHistory { first: (Position(0), Seq(0)), indexed: segment.into_iter().collect() };
+        let (_, _, locations) = self.event_locations(&visible, GROUP, room, from, ENTRY_COMMANDS_MAX)?;
+        let location = locations.iter().find(|location| (location.index, location.part) == (entry.index, part));
+        Ok(location.map(|location| FoundEvent {
+            position: location.position,
+            seq: location.seq,
+            entry: entry.clone(),
+            part,
+        }))
     }
 }

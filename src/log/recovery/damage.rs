@@ -18,23 +18,23 @@
 //! end of the log is unknown and the log cannot be trusted.
 
 use super::report::{OpenError, untrusted};
-use super::walk::{GroupDamage, LogWalk};
+use super::walk::{GroupCorruption, LogWalk};
 use crate::cluster::chain::chain;
 use crate::cluster::message::{EntryKind, LogPosition};
 use crate::log::disk::Disk;
 use crate::log::segment::record::{self, Header, RecordKind};
-use crate::log::segment::{FOLDER, Segment};
+use crate::log::segment::{DIR_NAME, Segment};
 use crate::types::{GroupId, LogIndex, Term};
 
 impl<D: Disk> LogWalk<'_, D> {
     /// Handles an unreadable range `from..to`, which may hide records of any group.
     pub(super) fn lost_range(&mut self, segment: Segment, from: u64, to: u64, text: &str) {
-        self.report.damage(segment, from, text);
+        self.report.add_corruption(segment, from, text);
         let groups: Vec<GroupId> = self.tails.keys().copied().collect();
         for group in groups {
-            let damage = self.damage_of(group, segment, from, text);
-            (damage.hides_entries, damage.hides_state) = (true, true);
-            damage.bytes += to - from;
+            let corruption = self.corruption_of(group, segment, from, text);
+            (corruption.hides_entries, corruption.hides_state) = (true, true);
+            corruption.bytes += to - from;
         }
         // The kind of the last record is unknown, so make recovery append a seal.
         self.last_kind = RecordKind::State;
@@ -53,20 +53,20 @@ impl<D: Disk> LogWalk<'_, D> {
             // A head record says where groups start and repeats their state, so treat it as entirely hidden.
             RecordKind::Head => self.lost_range(segment, offset, offset + size as u64, text),
             RecordKind::State => {
-                self.report.damage(segment, offset, text);
+                self.report.add_corruption(segment, offset, text);
                 self.last_entry(segment, offset, header.group, header.position(), header.chain)?;
-                self.damage_of(header.group, segment, offset, text).hides_state = true;
+                self.corruption_of(header.group, segment, offset, text).hides_state = true;
             }
             RecordKind::Entry => {
-                self.report.damage(segment, offset, text);
+                self.report.add_corruption(segment, offset, text);
                 self.entry(segment, offset, header, None)?;
             }
             RecordKind::Fill => {
-                self.report.damage(segment, offset, text);
+                self.report.add_corruption(segment, offset, text);
                 self.fill(segment, offset, header, None)?;
             }
             // A seal only repeats what earlier records say.
-            RecordKind::Seal => self.report.damage(segment, offset, text),
+            RecordKind::Seal => self.report.add_corruption(segment, offset, text),
         }
         self.batch = self.batch.max(header.batch);
         self.synced = self.synced.max(header.synced);
@@ -74,11 +74,11 @@ impl<D: Disk> LogWalk<'_, D> {
         Ok(())
     }
 
-    fn damage_of(&mut self, group: GroupId, segment: Segment, offset: u64, text: &str) -> &mut GroupDamage {
+    fn corruption_of(&mut self, group: GroupId, segment: Segment, offset: u64, text: &str) -> &mut GroupCorruption {
         let tail = self.tails.entry(group).or_default();
         let start = self.starts.get(&group).map_or(LogIndex(0), |(last, _)| last.index);
         let commit = tail.state.commit.min(tail.last.index).max(start);
-        let damage = self.damage.entry(group).or_insert_with(|| GroupDamage {
+        let corruption = self.corruption.entry(group).or_insert_with(|| GroupCorruption {
             hides_entries: false,
             hides_state: false,
             commit,
@@ -87,11 +87,11 @@ impl<D: Disk> LogWalk<'_, D> {
             offset,
             text: text.to_owned(),
         });
-        if !damage.hides_entries {
+        if !corruption.hides_entries {
             // Only the hard state was in doubt so far, so the entries up to here are valid.
-            (damage.commit, damage.bytes) = (commit, 0);
+            (corruption.commit, corruption.bytes) = (commit, 0);
         }
-        damage
+        corruption
     }
 
     /// Handles a state, seal or head record that names the group's last entry.
@@ -103,7 +103,7 @@ impl<D: Disk> LogWalk<'_, D> {
         last: LogPosition,
         chain: u32,
     ) -> Result<(), OpenError> {
-        let wrong = |text: &str| Err(untrusted(segment, offset, text));
+        let fail = |text: &str| Err(untrusted(segment, offset, text));
         let in_doubt = self.entries_in_doubt(group);
         let tail = self.tails.entry(group).or_default();
         let differs = tail.chain != 0 && chain != 0 && tail.chain != chain;
@@ -111,11 +111,11 @@ impl<D: Disk> LogWalk<'_, D> {
             if tail.chain == 0 {
                 tail.chain = chain;
             }
-            self.entries_settled(group);
+            self.resolve_entries(group);
             return Ok(());
         }
         if tail.last == last || !in_doubt {
-            return wrong("the recorded last entry does not match the preceding records");
+            return fail("the recorded last entry does not match the preceding records");
         }
         self.lose_up_to(segment, offset, group, last.index)?;
         let tail = self.tails.entry(group).or_default();
@@ -123,9 +123,9 @@ impl<D: Disk> LogWalk<'_, D> {
         match tail.holes.get(&last.index) {
             Some(None) if last.term >= placed => tail.unreadable(last, chain),
             _ if last.term == placed => (tail.last, tail.chain) = (last, chain),
-            _ => return wrong("the recorded term of the last entry does not match the preceding records"),
+            _ => return fail("the recorded term of the last entry does not match the preceding records"),
         }
-        self.entries_settled(group);
+        self.resolve_entries(group);
         Ok(())
     }
 
@@ -137,19 +137,19 @@ impl<D: Disk> LogWalk<'_, D> {
         header: &Header,
         payload: Option<&[u8]>,
     ) -> Result<(), OpenError> {
-        let wrong = |text: &str| Err(untrusted(segment, offset, text));
+        let fail = |text: &str| Err(untrusted(segment, offset, text));
         let (group, in_doubt) = (header.group, self.entries_in_doubt(header.group));
         let at = header.position();
         let tail = self.tails.entry(group).or_default();
         if at.index <= self.starts.get(&group).map_or(LogIndex(0), |(last, _)| last.index) {
-            self.voids_beginning = true;
-            return wrong("the record overwrites entries covered by a checkpoint");
+            self.overwrites_start = true;
+            return fail("the record overwrites entries covered by a checkpoint");
         }
         if at.index > tail.last.index.next() && !in_doubt {
-            return wrong("an entry is missing before this one");
+            return fail("an entry is missing before this one");
         }
-        let before = self.before(group, at.index)?;
-        let computed = self.check(before, header, payload);
+        let before = self.previous_entry(group, at.index)?;
+        let computed = self.running_checksum(before, header, payload);
         if in_doubt {
             let proved = header.chain != 0 && computed == Some(header.chain);
             if !proved {
@@ -157,33 +157,33 @@ impl<D: Disk> LogWalk<'_, D> {
             }
             let known = self.tails.get(&group).and_then(|tail| tail.term_of(at.index.previous()));
             if known.is_some_and(|term| at.term < term) {
-                return wrong("the entry's term is lower than that of an earlier entry");
+                return fail("the entry's term is lower than that of an earlier entry");
             }
-            self.entries_settled(group);
+            self.resolve_entries(group);
         } else {
             match before {
                 Some((term, _)) if at.term < term => {
-                    return wrong("the entry's term is lower than that of the previous entry");
+                    return fail("the entry's term is lower than that of the previous entry");
                 }
                 None if !self.is_hole(group, at.index.previous()) => {
-                    return wrong("the previous entry is not in the log");
+                    return fail("the previous entry is not in the log");
                 }
                 _ => {}
             }
             if header.chain != 0 && computed.is_some_and(|computed| computed != header.chain) {
-                return wrong("running checksum does not chain from the previous entry");
+                return fail("running checksum does not chain from the previous entry");
             }
         }
         // A node that truncated its log to an index it no longer has in memory writes entries with checksum 0 until a
         // leader supplies the real one. Recompute it from the preceding records.
-        let check = match header.chain {
+        let checksum = match header.chain {
             0 => computed.unwrap_or(0),
-            check => check,
+            checksum => checksum,
         };
         let tail = self.tails.entry(group).or_default();
         match payload {
             Some(payload) => {
-                tail.entry(at, header.entry_kind, payload, check);
+                tail.entry(at, header.entry_kind, payload, checksum);
                 self.index.put(group, at.index, header.lsn);
             }
             None => {
@@ -191,8 +191,8 @@ impl<D: Disk> LogWalk<'_, D> {
                 if header.entry_kind == EntryKind::Members {
                     self.members_lost.insert(group);
                 }
-                self.index.void(group, at.index);
-                self.index.lose(group, at.index);
+                self.index.truncate(group, at.index);
+                self.index.mark_lost(group, at.index);
             }
         }
         self.report.entries += 1;
@@ -207,7 +207,7 @@ impl<D: Disk> LogWalk<'_, D> {
         header: &Header,
         payload: Option<&[u8]>,
     ) -> Result<(), OpenError> {
-        let wrong = |text: &str| Err(untrusted(segment, offset, text));
+        let fail = |text: &str| Err(untrusted(segment, offset, text));
         let (group, in_doubt) = (header.group, self.entries_in_doubt(header.group));
         let at = header.position();
         let tail = self.tails.entry(group).or_default();
@@ -217,17 +217,21 @@ impl<D: Disk> LogWalk<'_, D> {
         }
         let last = tail.last.index;
         if at.index > last && !in_doubt {
-            return wrong("the entry that this fill replaces is not in the log");
+            return fail("the entry that this fill replaces is not in the log");
         }
-        if self.damage.get(&group).is_some_and(|damage| damage.hides_entries && at.index > damage.commit) {
+        if self
+            .corruption
+            .get(&group)
+            .is_some_and(|corruption| corruption.hides_entries && at.index > corruption.commit)
+        {
             // The fill is valid but proves nothing about earlier entries. If the doubtful ones were kept, the next
             // record that names the filled entry as last would appear to validate them all.
             self.lose_up_to(segment, offset, group, at.index.max(last))?;
         }
-        let before = self.before(group, at.index)?;
-        let computed = self.check(before, header, payload);
+        let before = self.previous_entry(group, at.index)?;
+        let computed = self.running_checksum(before, header, payload);
         if !in_doubt && header.chain != 0 && computed.is_some_and(|computed| computed != header.chain) {
-            return wrong("running checksum does not chain from the previous entry");
+            return fail("running checksum does not chain from the previous entry");
         }
         // For entries before the start of the walk, only their positions are known.
         let walked = at.index > self.starts.get(&group).map_or(LogIndex(0), |(last, _)| last.index);
@@ -235,13 +239,13 @@ impl<D: Disk> LogWalk<'_, D> {
         match payload {
             Some(payload) => {
                 if walked && !tail.fill(at, header.entry_kind, payload, header.chain) {
-                    return wrong("the entry's term is not between those of its neighbors");
+                    return fail("the entry's term is not between those of its neighbors");
                 }
                 self.index.fill(group, at.index, header.lsn);
             }
             None => {
                 tail.holes.insert(at.index, Some(at.term));
-                self.index.lose(group, at.index);
+                self.index.mark_lost(group, at.index);
             }
         }
         self.report.entries += 1;
@@ -250,61 +254,61 @@ impl<D: Disk> LogWalk<'_, D> {
 
     /// Turns the entries after the commit index up to `to` into holes, and drops all later entries.
     fn lose_up_to(&mut self, segment: Segment, offset: u64, group: GroupId, to: LogIndex) -> Result<(), OpenError> {
-        let (Some(damage), Some(tail)) = (self.damage.get(&group), self.tails.get_mut(&group)) else {
+        let (Some(corruption), Some(tail)) = (self.corruption.get(&group), self.tails.get_mut(&group)) else {
             return Ok(());
         };
-        if to < damage.commit {
+        if to < corruption.commit {
             return Err(untrusted(segment, offset, "the record overwrites committed entries"));
         }
         // The corrupt range is too small to hold that many entries. A corrupt head record must have restarted the
         // group, and only that record knew at which index.
-        if to.0.saturating_sub(tail.last.index.0) > damage.bytes / record::size(0) as u64 {
+        if to.0.saturating_sub(tail.last.index.0) > corruption.bytes / record::size(0) as u64 {
             return Err(untrusted(
                 segment,
                 offset,
                 "more entries are missing than the preceding corruption can account for",
             ));
         }
-        let from = damage.commit.next();
+        let from = corruption.commit.next();
         if from <= to {
-            tail.lost(from, to);
+            tail.mark_lost(from, to);
             self.members_lost.insert(group);
         } else {
-            tail.void(from);
+            tail.truncate(from);
         }
-        self.index.void(group, from);
+        self.index.truncate(group, from);
         for index in from.0..=to.0 {
-            self.index.lose(group, LogIndex(index));
+            self.index.mark_lost(group, LogIndex(index));
         }
         Ok(())
     }
 
     /// Fails if a vote, the end of the log or the membership is still in doubt after the walk.
-    pub(super) fn check_damage(&self) -> Result<(), OpenError> {
-        let damage = self.damage.values().find_map(|damage| {
-            let what = match damage {
-                GroupDamage { hides_entries: true, .. } => "no later record shows where the log ends",
-                GroupDamage { hides_state: true, .. } => "no later record shows this server's vote",
+    pub(super) fn check_resolved(&self) -> Result<(), OpenError> {
+        let corruption = self.corruption.values().find_map(|corruption| {
+            let reason = match corruption {
+                GroupCorruption { hides_entries: true, .. } => "no later record shows where the log ends",
+                GroupCorruption { hides_state: true, .. } => "no later record shows this server's vote",
                 _ => return None,
             };
-            Some((damage, what))
+            Some((corruption, reason))
         });
-        if let Some((damage, what)) = damage {
-            let text = format!("{}, and {what}", damage.text);
-            return Err(untrusted(damage.segment, damage.offset, text));
+        if let Some((corruption, reason)) = corruption {
+            let text = format!("{}, and {reason}", corruption.text);
+            return Err(untrusted(corruption.segment, corruption.offset, text));
         }
         // An uncommitted membership entry may still be overwritten, so it does not help if the previous membership is
         // unreadable.
-        let without = |group: &&GroupId| {
+        let lacks_members = |group: &&GroupId| {
             self.tails.get(group).is_none_or(|tail| match tail.members.first() {
                 Some(first) => first.index > tail.state.commit && tail.holes.keys().any(|&hole| hole < first.index),
                 None => true,
             })
         };
-        if let Some(group) = self.members_lost.iter().find(without) {
+        if let Some(group) = self.members_lost.iter().find(lacks_members) {
             // Without the membership, it is not even known which cluster the log belongs to.
             let first = self.report.damaged.first().cloned();
-            let (file, offset, text) = first.unwrap_or_else(|| (FOLDER.to_owned(), 0, String::new()));
+            let (file, offset, text) = first.unwrap_or_else(|| (DIR_NAME.to_owned(), 0, String::new()));
             let text = format!("{text}, and no other reliable copy of the membership of group {group} exists");
             return Err(OpenError::Untrusted { file, offset, text });
         }
@@ -312,33 +316,33 @@ impl<D: Disk> LogWalk<'_, D> {
     }
 
     fn entries_in_doubt(&self, group: GroupId) -> bool {
-        self.damage.get(&group).is_some_and(|damage| damage.hides_entries)
+        self.corruption.get(&group).is_some_and(|corruption| corruption.hides_entries)
     }
 
     fn is_hole(&self, group: GroupId, index: LogIndex) -> bool {
         self.tails.get(&group).is_some_and(|tail| tail.holes.contains_key(&index))
     }
 
-    fn entries_settled(&mut self, group: GroupId) {
-        if let Some(damage) = self.damage.get_mut(&group) {
-            damage.hides_entries = false;
+    fn resolve_entries(&mut self, group: GroupId) {
+        if let Some(corruption) = self.corruption.get_mut(&group) {
+            corruption.hides_entries = false;
         }
     }
 
-    pub(super) fn state_settled(&mut self, group: GroupId) {
-        if let Some(damage) = self.damage.get_mut(&group) {
-            damage.hides_state = false;
+    pub(super) fn resolve_state(&mut self, group: GroupId) {
+        if let Some(corruption) = self.corruption.get_mut(&group) {
+            corruption.hides_state = false;
         }
     }
 
     /// Computes the running checksum of an entry that follows `before`. Returns `None` if an input is unknown.
-    fn check(&self, before: Option<(Term, u32)>, header: &Header, payload: Option<&[u8]>) -> Option<u32> {
+    fn running_checksum(&self, before: Option<(Term, u32)>, header: &Header, payload: Option<&[u8]>) -> Option<u32> {
         let (_, before) = before.filter(|&(_, chain)| chain != 0 || header.index == LogIndex(1))?;
         Some(chain(before, header.term, header.index, header.entry_kind, payload?))
     }
 
     /// Returns the term and running checksum of the entry before `index`, if known.
-    fn before(&self, group: GroupId, index: LogIndex) -> Result<Option<(Term, u32)>, OpenError> {
+    fn previous_entry(&self, group: GroupId, index: LogIndex) -> Result<Option<(Term, u32)>, OpenError> {
         let before = index.previous();
         let Some(tail) = self.tails.get(&group) else {
             return Ok((before == LogIndex(0)).then_some((Term(0), 0)));
@@ -352,7 +356,7 @@ impl<D: Disk> LogWalk<'_, D> {
         if before == start.index {
             return Ok(Some((start.term, start_chain)));
         }
-        let header = self.written(group, before)?;
+        let header = self.entry_header(group, before)?;
         Ok(header.map(|header| (header.term, header.chain)))
     }
 }

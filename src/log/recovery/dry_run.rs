@@ -5,7 +5,7 @@ use super::report::{OpenError, RecoveryReport, in_file, missing};
 use super::scan::{is_behind, scan, segments_of};
 use crate::cluster::message::LogPosition;
 use crate::log::disk::Disk;
-use crate::log::segment::{FOLDER, Segment};
+use crate::log::segment::{DIR_NAME, Segment};
 use crate::log::{HardState, Recovered};
 use crate::types::{DirectoryId, GroupId, Lsn};
 
@@ -26,7 +26,7 @@ pub struct DryRun {
 /// # Errors
 /// Returns any disk error, or `Untrusted` if segments overlap.
 pub fn segments<D: Disk>(disk: &D) -> Result<Vec<Segment>, OpenError> {
-    segments_of(disk, &disk.list(FOLDER).map_err(in_file(FOLDER))?)
+    segments_of(disk, &disk.list(DIR_NAME).map_err(in_file(DIR_NAME))?)
 }
 
 /// Scans the log of a data directory. `reached` and `checkpoint` are as in [`LogOptions`](super::LogOptions).
@@ -44,15 +44,15 @@ pub fn dry_run<D: Disk>(
         return Err(missing(Lsn(0)));
     }
     // Startup skips segments that have index files, but a dry run reads everything.
-    let nothing_is_skipped = |_| Ok(Vec::new());
-    let whole = scan(disk, directory, &segments, &[GroupId::ROOT], reached, checkpoint, nothing_is_skipped)?;
-    let recovered = whole.tails.iter().map(|(&group, tail)| (group, tail.recovered()));
+    let skip_nothing = |_| Ok(Vec::new());
+    let scanned = scan(disk, directory, &segments, &[GroupId::ROOT], reached, checkpoint, skip_nothing)?;
+    let recovered = scanned.tails.iter().map(|(&group, tail)| (group, tail.recovered()));
     Ok(DryRun {
-        begin: segments[whole.first].base,
-        end: whole.end,
+        begin: segments[scanned.first].base,
+        end: scanned.end,
         groups: recovered.collect(),
-        report: whole.report,
-        behind: checkpoint.is_some_and(|at| is_behind(&whole.tails, at)),
+        report: scanned.report,
+        behind: checkpoint.is_some_and(|at| is_behind(&scanned.tails, at)),
     })
 }
 
@@ -72,14 +72,15 @@ mod tests {
 
     #[test]
     fn dry_run_matches_recovery_and_writes_nothing() {
-        let mut bench = TestLog::new();
-        while bench.log.end().0 < 2 * SEGMENT + 500 {
-            bench.say(&[&"x".repeat(3000), "short"]);
+        let mut fixture = TestLog::new();
+        while fixture.log.end().0 < 2 * SEGMENT + 500 {
+            fixture.post(&[&"x".repeat(3000), "short"]);
         }
-        let last = bench.log.index().read().find(GroupId::ROOT, crate::types::LogIndex(bench.model.last())).unwrap();
+        let last =
+            fixture.log.index().read().find(GroupId::ROOT, crate::types::LogIndex(fixture.model.last())).unwrap();
         let base = last.0 / SEGMENT * SEGMENT;
         for damage in [None, Some((0, 3000)), Some((base, last.0 - base + 65)), Some((0, 5))] {
-            let disk = bench.disk.copy();
+            let disk = fixture.disk.copy();
             if let Some((base, offset)) = damage {
                 disk.flip_bit(&file_name(Lsn(base)), offset, 1);
             }

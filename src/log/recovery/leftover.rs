@@ -27,18 +27,18 @@ pub(super) fn find_leftover<D: Disk>(
     segments: &[Segment],
     stop: &LogEnd,
 ) -> Result<Leftover, OpenError> {
-    let (mut rest, mut nothing) = (Leftover::default(), false);
+    let (mut leftover, mut stop_is_blank) = (Leftover::default(), false);
     for (at, segment) in segments.iter().enumerate().skip(stop.at) {
         let file = open(disk, *segment)?;
-        let here = at == stop.at;
-        let start = if here { stop.offset } else { 0 };
+        let is_stop_segment = at == stop.at;
+        let start = if is_stop_segment { stop.offset } else { 0 };
         let (mut offset, mut used, mut cut) = (start, start, start);
         let mut window = FileWindow::new(&file, segment.size, READ_STEP);
         while offset < segment.size {
             let bytes = window.at(offset, ZEROS.len());
             let bytes = bytes.map_err(|error| in_file(&segment.file())(error))?;
-            if here && offset == start {
-                nothing = bytes.iter().take(RECORD_HEADER_BYTES).all(|&byte| byte == 0);
+            if is_stop_segment && offset == start {
+                stop_is_blank = bytes.iter().take(RECORD_HEADER_BYTES).all(|&byte| byte == 0);
             }
             // Fast path for the zeros of a partly filled segment.
             if bytes.starts_with(&ZEROS) {
@@ -49,8 +49,8 @@ pub(super) fn find_leftover<D: Disk>(
             let blank = bytes.iter().take(ALIGNMENT as usize).all(|&byte| byte == 0);
             let mut step = ALIGNMENT;
             if let ParsedHeader::Good(header, length) = record::parse_header(bytes, lsn, directory) {
-                rest.synced = rest.synced.max(header.synced);
-                rest.batch = rest.batch.max(header.batch);
+                leftover.synced = leftover.synced.max(header.synced);
+                leftover.batch = leftover.batch.max(header.batch);
                 // The length is valid, so skip the payload: a message could contain bytes that look like a record.
                 step = record::size(length) as u64;
                 (used, cut) = (offset + step, offset + step);
@@ -59,20 +59,20 @@ pub(super) fn find_leftover<D: Disk>(
                 // Unreadable bytes may never have been written, so they do not count as truncated.
                 if window.is_readable(offset, ALIGNMENT as usize) {
                     cut = used;
-                } else if !nothing || offset == 0 {
+                } else if !stop_is_blank || offset == 0 {
                     // The log may have continued here, which would prove that everything earlier was synced. That is
                     // impossible if nothing was ever written at `stop`, unless these bytes start a later segment, since
                     // `stop` may be the end of a full one.
-                    rest.synced = rest.synced.max(Lsn(lsn.0 + 1));
+                    leftover.synced = leftover.synced.max(Lsn(lsn.0 + 1));
                 }
             }
             offset += step;
         }
         used = used.min(segment.size);
-        rest.cut_bytes += cut.min(segment.size) - start;
-        if here {
-            rest.used = used;
+        leftover.cut_bytes += cut.min(segment.size) - start;
+        if is_stop_segment {
+            leftover.used = used;
         }
     }
-    Ok(rest)
+    Ok(leftover)
 }

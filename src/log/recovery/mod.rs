@@ -46,7 +46,7 @@ use super::index::entries::{EntryIndex, SharedIndex};
 use super::index::file;
 use super::reader::LogReader;
 use super::segment::record::RecordKind;
-use super::segment::{self, FOLDER, READ_STEP, Segment};
+use super::segment::{self, DIR_NAME, READ_STEP, Segment};
 use super::writer::group_tail::GroupTail;
 use super::writer::prewriter::Prewriter;
 use super::writer::{Log, first_head};
@@ -83,7 +83,7 @@ pub struct OpenedLog<D: Disk> {
     /// What recovery did.
     pub report: RecoveryReport,
     /// Whether the log ends before the checkpoint, because the process died between installing the checkpoint and
-    /// restarting the log. If so, call [`begin_anew`](OpenedLog::begin_anew) first; until then, `groups` describes the
+    /// restarting the log. If so, call [`restart_after_checkpoint`](OpenedLog::restart_after_checkpoint) first; until then, `groups` describes the
     /// old log.
     pub behind: bool,
 }
@@ -93,8 +93,14 @@ impl<D: Disk> OpenedLog<D> {
     ///
     /// # Errors
     /// Returns any disk error. The log is then closed.
-    pub fn begin_anew(&mut self, group: GroupId, at: LogPosition, chain: u32, members: &Entry) -> io::Result<()> {
-        self.log.begin_anew(group, at, chain, members)?;
+    pub fn restart_after_checkpoint(
+        &mut self,
+        group: GroupId,
+        at: LogPosition,
+        chain: u32,
+        members: &Entry,
+    ) -> io::Result<()> {
+        self.log.restart_after_checkpoint(group, at, chain, members)?;
         self.behind = false;
         let known = self.log.tails.iter().map(|(&group, tail)| (group, tail.recovered()));
         self.groups = known.collect();
@@ -121,13 +127,13 @@ impl<D: Disk> Log<D> {
             segment::create(&disk, first, &head).map_err(in_file(&first.file()))?;
             segments.push(first);
         }
-        let look = |first| skippable(&disk, directory, &segments, first);
+        let find_skippable = |first| skippable(&disk, directory, &segments, first);
         let ScannedLog {
             skipped,
             walked,
             stop,
             end,
-            rest,
+            leftover: rest,
             mut tails,
             starts,
             mut index,
@@ -136,7 +142,7 @@ impl<D: Disk> Log<D> {
             last_kind,
             mut report,
             ..
-        } = scan(&disk, directory, &segments, &options.groups, options.reached, options.checkpoint, look)?;
+        } = scan(&disk, directory, &segments, &options.groups, options.reached, options.checkpoint, find_skippable)?;
         for (group, tail) in &mut tails {
             let base = (tail.base.index > LogIndex(0)).then_some((tail.base.index, tail.base.term));
             if let Some((last, _)) = starts.get(group).filter(|_| !skipped.is_empty()) {
@@ -163,7 +169,7 @@ impl<D: Disk> Log<D> {
         // A trailing seal already proves that everything before it is durable. Another would only grow the log.
         log.unsealed = last_kind != RecordKind::Seal;
         if log.unsealed {
-            log.close().map_err(in_file(FOLDER))?;
+            log.close().map_err(in_file(DIR_NAME))?;
         }
         let behind = options.checkpoint.is_some_and(|at| is_behind(&log.tails, at));
         let reader = LogReader::new(disk, directory, log.shared.clone());
@@ -173,15 +179,15 @@ impl<D: Disk> Log<D> {
 
 /// Lists all segments in ascending order, and removes the temporary files of unfinished ones.
 fn find_segments<D: Disk>(disk: &D) -> Result<Vec<Segment>, OpenError> {
-    let names = match disk.list(FOLDER) {
+    let names = match disk.list(DIR_NAME) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            disk.create_folder(FOLDER).map_err(in_file(FOLDER))?;
+            disk.create_folder(DIR_NAME).map_err(in_file(DIR_NAME))?;
             Vec::new()
         }
-        names => names.map_err(in_file(FOLDER))?,
+        names => names.map_err(in_file(DIR_NAME))?,
     };
     for name in names.iter().filter(|name| segment::is_temporary(name)) {
-        let path = format!("{FOLDER}/{name}");
+        let path = format!("{DIR_NAME}/{name}");
         disk.remove(&path).map_err(in_file(&path))?;
     }
     segments_of(disk, &names)
@@ -222,7 +228,7 @@ fn make_durable<D: Disk>(
         remove_index(disk, later)?;
         disk.remove(&later.file()).map_err(in_file(&later.file()))?;
     }
-    disk.sync_dir(FOLDER).map_err(in_file(FOLDER))?;
+    disk.sync_dir(DIR_NAME).map_err(in_file(DIR_NAME))?;
     Ok((file, stop.offset - from))
 }
 
@@ -256,14 +262,14 @@ fn assemble<D: Disk>(
         batch: 0,
         buffer: Vec::new(),
         entries: Vec::new(),
-        items: 0,
+        events: 0,
         unsynced: false,
         unsealed: false,
-        taken: None,
+        accepted: None,
         written: None,
-        cut_short: None,
+        interrupted: None,
         failed: None,
     };
-    log.want_next();
+    log.request_next();
     log
 }

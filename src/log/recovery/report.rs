@@ -3,7 +3,7 @@
 use std::fmt;
 use std::io;
 
-use crate::limits::DAMAGED_PLACES_MAX;
+use crate::limits::CORRUPT_RANGES_MAX;
 use crate::log::CORRUPTION_PREFIX;
 use crate::log::checked_file::FileError;
 use crate::log::disk::Disk;
@@ -22,16 +22,16 @@ pub struct RecoveryReport {
     pub cut_at: Option<(String, u64)>,
     /// The number of bytes rewritten because no record proved that they were synced.
     pub rewritten_bytes: u64,
-    /// The first [`DAMAGED_PLACES_MAX`] corrupt locations, as (file, offset, description).
+    /// The first [`CORRUPT_RANGES_MAX`] corrupt locations, as (file, offset, description).
     pub damaged: Vec<(String, u64, String)>,
     /// The total number of corrupt locations, which may exceed the length of `damaged`.
     pub damages: u64,
 }
 
 impl RecoveryReport {
-    pub(super) fn damage(&mut self, segment: Segment, offset: u64, text: &str) {
+    pub(super) fn add_corruption(&mut self, segment: Segment, offset: u64, text: &str) {
         self.damages += 1;
-        if self.damaged.len() < DAMAGED_PLACES_MAX {
+        if self.damaged.len() < CORRUPT_RANGES_MAX {
             self.damaged.push((segment.file(), offset, text.to_owned()));
         }
     }

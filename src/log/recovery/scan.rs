@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::leftover::Leftover;
 use super::report::{LogEnd, OpenError, RecoveryReport, in_file, untrusted};
 use super::skipped_segments::SkippedSegment;
-use super::starting_point::{can_leave_out, first_of, read_heads, walk_from};
+use super::starting_point::{can_skip, first_segment, read_heads, walk_from};
 use super::walk::LogWalk;
 use crate::cluster::message::LogPosition;
 use crate::log::disk::{Disk, DiskFile};
@@ -30,7 +30,7 @@ pub(super) struct ScannedLog {
     /// `stop` as a position in the log.
     pub end: Lsn,
     /// The data after `stop`.
-    pub rest: Leftover,
+    pub leftover: Leftover,
     pub tails: BTreeMap<GroupId, GroupTail>,
     /// Each group's last entry before the start of the walk, and its running checksum.
     pub starts: BTreeMap<GroupId, (LogPosition, u32)>,
@@ -77,7 +77,7 @@ pub(super) fn scan<D: Disk>(
     indexed: impl Fn(usize) -> Result<Vec<SkippedSegment>, OpenError>,
 ) -> Result<ScannedLog, OpenError> {
     let heads = read_heads(disk, directory, segments)?;
-    let mut not_before = first_of(&heads);
+    let mut not_before = first_segment(&heads);
     let (from, known, mut walk, stop) = loop {
         let mut known = indexed(not_before)?;
         let indexed: Vec<IndexedSegment> = known.iter().map(|known| known.indexed).collect();
@@ -85,12 +85,12 @@ pub(super) fn scan<D: Disk>(
         let begin = segments[from.0].base;
         known.retain(|known| known.indexed.segment.base >= begin);
         let walked = known.split_off((from.1 - from.0).min(known.len()));
-        let mut index = index_of(&heads, from.0, &known);
+        let mut index = initial_index(&heads, from.0, &known);
         // Segments before `begin` may still exist if the process died before removing them.
-        index.put_beginning(begin);
+        index.set_log_start(begin);
         let mut walk = LogWalk::new(directory, (disk, segments), &heads, from, reached, groups, index);
         match walk.run() {
-            Err(_) if walk.begins_void() && can_leave_out(&heads, from.0, checkpoint) => not_before = from.0 + 1,
+            Err(_) if walk.has_invalid_start() && can_skip(&heads, from.0, checkpoint) => not_before = from.0 + 1,
             stop => break (from, (known, walked), walk, stop?),
         }
     };
@@ -100,7 +100,7 @@ pub(super) fn scan<D: Disk>(
         // would wipe the whole log, for example when the directory id is wrong.
         return Err(untrusted(segment, 0, "the log's first record is unreadable"));
     }
-    let rest = walk.rest(&stop)?;
+    let leftover = walk.take_leftover(&stop)?;
     let end = Lsn(segment.base.0 + stop.offset);
     if end < reached {
         let text = format!("the log ends at position {end}, but previously reached {reached}");
@@ -108,8 +108,8 @@ pub(super) fn scan<D: Disk>(
     }
     let (batch, last_kind, mut report, index) = walk.finish();
     report.segments = segments.len();
-    report.cut_bytes = rest.cut_bytes;
-    report.cut_at = (rest.cut_bytes > 0).then(|| (segment.file(), stop.offset));
+    report.cut_bytes = leftover.cut_bytes;
+    report.cut_at = (leftover.cut_bytes > 0).then(|| (segment.file(), stop.offset));
     let (skipped, walked) = known;
     Ok(ScannedLog {
         first: from.0,
@@ -117,7 +117,7 @@ pub(super) fn scan<D: Disk>(
         walked,
         stop,
         end,
-        rest,
+        leftover,
         tails: walk.tails,
         starts: walk.starts,
         index,
@@ -138,11 +138,11 @@ pub(super) fn is_behind(tails: &BTreeMap<GroupId, GroupTail>, at: LogPosition) -
 }
 
 /// Builds the index to start the walk with: the start of the log and the entries of skipped segments.
-fn index_of(heads: &[Option<SegmentHead>], first: usize, skipped: &[SkippedSegment]) -> EntryIndex {
+fn initial_index(heads: &[Option<SegmentHead>], first: usize, skipped: &[SkippedSegment]) -> EntryIndex {
     let mut index = EntryIndex::default();
     if let Some(Some(head)) = heads.get(first) {
-        head.groups.iter().for_each(|group| index.begin(group.group, group.last.index));
+        head.groups.iter().for_each(|group| index.restart(group.group, group.last.index));
     }
-    skipped.iter().for_each(|known| known.tell(&mut index));
+    skipped.iter().for_each(|known| known.add_to(&mut index));
     index
 }

@@ -10,7 +10,7 @@ use crate::log::reader::LogReader;
 use crate::log::segment::payload;
 use crate::log::segment::record::{self, ParsedHeader, RecordKind};
 use crate::log::segment::visit::{Visited, visit_records};
-use crate::log::segment::{FOLDER, Segment};
+use crate::log::segment::{DIR_NAME, Segment};
 use crate::log::writer::group_tail::GroupTail;
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Term};
 
@@ -53,39 +53,39 @@ pub(super) fn skippable<D: Disk>(
     }
     let mut all: Vec<SkippedSegment> = Vec::new();
     for segment in segments.iter().take(end).skip(first) {
-        let told = open(*segment)?.and_then(|mut file| {
-            let indexed = file.head().indexed;
+        let from_file = open(*segment)?.and_then(|mut file| {
+            let indexed = file.header().indexed;
             let terms = terms_of(indexed, &mut |index| term_at(disk, &mut file, segments, directory, index))?;
             let (lost, chain) = (false, 0);
             Some(SkippedSegment { indexed, terms, lost, chain })
         });
-        let next = match told {
-            Some(told) => told,
-            None => match read_through(disk, directory, *segment)? {
+        let next = match from_file {
+            Some(from_file) => from_file,
+            None => match scan_segment(disk, directory, *segment)? {
                 Some(found) => found,
                 None => break,
             },
         };
         // An index file omits entries that later segments overwrote, but a scanned segment still includes them.
-        let unsure = all.iter_mut().rev().take_while(|before| before.lost);
-        unsure.for_each(|before| before.void(next.indexed.first));
+        let unverified = all.iter_mut().rev().take_while(|before| before.lost);
+        unverified.for_each(|before| before.truncate(next.indexed.first));
         let follows = all.last().is_none_or(|before| {
             before.indexed.segment.end() == segment.base && before.indexed.last.next() == next.indexed.first
         });
-        if !follows || !(next.lost || is_proved(disk, directory, segments, &all, next.indexed)?) {
+        if !follows || !(next.lost || is_chained(disk, directory, segments, &all, next.indexed)?) {
             break;
         }
         all.push(next);
     }
-    let sure = all.iter().rposition(|known| !known.lost);
-    all.truncate(sure.map_or(0, |last| last + 1));
+    let last_with_file = all.iter().rposition(|known| !known.lost);
+    all.truncate(last_with_file.map_or(0, |last| last + 1));
     Ok(all)
 }
 
 /// Returns whether the first entry of `next` chains from the preceding entry by running checksum. This is checked only
 /// if that entry comes from a scanned segment: the record that overwrote it may have been corrupt, in which case it is
 /// now a fill in a later segment.
-fn is_proved<D: Disk>(
+fn is_chained<D: Disk>(
     disk: &D,
     directory: DirectoryId,
     segments: &[Segment],
@@ -93,28 +93,28 @@ fn is_proved<D: Disk>(
     next: IndexedSegment,
 ) -> Result<bool, OpenError> {
     let last = before.iter().rev().find(|known| known.indexed.has_entries());
-    let Some(told) = last.filter(|known| known.lost) else {
+    let Some(scanned) = last.filter(|known| known.lost) else {
         return Ok(true);
     };
     let mut index = EntryIndex::default();
     segments.iter().for_each(|&segment| index.put_segment(segment));
     index.put_indexed(next, 0);
     let mut reader = LogReader::new(disk.clone(), directory, SharedIndex::new(index));
-    let follows = reader.follows(next.group, next.first, None, told.chain);
-    Ok(follows.map_err(in_file(FOLDER))? == Some(true))
+    let follows = reader.follows(next.group, next.first, None, scanned.chain);
+    Ok(follows.map_err(in_file(DIR_NAME))? == Some(true))
 }
 
 impl SkippedSegment {
     /// Adds the segment's entries to the index.
-    pub fn tell(&self, index: &mut EntryIndex) {
+    pub fn add_to(&self, index: &mut EntryIndex) {
         index.put_indexed(self.indexed, 0);
         if self.lost {
-            index.lost_index(self.indexed.segment);
+            index.mark_index_lost(self.indexed.segment);
         }
     }
 
     /// Removes all entries at or after `from`.
-    fn void(&mut self, from: LogIndex) {
+    fn truncate(&mut self, from: LogIndex) {
         if from <= self.indexed.last {
             self.chain = 0;
         }
@@ -126,20 +126,20 @@ impl SkippedSegment {
 
 /// Finds a segment's entries by scanning it. Returns `None` if any record is corrupt, because its fills are in later
 /// segments, which the walk must then read.
-fn read_through<D: Disk>(
+fn scan_segment<D: Disk>(
     disk: &D,
     directory: DirectoryId,
     segment: Segment,
 ) -> Result<Option<SkippedSegment>, OpenError> {
     let (mut first, mut tail) = (LogIndex(0), None::<GroupTail>);
-    let read = visit_records(disk, directory, segment, &mut |seen| {
-        let header = match seen {
+    let read = visit_records(disk, directory, segment, &mut |visited| {
+        let header = match visited {
             Visited::Record(_, 0, _, payload) => {
                 let groups = payload::decode_head(payload).map_or(Vec::new(), |head| head.groups);
                 let root = groups.into_iter().find(|group| group.group == GroupId::ROOT);
                 tail = root.map(|root| {
                     let mut tail = GroupTail::default();
-                    tail.begin(root.last, root.chain, Vec::new());
+                    tail.restart(root.last, root.chain, Vec::new());
                     tail
                 });
                 first = tail.as_ref().map_or(LogIndex(0), |tail| tail.last.index.next());
@@ -158,7 +158,7 @@ fn read_through<D: Disk>(
         let at = header.position();
         tail = tail.take().filter(|tail| at.index <= tail.last.index.next());
         first = first.min(at.index);
-        tail.as_mut().map(|tail| tail.place(at, header.chain)).is_some()
+        tail.as_mut().map(|tail| tail.push_position(at, header.chain)).is_some()
     });
     read.map_err(in_file(&segment.file()))?;
     Ok(tail.map(|tail| {
@@ -176,12 +176,15 @@ fn read_through<D: Disk>(
 
 /// Finds the first index of each term by binary search, since terms never decrease. Returns `None` if a header is
 /// unreadable.
-fn terms_of(indexed: IndexedSegment, look: &mut dyn FnMut(LogIndex) -> Option<Term>) -> Option<Vec<(LogIndex, Term)>> {
+fn terms_of(
+    indexed: IndexedSegment,
+    term_at_index: &mut dyn FnMut(LogIndex) -> Option<Term>,
+) -> Option<Vec<(LogIndex, Term)>> {
     if !indexed.has_entries() {
         return Some(Vec::new());
     }
-    let mut terms = vec![(indexed.first, look(indexed.first)?)];
-    let mut ranges = vec![((indexed.first, terms[0].1), (indexed.last, look(indexed.last)?))];
+    let mut terms = vec![(indexed.first, term_at_index(indexed.first)?)];
+    let mut ranges = vec![((indexed.first, terms[0].1), (indexed.last, term_at_index(indexed.last)?))];
     while let Some(((low, low_term), (high, high_term))) = ranges.pop() {
         if low_term == high_term {
             continue;
@@ -191,7 +194,7 @@ fn terms_of(indexed: IndexedSegment, look: &mut dyn FnMut(LogIndex) -> Option<Te
             continue;
         }
         let middle = LogIndex(low.0.midpoint(high.0));
-        let term = look(middle)?;
+        let term = term_at_index(middle)?;
         ranges.push(((middle, term), (high, high_term)));
         ranges.push(((low, low_term), (middle, term)));
     }
@@ -206,7 +209,7 @@ fn term_at<D: Disk>(
     directory: DirectoryId,
     index: LogIndex,
 ) -> Option<Term> {
-    let lsn: Lsn = file.places(index, 1).ok()?.first().copied()?;
+    let lsn: Lsn = file.positions(index, 1).ok()?.first().copied()?;
     let at = segments.partition_point(|segment| segment.base <= lsn).checked_sub(1)?;
     let segment = segments[at];
     let offset = lsn.0 - segment.base.0;
@@ -266,30 +269,30 @@ mod tests {
 
     #[test]
     fn segment_scan_finds_live_entries_and_term_starts() {
-        let mut bench = TestLog::new();
+        let mut fixture = TestLog::new();
         for term in 1.. {
-            if bench.log.end().0 > 4 * SEGMENT {
+            if fixture.log.end().0 > 4 * SEGMENT {
                 break;
             }
             // Each leader overwrites its predecessor's last two entries.
-            let first = bench.model.last().saturating_sub(1).max(1);
+            let first = fixture.model.last().saturating_sub(1).max(1);
             let long = "x".repeat(term as usize * 61 % 900);
-            let entry = bench.model.entry(LogIndex(first), Term(term), EntryKind::Command, b"first");
-            bench.append(vec![entry], 0);
-            bench.say(&[&long, "short", &long, &long]);
+            let entry = fixture.model.entry(LogIndex(first), Term(term), EntryKind::Command, b"first");
+            fixture.append(vec![entry], 0);
+            fixture.post(&[&long, "short", &long, &long]);
         }
-        let index = bench.log.index();
+        let index = fixture.log.index();
         let mut all: Vec<SkippedSegment> = Vec::new();
         for segment in index.read().segments() {
-            let next = read_through(&bench.disk, DIRECTORY, segment).unwrap().unwrap();
-            all.iter_mut().for_each(|before| before.void(next.indexed.first));
+            let next = scan_segment(&fixture.disk, DIRECTORY, segment).unwrap().unwrap();
+            all.iter_mut().for_each(|before| before.truncate(next.indexed.first));
             all.push(next);
         }
         assert!(all.len() > 4);
-        let entries = &bench.model.entries;
+        let entries = &fixture.model.entries;
         for SkippedSegment { indexed, terms, .. } in all {
-            let stands = |at: &LogIndex| index.read().segment_of(index.read().find(ROOT, *at).unwrap());
-            let here = entries.iter().filter(|entry| stands(&entry.index) == Some(indexed.segment));
+            let segment_of = |at: &LogIndex| index.read().segment_of(index.read().find(ROOT, *at).unwrap());
+            let here = entries.iter().filter(|entry| segment_of(&entry.index) == Some(indexed.segment));
             let mut here: Vec<(LogIndex, Term)> = here.map(|entry| (entry.index, entry.term)).collect();
             assert_eq!((indexed.first, indexed.last), (here[0].0, here[here.len() - 1].0));
             here.dedup_by_key(|&mut (_, term)| term);

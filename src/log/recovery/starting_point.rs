@@ -32,8 +32,8 @@ fn read_head<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Res
     loop {
         let bytes = window.at(0, need).map_err(in_file(&segment.file()))?;
         return match record::parse(bytes, segment.base, directory) {
-            ParsedRecord::Short(whole) if whole as u64 <= segment.size => {
-                need = whole;
+            ParsedRecord::Short(record_size) if record_size as u64 <= segment.size => {
+                need = record_size;
                 continue;
             }
             ParsedRecord::Record(header, payload, _) if header.kind == RecordKind::Head => {
@@ -52,9 +52,9 @@ fn read_head<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Res
 }
 
 /// Returns the index of the log's first segment: the last one where all groups were restarted after a checkpoint.
-pub(super) fn first_of(heads: &[Option<SegmentHead>]) -> usize {
-    let anew = |head: &SegmentHead| !head.groups.is_empty() && head.groups.iter().all(|group| group.anew);
-    let first = heads.iter().rposition(|head| head.as_ref().is_some_and(anew));
+pub(super) fn first_segment(heads: &[Option<SegmentHead>]) -> usize {
+    let restarts = |head: &SegmentHead| !head.groups.is_empty() && head.groups.iter().all(|group| group.anew);
+    let first = heads.iter().rposition(|head| head.as_ref().is_some_and(restarts));
     first.unwrap_or(0)
 }
 
@@ -80,7 +80,7 @@ pub(super) fn walk_from(
     while let Some(segment) = segments.get(first)
         && let Some(Some(head)) = heads.get(first)
         && (last_of(head) > covered || known(*segment).is_some_and(|indexed| indexed.first <= last_of(head)))
-        && can_leave_out(heads, first, checkpoint)
+        && can_skip(heads, first, checkpoint)
     {
         first += 1;
     }
@@ -119,7 +119,7 @@ pub(super) fn walk_from(
 /// A segment's head record may name a last entry that the segment itself overwrites. The log must not start with such a
 /// segment. It can briefly be the oldest while old segments are being removed; if the process dies then, the next
 /// startup skips it.
-pub(super) fn can_leave_out(heads: &[Option<SegmentHead>], at: usize, checkpoint: Option<LogPosition>) -> bool {
+pub(super) fn can_skip(heads: &[Option<SegmentHead>], at: usize, checkpoint: Option<LogPosition>) -> bool {
     let covered = checkpoint.map_or(LogIndex(0), |at| at.index);
     let begins = |head: &Option<SegmentHead>| {
         let last = head.as_ref().map_or(LogIndex(0), last_of);
@@ -149,12 +149,12 @@ mod tests {
     use crate::log::writer::group_tail::GroupTail;
     use crate::types::Term;
 
-    fn head(base: u64, last: u64, anew: bool) -> (Segment, Option<SegmentHead>) {
+    fn head(base: u64, last: u64, restarts: bool) -> (Segment, Option<SegmentHead>) {
         let segment = Segment { base: Lsn(base), size: 100 };
         let last = LogPosition { term: Term(1), index: LogIndex(last) };
         let tail = GroupTail { last, ..GroupTail::default() };
         let mut group = tail.head(GroupId::ROOT);
-        group.anew = anew;
+        group.anew = restarts;
         let head = SegmentHead { segment_size: 100, previous_end: Lsn(base), groups: vec![group] };
         (segment, Some(head))
     }
@@ -174,15 +174,16 @@ mod tests {
         checkpoint: u64,
     ) -> Result<(usize, usize), String> {
         let segments: Vec<Segment> = heads.iter().map(|(segment, _)| *segment).collect();
-        let only: Vec<Option<SegmentHead>> = heads.iter().map(|(_, head)| head.clone()).collect();
-        let told = |base: u64| {
+        let head_records: Vec<Option<SegmentHead>> = heads.iter().map(|(_, head)| head.clone()).collect();
+        let last_entry = |base: u64| {
             let head = heads.iter().find(|(segment, _)| segment.base.0 == base);
             head.and_then(|(_, head)| head.as_ref()).map_or(0, |head| last_of(head).0)
         };
         let indexed: Vec<IndexedSegment> =
-            indexed.iter().map(|&base| segment_with(base, told(base) + 1, told(base + 100))).collect();
+            indexed.iter().map(|&base| segment_with(base, last_entry(base) + 1, last_entry(base + 100))).collect();
         let checkpoint = LogPosition { term: Term(1), index: LogIndex(checkpoint) };
-        walk_from(&segments, &only, &indexed, Some(checkpoint), first_of(&only)).map_err(|error| error.to_string())
+        walk_from(&segments, &head_records, &indexed, Some(checkpoint), first_segment(&head_records))
+            .map_err(|error| error.to_string())
     }
 
     #[test]
@@ -201,20 +202,20 @@ mod tests {
     fn walk_includes_records_that_overwrite_earlier_entries() {
         let heads = [head(0, 0, false), head(100, 10, false), head(200, 20, false)];
         let segments: Vec<Segment> = heads.iter().map(|(segment, _)| *segment).collect();
-        let only: Vec<Option<SegmentHead>> = heads.iter().map(|(_, head)| head.clone()).collect();
+        let head_records: Vec<Option<SegmentHead>> = heads.iter().map(|(_, head)| head.clone()).collect();
         let indexed = [segment_with(0, 1, 10), segment_with(100, 11, 18)];
         let checkpoint = Some(LogPosition { term: Term(1), index: LogIndex(30) });
-        assert_eq!(walk_from(&segments, &only, &indexed, checkpoint, 0).unwrap(), (0, 1));
+        assert_eq!(walk_from(&segments, &head_records, &indexed, checkpoint, 0).unwrap(), (0, 1));
     }
 
     #[test]
     fn log_does_not_start_at_segment_that_overwrites_its_predecessor() {
         let heads = [head(100, 10, false), head(200, 20, false), head(300, 30, false)];
         let segments: Vec<Segment> = heads.iter().map(|(segment, _)| *segment).collect();
-        let only: Vec<Option<SegmentHead>> = heads.iter().map(|(_, head)| head.clone()).collect();
+        let head_records: Vec<Option<SegmentHead>> = heads.iter().map(|(_, head)| head.clone()).collect();
         let begin = |indexed: &[IndexedSegment], covered: u64| {
             let checkpoint = Some(LogPosition { term: Term(1), index: LogIndex(covered) });
-            walk_from(&segments, &only, indexed, checkpoint, 0).unwrap()
+            walk_from(&segments, &head_records, indexed, checkpoint, 0).unwrap()
         };
         assert_eq!(begin(&[segment_with(100, 11, 20)], 20), (0, 1));
         assert_eq!(begin(&[segment_with(100, 9, 20)], 20), (1, 1));

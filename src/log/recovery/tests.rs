@@ -2,12 +2,12 @@
 
 use super::{LogOptions, OpenError};
 use crate::cluster::message::EntryKind;
-use crate::limits::{RECORD_HEADER_BYTES, SEGMENT_BYTES_PER_ITEM};
+use crate::limits::{RECORD_HEADER_BYTES, SEGMENT_BYTES_PER_EVENT};
 use crate::log::disk::simulated::SimDisk;
 use crate::log::disk::{Disk, DiskFile, RealDisk};
 use crate::log::segment::payload;
 use crate::log::segment::record::{self, Header, ParsedRecord, RecordKind};
-use crate::log::segment::{FOLDER, base_of, file_name};
+use crate::log::segment::{DIR_NAME, base_of, file_name};
 use crate::log::tests::{DIRECTORY, LogModel, ROOT, SEGMENT, TestLog, read_all, try_open};
 use crate::log::writer::Log;
 use crate::log::{Append, HardState, Record};
@@ -39,98 +39,98 @@ fn records(disk: &SimDisk, base: Lsn) -> Vec<(u64, Header, usize)> {
 }
 
 fn bases(disk: &SimDisk) -> Vec<Lsn> {
-    disk.list(FOLDER).unwrap().iter().filter_map(|name| base_of(name)).collect()
+    disk.list(DIR_NAME).unwrap().iter().filter_map(|name| base_of(name)).collect()
 }
 
 /// Returns a sealed log of three segments that ends with a vote.
 fn three_segments() -> TestLog<SimDisk> {
-    let mut bench = TestLog::new();
-    let members = bench.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members");
-    bench.append(vec![members], 0);
-    let mut said = 0;
-    while bench.log.end().0 < 2 * SEGMENT + 3000 {
-        said += 1;
-        let text = format!("{said} {}", "x".repeat(said % 700));
-        bench.say(&[&text, "short"]);
+    let mut fixture = TestLog::new();
+    let members = fixture.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members");
+    fixture.append(vec![members], 0);
+    let mut count = 0;
+    while fixture.log.end().0 < 2 * SEGMENT + 3000 {
+        count += 1;
+        let text = format!("{count} {}", "x".repeat(count % 700));
+        fixture.post(&[&text, "short"]);
     }
-    bench.append(vec![vote(4)], 3);
-    bench.model.apply(&vote(4));
-    bench.log.flush().unwrap();
-    bench.log.sync().unwrap();
-    bench.log.seal().unwrap();
-    bench
+    fixture.append(vec![vote(4)], 3);
+    fixture.model.apply(&vote(4));
+    fixture.log.flush().unwrap();
+    fixture.log.sync().unwrap();
+    fixture.log.seal().unwrap();
+    fixture
 }
 
 #[test]
 fn empty_directory_becomes_empty_log() {
-    let bench = TestLog::new();
-    assert_eq!(bench.found, LogModel::default().recovered(LogIndex(0)));
-    assert_eq!(bases(&bench.disk), [Lsn(0)]);
-    let mut bench = bench.again();
-    assert_eq!(bench.report.records, 2, "a head and a seal");
-    bench.say(&["one"]);
-    let mut bench = bench.again();
-    assert_eq!(bench.texts(), ["one"]);
+    let fixture = TestLog::new();
+    assert_eq!(fixture.found, LogModel::default().recovered(LogIndex(0)));
+    assert_eq!(bases(&fixture.disk), [Lsn(0)]);
+    let mut fixture = fixture.reopen();
+    assert_eq!(fixture.report.records, 2, "a head and a seal");
+    fixture.post(&["one"]);
+    let mut fixture = fixture.reopen();
+    assert_eq!(fixture.texts(), ["one"]);
 }
 
 #[test]
 fn recovers_everything_written() {
-    let bench = three_segments();
-    let model = bench.model.clone();
-    assert_eq!(bases(&bench.disk), [Lsn(0), Lsn(SEGMENT), Lsn(2 * SEGMENT)]);
-    let mut bench = bench.again();
-    assert_eq!(bench.found, model.recovered(LogIndex(3)));
-    assert_eq!(read_all(&mut bench.reader), model.entries);
-    assert_eq!((bench.report.segments, bench.report.cut_bytes), (3, 0));
-    bench.say(&["and on"]);
-    assert_eq!(bench.again().texts().last().unwrap(), "and on");
+    let fixture = three_segments();
+    let model = fixture.model.clone();
+    assert_eq!(bases(&fixture.disk), [Lsn(0), Lsn(SEGMENT), Lsn(2 * SEGMENT)]);
+    let mut fixture = fixture.reopen();
+    assert_eq!(fixture.found, model.recovered(LogIndex(3)));
+    assert_eq!(read_all(&mut fixture.reader), model.entries);
+    assert_eq!((fixture.report.segments, fixture.report.cut_bytes), (3, 0));
+    fixture.post(&["and on"]);
+    assert_eq!(fixture.reopen().texts().last().unwrap(), "and on");
 }
 
 #[test]
 fn entry_truncates_conflicting_suffix() {
-    let mut bench = TestLog::new();
-    bench.say(&["1", "2", "3", "4", "5 of term 1", "6", "7", "8"]);
-    let entry = bench.model.entry(LogIndex(5), Term(3), EntryKind::Command, b"5 of term 3");
-    bench.append(vec![entry], 0);
-    bench.log.close().unwrap();
-    assert_eq!(bench.texts(), ["1", "2", "3", "4", "5 of term 3"]);
-    let model = bench.model.clone();
-    let mut bench = bench.again();
-    assert_eq!(bench.found, model.recovered(LogIndex(0)));
-    assert_eq!(bench.found.last.index, LogIndex(5));
-    assert_eq!(bench.found.terms, [(LogIndex(1), Term(1)), (LogIndex(5), Term(3))]);
-    assert_eq!(bench.texts(), ["1", "2", "3", "4", "5 of term 3"]);
+    let mut fixture = TestLog::new();
+    fixture.post(&["1", "2", "3", "4", "5 of term 1", "6", "7", "8"]);
+    let entry = fixture.model.entry(LogIndex(5), Term(3), EntryKind::Command, b"5 of term 3");
+    fixture.append(vec![entry], 0);
+    fixture.log.close().unwrap();
+    assert_eq!(fixture.texts(), ["1", "2", "3", "4", "5 of term 3"]);
+    let model = fixture.model.clone();
+    let mut fixture = fixture.reopen();
+    assert_eq!(fixture.found, model.recovered(LogIndex(0)));
+    assert_eq!(fixture.found.last.index, LogIndex(5));
+    assert_eq!(fixture.found.terms, [(LogIndex(1), Term(1)), (LogIndex(5), Term(3))]);
+    assert_eq!(fixture.texts(), ["1", "2", "3", "4", "5 of term 3"]);
 }
 
 #[test]
 fn overwriting_membership_restores_the_previous_one() {
-    let mut bench = TestLog::new();
-    let first = bench.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"old members");
-    let second = bench.model.entry(LogIndex(2), Term(1), EntryKind::Members, b"new members");
-    bench.append(vec![first, second], 0);
-    bench.log.close().unwrap();
-    let mut bench = bench.again();
-    assert_eq!(&*bench.found.members.last().unwrap().payload, b"new members");
-    let other = bench.model.entry(LogIndex(2), Term(2), EntryKind::Noop, b"");
-    bench.append(vec![other], 0);
-    bench.log.close().unwrap();
-    assert_eq!(&*bench.again().found.members.last().unwrap().payload, b"old members");
+    let mut fixture = TestLog::new();
+    let first = fixture.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"old members");
+    let second = fixture.model.entry(LogIndex(2), Term(1), EntryKind::Members, b"new members");
+    fixture.append(vec![first, second], 0);
+    fixture.log.close().unwrap();
+    let mut fixture = fixture.reopen();
+    assert_eq!(&*fixture.found.members.last().unwrap().payload, b"new members");
+    let other = fixture.model.entry(LogIndex(2), Term(2), EntryKind::Noop, b"");
+    fixture.append(vec![other], 0);
+    fixture.log.close().unwrap();
+    assert_eq!(&*fixture.reopen().found.members.last().unwrap().payload, b"old members");
 }
 
 #[test]
 fn reports_any_bit_flip_before_the_seal_as_corruption() {
-    let bench = three_segments();
+    let fixture = three_segments();
     let mut rng = Rng::new(5);
-    let (mut opened, mut refused) = (0, 0);
-    for base in bases(&bench.disk) {
-        let found = records(&bench.disk, base);
-        let last = bases(&bench.disk).last() == Some(&base);
+    let (mut opened, mut rejected) = (0, 0);
+    for base in bases(&fixture.disk) {
+        let found = records(&fixture.disk, base);
+        let last = bases(&fixture.disk).last() == Some(&base);
         for (offset, header, size) in found {
             if last && header.kind == RecordKind::Seal && offset > 100 {
                 continue;
             }
             for _ in 0..4 {
-                let disk = bench.disk.copy();
+                let disk = fixture.disk.copy();
                 let at = offset + rng.below(size as u64);
                 assert!(disk.flip_bit(&file_name(base), at, rng.below(8) as u32));
                 let before = disk.contents(&file_name(base)).unwrap();
@@ -139,7 +139,7 @@ fn reports_any_bit_flip_before_the_seal_as_corruption() {
                         let text = error.to_string();
                         let begin = format!("damaged: {} at offset {offset}: ", file_name(base));
                         assert!(text.starts_with(&begin), "{text}, not {begin}");
-                        refused += 1;
+                        rejected += 1;
                     }
                     Ok(found) => {
                         // Without a head record, the end of the previous segment is unknown, which is also reported.
@@ -162,17 +162,17 @@ fn reports_any_bit_flip_before_the_seal_as_corruption() {
             }
         }
     }
-    assert!(opened > 20 * refused, "{opened} opened, {refused} rejected");
+    assert!(opened > 20 * rejected, "{opened} opened, {rejected} rejected");
 }
 
 #[test]
 fn bit_flip_in_unsealed_last_batch_is_a_torn_write() {
-    let mut bench = TestLog::new();
-    bench.say(&["kept", "kept too"]);
-    let end = bench.log.end().0;
-    bench.say(&["last", "of all"]);
-    for at in end..bench.log.end().0 {
-        let disk = bench.disk.copy();
+    let mut fixture = TestLog::new();
+    fixture.post(&["kept", "kept too"]);
+    let end = fixture.log.end().0;
+    fixture.post(&["last", "of all"]);
+    for at in end..fixture.log.end().0 {
+        let disk = fixture.disk.copy();
         assert!(disk.flip_bit(&file_name(Lsn(0)), at, 3));
         let mut after = TestLog::open(&disk, LogModel::default());
         let texts = after.texts();
@@ -186,14 +186,14 @@ fn bit_flip_in_unsealed_last_batch_is_a_torn_write() {
 
 #[test]
 fn zeroed_record_in_synced_range_is_corruption() {
-    let mut bench = TestLog::new();
-    bench.say(&["one"]);
-    bench.say(&["two"]);
-    bench.say(&["three"]);
-    let two = records(&bench.disk, Lsn(0))[3];
-    let file = bench.disk.open(&file_name(Lsn(0))).unwrap();
+    let mut fixture = TestLog::new();
+    fixture.post(&["one"]);
+    fixture.post(&["two"]);
+    fixture.post(&["three"]);
+    let two = records(&fixture.disk, Lsn(0))[3];
+    let file = fixture.disk.open(&file_name(Lsn(0))).unwrap();
     file.write_at(&vec![0; two.2], two.0).unwrap();
-    match try_open(&bench.disk) {
+    match try_open(&fixture.disk) {
         Err(OpenError::Untrusted { offset, .. }) => assert_eq!(offset, two.0),
         other => panic!("{other:?}"),
     }
@@ -202,9 +202,9 @@ fn zeroed_record_in_synced_range_is_corruption() {
 #[test]
 fn missing_segment_is_corruption() {
     for (missing, base) in [(0, 0), (1, SEGMENT)] {
-        let bench = three_segments();
-        bench.disk.remove(&file_name(Lsn(base))).unwrap();
-        match try_open(&bench.disk) {
+        let fixture = three_segments();
+        fixture.disk.remove(&file_name(Lsn(base))).unwrap();
+        match try_open(&fixture.disk) {
             Err(OpenError::Untrusted { file, .. }) => {
                 // A missing first segment can only be reported through the one that is now first.
                 let named = if missing == 0 { SEGMENT } else { base };
@@ -219,10 +219,10 @@ fn missing_segment_is_corruption() {
 fn wrong_segment_size_is_corruption() {
     for size in [SEGMENT - 4096, SEGMENT - 8, SEGMENT + 4096] {
         for base in [0, 2 * SEGMENT] {
-            let bench = three_segments();
-            let file = bench.disk.open(&file_name(Lsn(base))).unwrap();
+            let fixture = three_segments();
+            let file = fixture.disk.open(&file_name(Lsn(base))).unwrap();
             file.set_size(size).unwrap();
-            match try_open(&bench.disk) {
+            match try_open(&fixture.disk) {
                 Err(OpenError::Untrusted { .. }) => {}
                 other => panic!("{size} bytes at {base}: {other:?}"),
             }
@@ -232,30 +232,30 @@ fn wrong_segment_size_is_corruption() {
 
 #[test]
 fn log_of_another_directory_is_rejected_and_not_wiped() {
-    let bench = three_segments();
+    let fixture = three_segments();
     let options = LogOptions { segment_size: SEGMENT, groups: vec![ROOT], reached: Lsn(0), checkpoint: None };
-    match Log::open(bench.disk.clone(), DirectoryId(78), &options) {
+    match Log::open(fixture.disk.clone(), DirectoryId(78), &options) {
         Err(OpenError::Untrusted { offset: 0, .. }) => {}
         other => panic!("{other:?}"),
     }
-    let model = bench.model.clone();
-    assert_eq!(bench.again().found, model.recovered(LogIndex(3)));
+    let model = fixture.model.clone();
+    assert_eq!(fixture.reopen().found, model.recovered(LogIndex(3)));
 }
 
 #[test]
 fn newer_records_are_not_reported_as_corrupt() {
-    let mut bench = TestLog::new();
-    bench.say(&["one"]);
-    let one = records(&bench.disk, Lsn(0))[2];
-    let file = bench.disk.open(&file_name(Lsn(0))).unwrap();
+    let mut fixture = TestLog::new();
+    fixture.post(&["one"]);
+    let one = records(&fixture.disk, Lsn(0))[2];
+    let file = fixture.disk.open(&file_name(Lsn(0))).unwrap();
     let mut bytes = vec![0; one.2];
     file.read_at(&mut bytes, one.0).unwrap();
     bytes[13] = 2;
     let seed = crc32c::crc32c(&DIRECTORY.0.to_le_bytes());
-    let check = crc32c::crc32c_append(crc32c::crc32c_append(seed, &bytes[..4]), &bytes[8..RECORD_HEADER_BYTES]);
-    bytes[4..8].copy_from_slice(&check.to_le_bytes());
+    let checksum = crc32c::crc32c_append(crc32c::crc32c_append(seed, &bytes[..4]), &bytes[8..RECORD_HEADER_BYTES]);
+    bytes[4..8].copy_from_slice(&checksum.to_le_bytes());
     file.write_at(&bytes, one.0).unwrap();
-    match try_open(&bench.disk) {
+    match try_open(&fixture.disk) {
         Err(error @ OpenError::Newer { .. }) => assert!(error.to_string().contains("upgrade")),
         other => panic!("{other:?}"),
     }
@@ -264,37 +264,37 @@ fn newer_records_are_not_reported_as_corrupt() {
 #[test]
 fn recovered_entries_are_made_durable() {
     for seed in 0..40 {
-        let mut bench = TestLog::new();
-        bench.say(&["synced"]);
+        let mut fixture = TestLog::new();
+        fixture.post(&["synced"]);
         // Long enough to have pages that nothing else writes to.
         let text = "only written ".repeat(1000);
-        let record = bench.model.say(text.as_bytes());
-        bench.append(vec![record], 0);
-        bench.log.flush().unwrap();
+        let record = fixture.model.post(text.as_bytes());
+        fixture.append(vec![record], 0);
+        fixture.log.flush().unwrap();
         if seed % 2 == 0 {
             // After this, the page is cached and marked clean but is not on disk.
-            bench.disk.fail_syncs(1);
-            assert!(bench.log.sync().is_err());
+            fixture.disk.fail_syncs(1);
+            assert!(fixture.log.sync().is_err());
         }
-        bench.disk.kill();
-        let mut bench = bench.again();
-        assert_eq!(bench.texts(), ["synced", &text]);
-        bench.disk.power_cut(&mut Rng::new(seed));
-        let mut bench = bench.again();
-        assert_eq!(bench.texts(), ["synced", &text], "seed {seed}");
+        fixture.disk.kill();
+        let mut fixture = fixture.reopen();
+        assert_eq!(fixture.texts(), ["synced", &text]);
+        fixture.disk.power_cut(&mut Rng::new(seed));
+        let mut fixture = fixture.reopen();
+        assert_eq!(fixture.texts(), ["synced", &text], "seed {seed}");
     }
 }
 
 #[test]
 fn recovered_entries_are_sealed() {
-    let mut bench = TestLog::new();
-    bench.say(&["acknowledged"]);
-    let (offset, _, _) = *records(&bench.disk, Lsn(0)).last().unwrap();
-    bench.disk.kill();
+    let mut fixture = TestLog::new();
+    fixture.post(&["acknowledged"]);
+    let (offset, _, _) = *records(&fixture.disk, Lsn(0)).last().unwrap();
+    fixture.disk.kill();
     // So far a bit flip would look like a torn write. After the restart, peers are told that this server has the entry.
-    let bench = bench.again();
-    bench.disk.flip_bit(&file_name(Lsn(0)), offset + 70, 1);
-    let opened = try_open(&bench.disk).unwrap();
+    let fixture = fixture.reopen();
+    fixture.disk.flip_bit(&file_name(Lsn(0)), offset + 70, 1);
+    let opened = try_open(&fixture.disk).unwrap();
     let found = &opened.groups[0].1;
     assert_eq!((found.last.index, opened.report.cut_bytes), (LogIndex(1), 0));
     assert_eq!(found.holes.len(), 1, "{found:?}");
@@ -302,11 +302,11 @@ fn recovered_entries_are_sealed() {
 
 #[test]
 fn records_lost_from_the_end_of_a_full_segment_are_holes() {
-    let bench = three_segments();
-    let (offset, header, size) = *records(&bench.disk, Lsn(0)).last().unwrap();
-    let file = bench.disk.open(&file_name(Lsn(0))).unwrap();
+    let fixture = three_segments();
+    let (offset, header, size) = *records(&fixture.disk, Lsn(0)).last().unwrap();
+    let file = fixture.disk.open(&file_name(Lsn(0))).unwrap();
     file.write_at(&vec![0; size], offset).unwrap();
-    let opened = try_open(&bench.disk).unwrap();
+    let opened = try_open(&fixture.disk).unwrap();
     let (file, at, _) = &opened.report.damaged[0];
     assert_eq!((file, *at), (&file_name(Lsn(0)), offset));
     assert_eq!(header.kind, RecordKind::Entry);
@@ -316,82 +316,82 @@ fn records_lost_from_the_end_of_a_full_segment_are_holes() {
 }
 
 /// Returns a message sized so that the next record starts at `offset` in the first segment.
-fn up_to(offset: u64, bench: &mut TestLog<SimDisk>) -> Record {
-    let length = offset - bench.log.end().0 - RECORD_HEADER_BYTES as u64;
-    bench.model.say(&vec![b'x'; length as usize])
+fn up_to(offset: u64, fixture: &mut TestLog<SimDisk>) -> Record {
+    let length = offset - fixture.log.end().0 - RECORD_HEADER_BYTES as u64;
+    fixture.model.post(&vec![b'x'; length as usize])
 }
 
 #[test]
 fn truncated_records_never_reappear() {
     for seed in 0..60 {
-        let mut bench = TestLog::new();
-        bench.say(&["kept"]);
-        let end = bench.log.end().0;
+        let mut fixture = TestLog::new();
+        fixture.post(&["kept"]);
+        let end = fixture.log.end().0;
         // A torn batch: its first record is invalid, and those from offset 4096 on are valid.
-        let mut ghosts = vec![up_to(4096, &mut bench)];
-        ghosts.extend((0..20).map(|_| bench.model.say(b"ghost")));
-        bench.append(ghosts, 0);
-        bench.log.flush().unwrap();
-        bench.log.sync().unwrap();
-        bench.disk.flip_bit(&file_name(Lsn(0)), end + 70, 1);
+        let mut ghosts = vec![up_to(4096, &mut fixture)];
+        ghosts.extend((0..20).map(|_| fixture.model.post(b"ghost")));
+        fixture.append(ghosts, 0);
+        fixture.log.flush().unwrap();
+        fixture.log.sync().unwrap();
+        fixture.disk.flip_bit(&file_name(Lsn(0)), end + 70, 1);
         let mut rng = Rng::new(seed);
         // Interrupt recovery with crashes, power cuts and failed syncs.
         for _ in 0..3 {
             match rng.below(3) {
-                0 => bench.disk.fail_syncs(1),
-                _ => bench.disk.stop_after(rng.below(8)),
+                0 => fixture.disk.fail_syncs(1),
+                _ => fixture.disk.stop_after(rng.below(8)),
             }
-            drop(try_open(&bench.disk));
-            bench.disk.kill();
+            drop(try_open(&fixture.disk));
+            fixture.disk.kill();
             if rng.chance(50) {
-                bench.disk.power_cut(&mut rng);
+                fixture.disk.power_cut(&mut rng);
             }
         }
-        let disk = bench.disk.clone();
-        let mut bench = TestLog::open(&disk, LogModel::default());
-        assert_eq!(bench.texts(), ["kept"]);
+        let disk = fixture.disk.clone();
+        let mut fixture = TestLog::open(&disk, LogModel::default());
+        assert_eq!(fixture.texts(), ["kept"]);
         // Write a record that ends where a truncated one starts, then cut the power. The old record must not reappear.
-        bench.model.say(b"kept");
-        let record = up_to(4096, &mut bench);
-        bench.append(vec![record], 0);
-        bench.log.flush().unwrap();
-        bench.log.sync().unwrap();
+        fixture.model.post(b"kept");
+        let record = up_to(4096, &mut fixture);
+        fixture.append(vec![record], 0);
+        fixture.log.flush().unwrap();
+        fixture.log.sync().unwrap();
         disk.power_cut(&mut rng);
-        assert_eq!(bench.again().texts().len(), 2, "seed {seed}");
+        assert_eq!(fixture.reopen().texts().len(), 2, "seed {seed}");
     }
 }
 
 #[test]
 fn record_embedded_in_a_message_is_not_parsed() {
-    let mut bench = TestLog::new();
-    bench.say(&["one"]);
-    bench.say(&["two"]);
-    let (offset, _, size) = *records(&bench.disk, Lsn(0)).last().unwrap();
-    let bytes = bench.disk.contents(&file_name(Lsn(0))).unwrap();
-    let whole = &bytes[offset as usize..offset as usize + size];
-    let end = bench.log.end().0;
-    let mut payload = whole.repeat(3);
+    let mut fixture = TestLog::new();
+    fixture.post(&["one"]);
+    fixture.post(&["two"]);
+    let (offset, _, size) = *records(&fixture.disk, Lsn(0)).last().unwrap();
+    let bytes = fixture.disk.contents(&file_name(Lsn(0))).unwrap();
+    let record_bytes = &bytes[offset as usize..offset as usize + size];
+    let end = fixture.log.end().0;
+    let mut payload = record_bytes.repeat(3);
     payload.extend_from_slice(b"more");
-    let message = bench.model.say(&payload);
-    bench.append(vec![message], 0);
-    bench.log.flush().unwrap();
-    bench.log.sync().unwrap();
+    let message = fixture.model.post(&payload);
+    fixture.append(vec![message], 0);
+    fixture.log.flush().unwrap();
+    fixture.log.sync().unwrap();
     // With a torn header, the scan for valid records passes through the message and finds none.
-    let torn = bench.disk.copy();
+    let torn = fixture.disk.copy();
     torn.flip_bit(&file_name(Lsn(0)), end + 1, 1);
     assert_eq!(TestLog::open(&torn, LogModel::default()).texts(), ["one", "two"]);
     // With an intact header, it is an ordinary message.
-    let model = bench.model.clone();
-    assert_eq!(read_all(&mut bench.again().reader), model.entries);
+    let model = fixture.model.clone();
+    assert_eq!(read_all(&mut fixture.reopen().reader), model.entries);
 }
 
 #[test]
 fn segments_are_self_contained() {
-    let mut bench = three_segments();
+    let mut fixture = three_segments();
     let texts = ["y"; 2].map(|y| y.repeat(9000));
-    bench.say(&[&texts[0], &texts[1]]);
-    let base = *bases(&bench.disk).last().unwrap();
-    let bytes = bench.disk.contents(&file_name(base)).unwrap();
+    fixture.post(&[&texts[0], &texts[1]]);
+    let base = *bases(&fixture.disk).last().unwrap();
+    let bytes = fixture.disk.contents(&file_name(base)).unwrap();
     let ParsedRecord::Record(header, payload, _) = record::parse(&bytes, base, DIRECTORY) else {
         panic!("a segment must start with a record");
     };
@@ -407,116 +407,116 @@ fn segments_are_self_contained() {
 
 #[test]
 fn failed_sync_is_fatal() {
-    let mut bench = TestLog::new();
-    let record = bench.model.say(b"one");
-    bench.append(vec![record], 0);
-    bench.log.flush().unwrap();
-    bench.disk.fail_syncs(1);
-    let error = bench.log.sync().unwrap_err().to_string();
+    let mut fixture = TestLog::new();
+    let record = fixture.model.post(b"one");
+    fixture.append(vec![record], 0);
+    fixture.log.flush().unwrap();
+    fixture.disk.fail_syncs(1);
+    let error = fixture.log.sync().unwrap_err().to_string();
     assert!(error.contains(&file_name(Lsn(0))), "{error}");
-    assert!(bench.log.sync().is_err());
-    assert!(bench.log.flush().is_err());
-    assert!(bench.log.seal().is_err());
-    assert!(bench.log.close().is_err());
+    assert!(fixture.log.sync().is_err());
+    assert!(fixture.log.flush().is_err());
+    assert!(fixture.log.seal().is_err());
+    assert!(fixture.log.close().is_err());
 }
 
 #[test]
 fn commit_index_is_piggybacked_on_other_records() {
-    let mut bench = TestLog::new();
-    bench.say(&["one", "two", "three"]);
-    let before = records(&bench.disk, Lsn(0)).len();
+    let mut fixture = TestLog::new();
+    fixture.post(&["one", "two", "three"]);
+    let before = records(&fixture.disk, Lsn(0)).len();
     // A commit index alone is not written until there are records.
-    bench.append(Vec::new(), 2);
-    bench.log.flush().unwrap();
-    bench.log.sync().unwrap();
-    assert_eq!(records(&bench.disk, Lsn(0)).len(), before);
-    let record = bench.model.say(b"four");
-    bench.append(vec![record], 2);
-    bench.log.flush().unwrap();
-    bench.log.sync().unwrap();
-    let found = records(&bench.disk, Lsn(0));
+    fixture.append(Vec::new(), 2);
+    fixture.log.flush().unwrap();
+    fixture.log.sync().unwrap();
+    assert_eq!(records(&fixture.disk, Lsn(0)).len(), before);
+    let record = fixture.model.post(b"four");
+    fixture.append(vec![record], 2);
+    fixture.log.flush().unwrap();
+    fixture.log.sync().unwrap();
+    let found = records(&fixture.disk, Lsn(0));
     assert_eq!(found.len(), before + 2, "an entry and a state");
     // An unchanged commit index is not written again.
-    bench.say(&["five"]);
-    assert_eq!(records(&bench.disk, Lsn(0)).len(), before + 3);
-    bench.disk.power_cut(&mut Rng::new(1));
-    let mut bench = bench.again();
-    assert_eq!(bench.found.state.commit, LogIndex(2));
+    fixture.post(&["five"]);
+    assert_eq!(records(&fixture.disk, Lsn(0)).len(), before + 3);
+    fixture.disk.power_cut(&mut Rng::new(1));
+    let mut fixture = fixture.reopen();
+    assert_eq!(fixture.found.state.commit, LogIndex(2));
     // A commit index learned after the last batch goes into the seal.
-    bench.append(Vec::new(), 5);
-    bench.log.close().unwrap();
-    assert!(!bench.log.wants_seal());
-    assert_eq!(bench.again().found.state.commit, LogIndex(5));
+    fixture.append(Vec::new(), 5);
+    fixture.log.close().unwrap();
+    assert!(!fixture.log.wants_seal());
+    assert_eq!(fixture.reopen().found.state.commit, LogIndex(5));
 }
 
 #[test]
 fn one_sync_covers_all_buffered_appends() {
-    let mut bench = TestLog::new();
-    let before = bench.disk.syncs();
+    let mut fixture = TestLog::new();
+    let before = fixture.disk.syncs();
     for _ in 0..10 {
-        let record = bench.model.say(b"text");
-        bench.append(vec![record], 0);
+        let record = fixture.model.post(b"text");
+        fixture.append(vec![record], 0);
     }
-    bench.log.flush().unwrap();
-    assert_eq!(bench.log.sync().unwrap().map(|id| id.0), Some(10));
-    assert_eq!(bench.disk.syncs(), before + 1);
+    fixture.log.flush().unwrap();
+    assert_eq!(fixture.log.sync().unwrap().map(|id| id.0), Some(10));
+    assert_eq!(fixture.disk.syncs(), before + 1);
     // Nothing was written, so nothing needs a sync.
-    bench.append(Vec::new(), 4);
-    bench.log.flush().unwrap();
-    assert_eq!(bench.log.sync().unwrap().map(|id| id.0), Some(11));
-    bench.log.seal().unwrap();
-    bench.log.sync().unwrap();
-    assert_eq!(bench.disk.syncs(), before + 1);
+    fixture.append(Vec::new(), 4);
+    fixture.log.flush().unwrap();
+    assert_eq!(fixture.log.sync().unwrap().map(|id| id.0), Some(11));
+    fixture.log.seal().unwrap();
+    fixture.log.sync().unwrap();
+    assert_eq!(fixture.disk.syncs(), before + 1);
 }
 
 #[test]
 fn changed_segment_size_applies_to_new_segments() {
-    let bench = three_segments();
+    let fixture = three_segments();
     let options = LogOptions { segment_size: 3 * SEGMENT, groups: vec![ROOT], reached: Lsn(0), checkpoint: None };
-    let (disk, model) = (bench.disk.clone(), bench.model.clone());
+    let (disk, model) = (fixture.disk.clone(), fixture.model.clone());
     let opened = Log::open(disk.clone(), DIRECTORY, &options).unwrap();
-    let mut bench = TestLog { log: opened.log, reader: opened.reader, appends: 0, ..bench };
+    let mut fixture = TestLog { log: opened.log, reader: opened.reader, appends: 0, ..fixture };
     let long = "z".repeat(12_000);
-    bench.say(&[&long, &long, &long]);
+    fixture.post(&[&long, &long, &long]);
     assert_eq!(bases(&disk).last(), Some(&Lsn(3 * SEGMENT)));
     assert_eq!(disk.open(&file_name(Lsn(3 * SEGMENT))).unwrap().size().unwrap(), 3 * SEGMENT);
-    let mut bench = bench.again();
-    assert_eq!(bench.texts().len(), model.entries.len() + 3);
+    let mut fixture = fixture.reopen();
+    assert_eq!(fixture.texts().len(), model.entries.len() + 3);
 }
 
 #[test]
 fn segment_ends_early_after_too_many_events() {
-    let mut bench = TestLog::new();
-    let most = (SEGMENT / SEGMENT_BYTES_PER_ITEM) as usize;
+    let mut fixture = TestLog::new();
+    let limit = (SEGMENT / SEGMENT_BYTES_PER_EVENT) as usize;
     let mut append = Append {
         id: AppendId(1),
-        records: vec![bench.model.say(b"one")],
+        records: vec![fixture.model.post(b"one")],
         commits: Vec::new(),
         sync: true,
-        items: most,
+        items: limit,
     };
-    bench.log.append(&append).unwrap();
-    append = Append { id: AppendId(2), records: vec![bench.model.say(b"two")], items: 1, ..append };
-    bench.log.append(&append).unwrap();
-    assert_eq!(bases(&bench.disk), [Lsn(0)], "the segment is exactly at its limit");
-    bench.appends = 2;
-    bench.say(&["three", "four"]);
-    assert_eq!(bases(&bench.disk)[..2], [Lsn(0), Lsn(SEGMENT)]);
-    assert_eq!(bench.log.segment().base, Lsn(SEGMENT), "only one segment must be added");
-    let mut bench = bench.again();
-    assert_eq!(bench.texts(), ["one", "two", "three", "four"]);
+    fixture.log.append(&append).unwrap();
+    append = Append { id: AppendId(2), records: vec![fixture.model.post(b"two")], items: 1, ..append };
+    fixture.log.append(&append).unwrap();
+    assert_eq!(bases(&fixture.disk), [Lsn(0)], "the segment is exactly at its limit");
+    fixture.appends = 2;
+    fixture.post(&["three", "four"]);
+    assert_eq!(bases(&fixture.disk)[..2], [Lsn(0), Lsn(SEGMENT)]);
+    assert_eq!(fixture.log.segment().base, Lsn(SEGMENT), "only one segment must be added");
+    let mut fixture = fixture.reopen();
+    assert_eq!(fixture.texts(), ["one", "two", "three", "four"]);
 }
 
 #[test]
 fn open_file_count_at_startup_is_independent_of_segment_count() {
     let start = |segments: u64| {
-        let mut bench = TestLog::new();
+        let mut fixture = TestLog::new();
         let long = "z".repeat(SEGMENT as usize / 2);
-        while bench.log.end().0 < segments * SEGMENT {
-            bench.say(&[&long]);
+        while fixture.log.end().0 < segments * SEGMENT {
+            fixture.post(&[&long]);
         }
         // Copy the disk so that existing handles are not counted.
-        let disk = bench.disk.copy();
+        let disk = fixture.disk.copy();
         let opened = try_open(&disk).unwrap();
         assert!(opened.report.segments as u64 >= segments);
         disk.handles_max()
@@ -526,50 +526,50 @@ fn open_file_count_at_startup_is_independent_of_segment_count() {
 
 #[test]
 fn full_disk_fails_the_append_and_loses_nothing() {
-    let mut bench = TestLog::new();
-    bench.say(&["one"]);
-    bench.disk.set_space(Some(SEGMENT + 8000));
+    let mut fixture = TestLog::new();
+    fixture.post(&["one"]);
+    fixture.disk.set_space(Some(SEGMENT + 8000));
     let long = "z".repeat(10_000);
-    let records = [bench.model.say(long.as_bytes()), bench.model.say(long.as_bytes())];
+    let records = [fixture.model.post(long.as_bytes()), fixture.model.post(long.as_bytes())];
     let append = Append { id: AppendId(9), records: records.to_vec(), commits: Vec::new(), sync: true, items: 0 };
-    let error = bench.log.append(&append).unwrap_err();
+    let error = fixture.log.append(&append).unwrap_err();
     assert_eq!(error.kind(), std::io::ErrorKind::StorageFull);
-    bench.disk.set_space(None);
-    assert_eq!(bench.again().texts()[0], "one");
+    fixture.disk.set_space(None);
+    assert_eq!(fixture.reopen().texts()[0], "one");
 }
 
 #[test]
 fn works_on_a_real_disk() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut bench = TestLog::open(&RealDisk::new(folder.path()), LogModel::default());
+    let dir = tempfile::tempdir().unwrap();
+    let mut fixture = TestLog::open(&RealDisk::new(dir.path()), LogModel::default());
     for round in 0..60 {
         let text = format!("{round} {}", "x".repeat(round * 20));
-        bench.say(&[&text, "short"]);
-        let _ = bench.log.prewriter().step().unwrap();
+        fixture.post(&[&text, "short"]);
+        let _ = fixture.log.prewriter().step().unwrap();
     }
-    bench.append(Vec::new(), 100);
-    bench.log.close().unwrap();
-    let model = bench.model.clone();
-    let mut bench = bench.again();
-    assert_eq!(bench.found, model.recovered(LogIndex(100)));
-    assert_eq!(read_all(&mut bench.reader), model.entries);
-    assert!(bench.report.segments > 3);
+    fixture.append(Vec::new(), 100);
+    fixture.log.close().unwrap();
+    let model = fixture.model.clone();
+    let mut fixture = fixture.reopen();
+    assert_eq!(fixture.found, model.recovered(LogIndex(100)));
+    assert_eq!(read_all(&mut fixture.reader), model.entries);
+    assert!(fixture.report.segments > 3);
 }
 
 #[test]
 fn log_shorter_than_its_recorded_end_is_corrupt() {
-    let bench = three_segments();
-    let end = bench.log.end();
+    let fixture = three_segments();
+    let end = fixture.log.end();
     let options = LogOptions { segment_size: SEGMENT, groups: vec![ROOT], reached: end, checkpoint: None };
-    let disk = bench.disk.copy();
+    let disk = fixture.disk.copy();
     assert!(Log::open(disk, DIRECTORY, &options).is_ok());
     // The last segment is missing, and the rest looks intact.
-    let disk = bench.disk.copy();
+    let disk = fixture.disk.copy();
     disk.remove(&file_name(Lsn(2 * SEGMENT))).unwrap();
     let error = Log::open(disk, DIRECTORY, &options).unwrap_err();
     assert!(matches!(error, OpenError::Untrusted { .. }), "{error}");
     // With all segments missing, no new log is created.
-    let disk = bench.disk.copy();
+    let disk = fixture.disk.copy();
     for base in bases(&disk) {
         disk.remove(&file_name(base)).unwrap();
     }

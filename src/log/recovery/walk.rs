@@ -1,5 +1,5 @@
 //! Walks all records, applying each to its group's state and checking it against the earlier ones. The walk continues
-//! past a corrupt record; the `damage` module tracks what that record may hide.
+//! past a corrupt record; the `corruption` module tracks what that record may hide.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,11 +29,11 @@ pub(super) struct LogWalk<'s, D> {
     start: usize,
     pub tails: BTreeMap<GroupId, GroupTail>,
     /// What corruption may hide, per group.
-    pub(super) damage: BTreeMap<GroupId, GroupDamage>,
+    pub(super) corruption: BTreeMap<GroupId, GroupCorruption>,
     /// Each group's last entry before the start of the walk, and its running checksum.
     pub(super) starts: BTreeMap<GroupId, (LogPosition, u32)>,
     /// Whether an entry overwrites one from before the start of the walk.
-    pub(super) voids_beginning: bool,
+    pub(super) overwrites_start: bool,
     /// Groups for which corruption may hide a membership entry.
     pub(super) members_lost: BTreeSet<GroupId>,
     /// The highest position that a walked record proves was synced.
@@ -50,7 +50,7 @@ pub(super) struct LogWalk<'s, D> {
 
 /// What corruption may hide for one group.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct GroupDamage {
+pub(super) struct GroupCorruption {
     pub hides_entries: bool,
     pub hides_state: bool,
     /// The commit index before the corruption.
@@ -90,9 +90,9 @@ impl<'s, D: Disk> LogWalk<'s, D> {
             first,
             start,
             tails: groups.iter().map(|&group| (group, GroupTail::default())).collect(),
-            damage: BTreeMap::new(),
+            corruption: BTreeMap::new(),
             starts: BTreeMap::new(),
-            voids_beginning: false,
+            overwrites_start: false,
             members_lost: BTreeSet::new(),
             synced: Lsn(0),
             proved: reached,
@@ -111,7 +111,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
             match self.segment(at)? {
                 SegmentEnd::Next => at += 1,
                 SegmentEnd::Stop(stop) => {
-                    self.check_damage()?;
+                    self.check_resolved()?;
                     return Ok(stop);
                 }
             }
@@ -120,14 +120,14 @@ impl<'s, D: Disk> LogWalk<'s, D> {
 
     /// Returns whether the walk failed because the log cannot start at its first segment: an entry overwrites the one
     /// that the segment's head record names as the last before it.
-    pub fn begins_void(&self) -> bool {
-        self.voids_beginning && self.first == self.start
+    pub fn has_invalid_start(&self) -> bool {
+        self.overwrites_start && self.first == self.start
     }
 
     /// Returns the data after the end of the log.
-    pub fn rest(&mut self, stop: &LogEnd) -> Result<Leftover, OpenError> {
+    pub fn take_leftover(&mut self, stop: &LogEnd) -> Result<Leftover, OpenError> {
         match self.leftover.take() {
-            Some((at, rest)) if at == *stop => Ok(rest),
+            Some((at, leftover)) if at == *stop => Ok(leftover),
             _ => find_leftover(self.disk, self.directory, self.segments, stop),
         }
     }
@@ -147,15 +147,15 @@ impl<'s, D: Disk> LogWalk<'s, D> {
             let bytes = window.at(offset, need);
             let bytes = bytes.map_err(|error| in_file(&segment.file())(error))?;
             let lsn = Lsn(segment.base.0 + offset);
-            let fits = |whole: usize| offset + whole as u64 <= segment.size;
+            let fits = |record_size: usize| offset + record_size as u64 <= segment.size;
             let text = match record::parse(bytes, lsn, self.directory) {
                 ParsedRecord::Record(header, payload, size) => {
                     self.record(at, offset, &header, payload)?;
                     (offset, need) = (offset + size as u64, RECORD_HEADER_BYTES);
                     continue;
                 }
-                ParsedRecord::Short(whole) if fits(whole) => {
-                    need = whole;
+                ParsedRecord::Short(record_size) if fits(record_size) => {
+                    need = record_size;
                     continue;
                 }
                 ParsedRecord::Unknown => {
@@ -171,7 +171,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
                     (offset, need) = (offset + size as u64, RECORD_HEADER_BYTES);
                     continue;
                 }
-                ParsedRecord::Nothing if self.next_begins(at) == Some(lsn) => return Ok(SegmentEnd::Next),
+                ParsedRecord::Nothing if self.records_end(at) == Some(lsn) => return Ok(SegmentEnd::Next),
                 ParsedRecord::Nothing => "empty space followed by more records",
                 ParsedRecord::Short(_) => "the record extends past the end of its segment",
                 ParsedRecord::BadHeader => "record header checksum mismatch",
@@ -203,12 +203,12 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         match self.segments.get(at + 1) {
             None => Err(untrusted(segment, offset, text)),
             Some(next) if next.base != segment.end() => Err(missing(segment.end())),
-            Some(_) if self.next_begins(at).is_some_and(|end| end.0 < segment.base.0 + offset) => {
+            Some(_) if self.records_end(at).is_some_and(|end| end.0 < segment.base.0 + offset) => {
                 let text = "data found past the end given by the next segment's head record";
                 Err(untrusted(segment, offset, text))
             }
             Some(_) => {
-                let text = match self.next_begins(at) {
+                let text = match self.records_end(at) {
                     Some(_) => text,
                     // Possibly only that head record is corrupt, but nothing else says where this segment's records
                     // end.
@@ -223,7 +223,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
     }
 
     /// Returns where this segment's records end according to the next head record, or `None` if that is unreadable.
-    fn next_begins(&self, at: usize) -> Option<Lsn> {
+    fn records_end(&self, at: usize) -> Option<Lsn> {
         let (segment, next) = (self.segments[at], self.segments.get(at + 1)?);
         let head = self.heads.get(at + 1)?.as_ref()?;
         (next.base == segment.end()).then_some(head.previous_end)
@@ -233,31 +233,31 @@ impl<'s, D: Disk> LogWalk<'s, D> {
     /// of the log is searched, at most once per walk.
     fn was_synced(&mut self, lsn: Lsn, stop: &LogEnd) -> Result<bool, OpenError> {
         if self.leftover.is_none() && lsn >= self.proved.max(self.synced) {
-            let rest = find_leftover(self.disk, self.directory, self.segments, stop)?;
-            self.proved = self.proved.max(rest.synced);
-            self.leftover = Some((stop.clone(), rest));
+            let leftover = find_leftover(self.disk, self.directory, self.segments, stop)?;
+            self.proved = self.proved.max(leftover.synced);
+            self.leftover = Some((stop.clone(), leftover));
         }
         Ok(lsn < self.proved.max(self.synced))
     }
 
     fn record(&mut self, at: usize, offset: u64, header: &Header, payload: &[u8]) -> Result<(), OpenError> {
         let segment = self.segments[at];
-        let wrong = |text: &str| Err(untrusted(segment, offset, text));
+        let fail = |text: &str| Err(untrusted(segment, offset, text));
         if (offset == 0) != (header.kind == RecordKind::Head) {
-            return wrong("missing or misplaced segment head record");
+            return fail("missing or misplaced segment head record");
         }
         match header.kind {
             RecordKind::Head => match payload::decode_head(payload) {
                 Some(head) if at == self.start => self.first_head(&head),
                 Some(head) => self.head(segment, &head)?,
-                None => return wrong("invalid segment head record"),
+                None => return fail("invalid segment head record"),
             },
             RecordKind::State => match payload::decode_state(payload) {
                 Some(state) => {
                     self.last_entry(segment, offset, header.group, header.position(), header.chain)?;
                     self.state(header.group, &state);
                 }
-                None => return wrong("invalid hard state record"),
+                None => return fail("invalid hard state record"),
             },
             RecordKind::Seal => match payload::decode_seal(payload) {
                 Some(groups) => {
@@ -266,7 +266,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
                         self.state(group.group, &group.state);
                     }
                 }
-                None => return wrong("invalid seal record"),
+                None => return fail("invalid seal record"),
             },
             RecordKind::Entry => self.entry(segment, offset, header, Some(payload))?,
             RecordKind::Fill => self.fill(segment, offset, header, Some(payload))?,
@@ -282,7 +282,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         let tail = self.tails.entry(group).or_default();
         tail.hard_state(state);
         tail.commit_recorded = tail.state.commit;
-        self.state_settled(group);
+        self.resolve_state(group);
     }
 
     /// Handles the head record of the segment where the walk starts. The log's base comes from the log's first segment.
@@ -305,10 +305,10 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         for group in &head.groups {
             if group.anew {
                 let tail = self.tails.entry(group.group).or_default();
-                tail.begin(group.last, group.chain, group.members.clone());
-                self.index.begin(group.group, group.last.index);
+                tail.restart(group.last, group.chain, group.members.clone());
+                self.index.restart(group.group, group.last.index);
                 self.starts.insert(group.group, (group.last, group.chain));
-                self.damage.remove(&group.group);
+                self.corruption.remove(&group.group);
                 self.members_lost.remove(&group.group);
             } else {
                 self.last_entry(segment, 0, group.group, group.last, group.chain)?;
@@ -324,7 +324,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
     }
 
     /// Reads the header of an entry that the walk has already passed.
-    pub(super) fn written(&self, group: GroupId, index: LogIndex) -> Result<Option<Header>, OpenError> {
+    pub(super) fn entry_header(&self, group: GroupId, index: LogIndex) -> Result<Option<Header>, OpenError> {
         let Some(lsn) = self.index.find(group, index) else {
             return Ok(None);
         };

@@ -10,12 +10,12 @@ pub mod visit;
 use std::io;
 use std::ops::Range;
 
-use super::disk::{Disk, DiskFile, is_unreadable, read_patiently, write_zeros};
+use super::disk::{Disk, DiskFile, is_unreadable, read_with_retry, write_zeros};
 use crate::limits::BLOCK_BYTES;
 use crate::types::Lsn;
 
 /// The segment subdirectory of the data directory.
-pub const FOLDER: &str = "log";
+pub const DIR_NAME: &str = "log";
 const SUFFIX: &str = ".seg";
 const TEMPORARY_SUFFIX: &str = ".tmp";
 /// The read size for scans of a whole segment.
@@ -48,21 +48,21 @@ impl Segment {
 /// Returns the path, relative to the data directory, of the segment at `base`.
 #[must_use]
 pub fn file_name(base: Lsn) -> String {
-    format!("{FOLDER}/{:020}{SUFFIX}", base.0)
+    format!("{DIR_NAME}/{:020}{SUFFIX}", base.0)
 }
 
 /// Returns the path of an unfinished segment.
 #[must_use]
 pub fn temporary_name(base: Lsn) -> String {
-    format!("{FOLDER}/{:020}{TEMPORARY_SUFFIX}", base.0)
+    format!("{DIR_NAME}/{:020}{TEMPORARY_SUFFIX}", base.0)
 }
 
 /// Parses the base position from a bare file name. Returns `None` if it is not a segment name.
 #[must_use]
 pub fn base_of(name: &str) -> Option<Lsn> {
     let digits = name.strip_suffix(SUFFIX)?;
-    let clean = digits.len() == 20 && digits.bytes().all(|b| b.is_ascii_digit());
-    if clean { digits.parse().ok().map(Lsn) } else { None }
+    let is_valid = digits.len() == 20 && digits.bytes().all(|b| b.is_ascii_digit());
+    if is_valid { digits.parse().ok().map(Lsn) } else { None }
 }
 
 /// Returns whether a bare file name belongs to an unfinished segment.
@@ -82,22 +82,22 @@ pub fn create<D: Disk>(disk: &D, segment: Segment, first: &[u8]) -> io::Result<D
     write_zeros(&file, first.len() as u64, segment.size)?;
     file.sync_data()?;
     disk.rename(&temporary, &segment.file())?;
-    disk.sync_dir(FOLDER)?;
+    disk.sync_dir(DIR_NAME)?;
     Ok(file)
 }
 
 /// Fills the buffer starting at `offset` and returns the file ranges that were unreadable. Those are filled with bytes
-/// that fail every checksum, so they are handled like any other corruption. If `patient` is set, the whole read is
+/// that fail every checksum, so they are handled like any other corruption. If `retry` is set, the whole read is
 /// first retried several times, which may take a second.
 ///
 /// # Errors
 /// Returns any I/O error other than `EIO`.
-pub fn read<F: DiskFile>(file: &F, buffer: &mut [u8], offset: u64, patient: bool) -> io::Result<Vec<Range<u64>>> {
-    let whole = match patient {
-        true => read_patiently(file, buffer, offset),
+pub fn read<F: DiskFile>(file: &F, buffer: &mut [u8], offset: u64, retry: bool) -> io::Result<Vec<Range<u64>>> {
+    let result = match retry {
+        true => read_with_retry(file, buffer, offset),
         false => file.read_at(buffer, offset),
     };
-    match whole {
+    match result {
         Err(error) if is_unreadable(&error) => {}
         read => return read.map(|()| Vec::new()),
     }
@@ -129,13 +129,13 @@ pub struct FileWindow<'f, F> {
     /// The unreadable ranges in the window.
     unreadable: Vec<Range<u64>>,
     /// Whether a read has already failed despite retries. Later reads are not retried.
-    waited: bool,
+    retries_exhausted: bool,
 }
 
 impl<'f, F: DiskFile> FileWindow<'f, F> {
     /// Creates a window over a file of `size` bytes that reads at least `step` bytes at a time.
     pub fn new(file: &'f F, size: u64, step: u64) -> FileWindow<'f, F> {
-        FileWindow { file, size, step, start: 0, bytes: Vec::new(), unreadable: Vec::new(), waited: false }
+        FileWindow { file, size, step, start: 0, bytes: Vec::new(), unreadable: Vec::new(), retries_exhausted: false }
     }
 
     /// Returns at least `need` bytes starting at `offset`, or all up to the end of the file. Unreadable blocks are
@@ -151,8 +151,8 @@ impl<'f, F: DiskFile> FileWindow<'f, F> {
             let length = (need as u64).max(self.step).min(self.size - offset);
             self.bytes.resize(length as usize, 0);
             self.start = offset;
-            self.unreadable = read(self.file, &mut self.bytes, offset, !self.waited)?;
-            self.waited |= !self.unreadable.is_empty();
+            self.unreadable = read(self.file, &mut self.bytes, offset, !self.retries_exhausted)?;
+            self.retries_exhausted |= !self.unreadable.is_empty();
         }
         Ok(&self.bytes[(offset - self.start) as usize..])
     }

@@ -128,8 +128,8 @@ pub fn encode(out: &mut Vec<u8>, header: &Header, payload: &[u8], directory: Dir
     out.extend_from_slice(&header.term.0.to_le_bytes());
     out.extend_from_slice(&header.chain.to_le_bytes());
     out.extend_from_slice(&[0; 4]);
-    let check = header_check(&out[start..], directory);
-    out[start + 4..start + 8].copy_from_slice(&check.to_le_bytes());
+    let checksum = header_checksum(&out[start..], directory);
+    out[start + 4..start + 8].copy_from_slice(&checksum.to_le_bytes());
     out.extend_from_slice(payload);
     out.resize(start + size(payload.len()), 0);
 }
@@ -144,16 +144,16 @@ pub fn parse(bytes: &[u8], at: Lsn, directory: DirectoryId) -> ParsedRecord<'_> 
         ParsedHeader::Bad => return ParsedRecord::BadHeader,
         ParsedHeader::Unknown => return ParsedRecord::Unknown,
     };
-    let whole = size(length);
-    let Some(record) = bytes.get(..whole) else {
-        return ParsedRecord::Short(whole);
+    let record_size = size(length);
+    let Some(record) = bytes.get(..record_size) else {
+        return ParsedRecord::Short(record_size);
     };
     let (payload, padding) = record[RECORD_HEADER_BYTES..].split_at(length);
     let body = crc32c::crc32c_append(seed(directory), payload);
-    if body != number(&record[8..12]) as u32 || padding.iter().any(|&b| b != 0) {
-        return ParsedRecord::BadBody(header, whole);
+    if body != read_le(&record[8..12]) as u32 || padding.iter().any(|&b| b != 0) {
+        return ParsedRecord::BadBody(header, record_size);
     }
-    ParsedRecord::Record(header, payload, whole)
+    ParsedRecord::Record(header, payload, record_size)
 }
 
 /// Parses the first 64 bytes as the header of a record at position `at`.
@@ -167,12 +167,12 @@ pub fn parse_header(bytes: &[u8], at: Lsn, directory: DirectoryId) -> ParsedHead
         return ParsedHeader::Nothing;
     }
     // Compare the position first: it is the cheapest test, and it fails at nearly every offset of a scan.
-    let lsn = Lsn(number(&bytes[16..24]));
-    if lsn != at || header_check(bytes, directory) != number(&bytes[4..8]) as u32 {
+    let lsn = Lsn(read_le(&bytes[16..24]));
+    if lsn != at || header_checksum(bytes, directory) != read_le(&bytes[4..8]) as u32 {
         return ParsedHeader::Bad;
     }
-    let length = number(&bytes[0..4]) as usize;
-    let synced = lsn.0.checked_sub(number(&bytes[32..36]));
+    let length = read_le(&bytes[0..4]) as usize;
+    let synced = lsn.0.checked_sub(read_le(&bytes[32..36]));
     let (Some(synced), true) = (synced, length <= RECORD_PAYLOAD_BYTES_MAX) else {
         return ParsedHeader::Bad;
     };
@@ -184,7 +184,7 @@ pub fn parse_header(bytes: &[u8], at: Lsn, directory: DirectoryId) -> ParsedHead
         5 => RecordKind::Fill,
         _ => return ParsedHeader::Unknown,
     };
-    let Some(entry_kind) = EntryKind::of_number(bytes[14]) else {
+    let Some(entry_kind) = EntryKind::from_number(bytes[14]) else {
         return ParsedHeader::Unknown;
     };
     if bytes[13] != VERSION || bytes[15] != 0 {
@@ -194,12 +194,12 @@ pub fn parse_header(bytes: &[u8], at: Lsn, directory: DirectoryId) -> ParsedHead
         kind,
         entry_kind,
         lsn,
-        batch: number(&bytes[24..32]),
+        batch: read_le(&bytes[24..32]),
         synced: Lsn(synced),
-        group: GroupId(number(&bytes[36..40]) as u32),
-        index: LogIndex(number(&bytes[40..48])),
-        term: Term(number(&bytes[48..56])),
-        chain: number(&bytes[56..60]) as u32,
+        group: GroupId(read_le(&bytes[36..40]) as u32),
+        index: LogIndex(read_le(&bytes[40..48])),
+        term: Term(read_le(&bytes[48..56])),
+        chain: read_le(&bytes[56..60]) as u32,
     };
     ParsedHeader::Good(header, length)
 }
@@ -209,13 +209,13 @@ fn seed(directory: DirectoryId) -> u32 {
 }
 
 /// Computes the checksum of a header, excluding the checksum field.
-fn header_check(header: &[u8], directory: DirectoryId) -> u32 {
-    let check = crc32c::crc32c_append(seed(directory), &header[..4]);
-    crc32c::crc32c_append(check, &header[8..RECORD_HEADER_BYTES])
+fn header_checksum(header: &[u8], directory: DirectoryId) -> u32 {
+    let checksum = crc32c::crc32c_append(seed(directory), &header[..4]);
+    crc32c::crc32c_append(checksum, &header[8..RECORD_HEADER_BYTES])
 }
 
 /// Reads a little-endian integer of up to 8 bytes.
-fn number(bytes: &[u8]) -> u64 {
+fn read_le(bytes: &[u8]) -> u64 {
     bytes.iter().rev().fold(0, |value, &byte| value << 8 | u64::from(byte))
 }
 
@@ -326,9 +326,9 @@ mod tests {
             bytes[bit / 8] ^= 1 << (bit % 8);
             match parse(&bytes, Lsn(0x1000), DIRECTORY) {
                 ParsedRecord::BadHeader => assert!(bit < 64 * 8),
-                ParsedRecord::BadBody(found, whole) => {
+                ParsedRecord::BadBody(found, record_size) => {
                     assert!(bit >= 64 * 8);
-                    assert_eq!((found, whole), (header(RecordKind::Entry), good.len()));
+                    assert_eq!((found, record_size), (header(RecordKind::Entry), good.len()));
                 }
                 other => panic!("bit {bit}: {other:?}"),
             }
@@ -357,8 +357,8 @@ mod tests {
         for (at, value) in [(12, 6), (12, 9), (13, 2), (14, 3), (15, 1)] {
             let mut bytes = encoded(RecordKind::Entry, b"hello");
             bytes[at] = value;
-            let check = header_check(&bytes, DIRECTORY);
-            bytes[4..8].copy_from_slice(&check.to_le_bytes());
+            let checksum = header_checksum(&bytes, DIRECTORY);
+            bytes[4..8].copy_from_slice(&checksum.to_le_bytes());
             assert_eq!(parse(&bytes, Lsn(0x1000), DIRECTORY), ParsedRecord::Unknown, "byte {at}");
         }
     }

@@ -38,12 +38,12 @@ pub fn visit_records<D: Disk>(
     loop {
         let bytes = window.at(offset, need)?;
         let lsn = Lsn(segment.base.0 + offset);
-        let (seen, length) = match record::parse(bytes, lsn, directory) {
+        let (visited, length) = match record::parse(bytes, lsn, directory) {
             ParsedRecord::Record(header, payload, size) => {
                 (Visited::Record(segment, offset, header, payload), size as u64)
             }
-            ParsedRecord::Short(whole) if offset + whole as u64 <= segment.size => {
-                need = whole;
+            ParsedRecord::Short(record_size) if offset + record_size as u64 <= segment.size => {
+                need = record_size;
                 continue;
             }
             ParsedRecord::BadBody(header, size) => {
@@ -55,16 +55,16 @@ pub fn visit_records<D: Disk>(
                 return Ok(());
             }
             parsed => {
-                let nothing = parsed == ParsedRecord::Nothing;
+                let is_blank = parsed == ParsedRecord::Nothing;
                 let next = next_header(directory, segment, &file, offset + ALIGNMENT)?;
-                if next.is_none() && nothing {
+                if next.is_none() && is_blank {
                     return Ok(());
                 }
                 let length = next.unwrap_or(segment.size) - offset;
                 (Visited::Damaged(segment, offset, length, None), length)
             }
         };
-        if !visit(seen) || offset + length >= segment.size {
+        if !visit(visited) || offset + length >= segment.size {
             return Ok(());
         }
         (offset, need) = (offset + length, RECORD_HEADER_BYTES);
@@ -80,24 +80,24 @@ mod tests {
 
     #[test]
     fn visits_all_records_and_corrupt_ranges() {
-        let mut bench = TestLog::new();
+        let mut fixture = TestLog::new();
         let long = "x".repeat(3000);
-        while bench.log.end().0 < 2 * SEGMENT + 100 {
-            bench.say(&[&long, "short"]);
+        while fixture.log.end().0 < 2 * SEGMENT + 100 {
+            fixture.post(&[&long, "short"]);
         }
-        let before = bench.disk.bytes_written();
+        let before = fixture.disk.bytes_written();
         let mut entries = Vec::new();
-        let segments = bench.log.index().read().segments();
+        let segments = fixture.log.index().read().segments();
         let each = |visit: &mut dyn FnMut(Visited<'_>)| {
             for segment in &segments {
-                let visit = &mut |seen: Visited<'_>| {
-                    visit(seen);
+                let visit = &mut |visited: Visited<'_>| {
+                    visit(visited);
                     true
                 };
-                visit_records(&bench.disk, DIRECTORY, *segment, visit).unwrap();
+                visit_records(&fixture.disk, DIRECTORY, *segment, visit).unwrap();
             }
         };
-        each(&mut |seen| match seen {
+        each(&mut |visited| match visited {
             Visited::Record(segment, offset, header, payload) if header.kind == RecordKind::Entry => {
                 assert_eq!(header.lsn, Lsn(segment.base.0 + offset));
                 entries.push((header.index, payload.to_vec()));
@@ -105,21 +105,21 @@ mod tests {
             Visited::Record(..) => {}
             other => panic!("{other:?}"),
         });
-        let model = bench.model.entries.iter();
+        let model = fixture.model.entries.iter();
         let expected: Vec<_> = model.map(|entry| (entry.index, entry.payload.to_vec())).collect();
         assert_eq!(entries, expected);
         assert_eq!(segments.len(), 3);
 
-        let lsn = bench.log.index().read().find(crate::log::tests::ROOT, entries[2].0).unwrap();
-        bench.disk.flip_bit(&file_name(Lsn(0)), lsn.0 + 70, 1);
-        bench.disk.flip_bit(&file_name(Lsn(SEGMENT)), 20, 1);
+        let lsn = fixture.log.index().read().find(crate::log::tests::ROOT, entries[2].0).unwrap();
+        fixture.disk.flip_bit(&file_name(Lsn(0)), lsn.0 + 70, 1);
+        fixture.disk.flip_bit(&file_name(Lsn(SEGMENT)), 20, 1);
         let mut damaged = Vec::new();
-        each(&mut |seen| {
-            if let Visited::Damaged(segment, offset, _, header) = seen {
+        each(&mut |visited| {
+            if let Visited::Damaged(segment, offset, _, header) = visited {
                 damaged.push((segment.base.0 + offset, header.is_some()));
             }
         });
         assert_eq!(damaged, [(lsn.0, true), (SEGMENT, false)]);
-        assert_eq!(bench.disk.bytes_written(), before);
+        assert_eq!(fixture.disk.bytes_written(), before);
     }
 }

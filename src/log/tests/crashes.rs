@@ -5,7 +5,7 @@ use crate::cluster::message::{Entry, EntryKind, LogPosition};
 use crate::log::disk::Disk;
 use crate::log::disk::simulated::SimDisk;
 use crate::log::recovery::{LogOptions, OpenError, OpenedLog};
-use crate::log::segment::FOLDER;
+use crate::log::segment::DIR_NAME;
 use crate::log::segment_removal::remove_segments;
 use crate::log::tests::{DIRECTORY, LogModel, ROOT, read_from};
 use crate::log::writer::Log;
@@ -14,7 +14,7 @@ use crate::rng::Rng;
 use crate::types::{AppendId, Blob, LogIndex, Lsn, Term};
 
 /// Tracks what was appended to the log and how much of it must survive.
-struct World {
+struct CrashTest {
     rng: Rng,
     disk: SimDisk,
     segment_size: u64,
@@ -33,13 +33,13 @@ struct World {
     checkpoint: Option<LogPosition>,
     appends: u64,
     cuts: u32,
-    begun: u32,
+    restarts: u32,
 }
 
-impl World {
-    fn new(seed: u64) -> World {
+impl CrashTest {
+    fn new(seed: u64) -> CrashTest {
         let mut rng = Rng::new(seed);
-        World {
+        CrashTest {
             disk: SimDisk::new(),
             segment_size: 4096 * rng.between(2, 10),
             rng,
@@ -52,7 +52,7 @@ impl World {
             checkpoint: None,
             appends: 0,
             cuts: 0,
-            begun: 0,
+            restarts: 0,
         }
     }
 
@@ -67,19 +67,19 @@ impl World {
     }
 
     /// Runs one cycle: open, check, write, crash.
-    fn life(&mut self) {
+    fn run_cycle(&mut self) {
         if self.rng.chance(30) {
             // Possibly crash during recovery.
             self.disk.stop_after(self.rng.below(12));
             if let Ok(opened) = self.open() {
                 drop(opened);
             }
-            self.end();
+            self.crash();
         }
         if self.rng.chance(10) {
             self.disk.fail_syncs(1);
             drop(self.open());
-            self.end();
+            self.crash();
         }
         let mut opened = self.open().unwrap_or_else(|error| panic!("{error}"));
         self.check(&mut opened);
@@ -99,22 +99,22 @@ impl World {
         }
         let mut log = opened.log;
         for _ in 0..self.rng.below(40) {
-            if self.act(&mut log).is_err() {
+            if self.random_operation(&mut log).is_err() {
                 assert!(log.flush().is_err(), "the log must reject writes after an error");
                 break;
             }
         }
-        self.end();
+        self.crash();
     }
 
-    fn end(&mut self) {
+    fn crash(&mut self) {
         self.disk.kill();
         if self.rng.chance(60) {
             self.disk.power_cut(&mut self.rng);
         }
     }
 
-    fn act(&mut self, log: &mut Log<SimDisk>) -> std::io::Result<()> {
+    fn random_operation(&mut self, log: &mut Log<SimDisk>) -> std::io::Result<()> {
         match self.rng.below(10) {
             0 => log.seal().inspect(|()| self.commit_durable = self.commit_durable.max(LogIndex(0))),
             1 => {
@@ -123,7 +123,7 @@ impl World {
                 let _ = prewriter.step();
                 Ok(())
             }
-            2 if self.rng.chance(30) => self.begin_anew(log),
+            2 if self.rng.chance(30) => self.restart_after_checkpoint(log),
             3 => {
                 // Segments before the start of the log are obsolete. A failure here is harmless.
                 let _ = remove_segments(&self.disk, &log.index(), self.base_lsn);
@@ -132,7 +132,7 @@ impl World {
             _ => {
                 let length = self.rng.between(1, 4);
                 for _ in 0..length {
-                    let append = self.make_append();
+                    let append = self.random_append();
                     self.history.extend(append.records.iter().cloned());
                     log.append(&append)?;
                 }
@@ -148,8 +148,8 @@ impl World {
     }
 
     /// Replaces the log with a checkpoint from another server, in an append with other records before and after it.
-    fn begin_anew(&mut self, log: &mut Log<SimDisk>) -> std::io::Result<()> {
-        let mut append = self.make_append();
+    fn restart_after_checkpoint(&mut self, log: &mut Log<SimDisk>) -> std::io::Result<()> {
+        let mut append = self.random_append();
         append.items = 0; // the code below assumes that the restart's segment is the last one
         let at = LogPosition {
             term: self.model.term.max(Term(1)),
@@ -164,7 +164,7 @@ impl World {
         };
         append.records.push(Record::Base { group: ROOT, at, chain: self.rng.below(1 << 30) as u32 + 1, members });
         self.model.apply(&append.records[append.records.len() - 1]);
-        append.records.push(self.model.say(b"after it"));
+        append.records.push(self.model.post(b"after it"));
         self.commit = self.commit.max(at.index);
         self.history.extend(append.records.iter().cloned());
         log.append(&append)?;
@@ -173,11 +173,11 @@ impl World {
         let base = log.segment().base;
         log.sync()?;
         (self.durable, self.commit_durable, self.base_lsn) = (written, commit, base);
-        self.begun += 1;
+        self.restarts += 1;
         Ok(())
     }
 
-    fn make_append(&mut self) -> Append {
+    fn random_append(&mut self) -> Append {
         let model = &mut self.model;
         let mut records = Vec::new();
         for _ in 0..self.rng.between(1, 5) {
@@ -191,9 +191,9 @@ impl World {
                 records.push(model.vote());
                 continue;
             }
-            let voiding = last > self.commit.0 && self.rng.chance(10);
-            let index = if voiding { self.rng.between(self.commit.0 + 1, last) } else { last + 1 };
-            let term = Term(model.term.0.max(1) + u64::from(voiding));
+            let overwriting = last > self.commit.0 && self.rng.chance(10);
+            let index = if overwriting { self.rng.between(self.commit.0 + 1, last) } else { last + 1 };
+            let term = Term(model.term.0.max(1) + u64::from(overwriting));
             let kind = match (index, self.rng.below(20)) {
                 (1, _) | (_, 0) => EntryKind::Members,
                 (_, 1) => EntryKind::Noop,
@@ -247,9 +247,9 @@ impl World {
 }
 
 fn files(disk: &SimDisk) -> Vec<(String, Option<Vec<u8>>)> {
-    let names = disk.list(FOLDER).unwrap();
+    let names = disk.list(DIR_NAME).unwrap();
     let contents = names.into_iter().map(|name| {
-        let bytes = disk.contents(&format!("{FOLDER}/{name}"));
+        let bytes = disk.contents(&format!("{DIR_NAME}/{name}"));
         (name, bytes)
     });
     contents.collect()
@@ -257,24 +257,24 @@ fn files(disk: &SimDisk) -> Vec<(String, Option<Vec<u8>>)> {
 
 #[test]
 fn durable_data_survives_any_crash() {
-    let (mut cuts, mut records, mut begun) = (0, 0, 0);
+    let (mut cuts, mut records, mut restarts) = (0, 0, 0);
     for seed in 0..300 {
         let outcome = std::panic::catch_unwind(|| {
-            let mut world = World::new(seed);
+            let mut test = CrashTest::new(seed);
             for _ in 0..12 {
-                world.life();
+                test.run_cycle();
             }
-            (world.cuts, world.history.len(), world.begun)
+            (test.cuts, test.history.len(), test.restarts)
         });
-        let Ok((cut, length, beginnings)) = outcome else {
+        let Ok((cut, length, restart_count)) = outcome else {
             panic!("with seed {seed}");
         };
         cuts += cut;
         records += length;
-        begun += beginnings;
+        restarts += restart_count;
     }
     // Make sure that the faults were actually exercised.
     assert!(cuts > 200, "{cuts} torn tails");
     assert!(records > 20_000, "{records} records");
-    assert!(begun > 200, "{begun} log restarts");
+    assert!(restarts > 200, "{restarts} log restarts");
 }

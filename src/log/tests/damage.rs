@@ -6,14 +6,14 @@ use crate::log::disk::simulated::SimDisk;
 use crate::log::disk::{Disk, DiskFile};
 use crate::log::recovery::{LogOptions, OpenError, OpenedLog};
 use crate::log::segment::record::{self, ParsedHeader, ParsedRecord, RecordKind};
-use crate::log::segment::{FOLDER, base_of, file_name};
+use crate::log::segment::{DIR_NAME, base_of, file_name};
 use crate::log::tests::{DIRECTORY, LogModel, ROOT, SEGMENT, TestLog};
 use crate::log::writer::Log;
-use crate::log::{Append, ReadAnswer, ReadRequest, Record, Recovered};
+use crate::log::{Append, ReadRequest, ReadResponse, Record, Recovered};
 use crate::rng::Rng;
 use crate::types::{AppendId, LogIndex, Lsn, Term};
 
-struct World {
+struct CorruptionTest {
     rng: Rng,
     disk: SimDisk,
     segment_size: u64,
@@ -35,10 +35,10 @@ struct Counts {
     filled: u64,
 }
 
-impl World {
-    fn new(seed: u64) -> World {
+impl CorruptionTest {
+    fn new(seed: u64) -> CorruptionTest {
         let mut rng = Rng::new(seed);
-        World {
+        CorruptionTest {
             segment_size: 4096 * rng.between(2, 4),
             rng,
             disk: SimDisk::new(),
@@ -66,9 +66,9 @@ impl World {
                 records.push(model.vote());
                 continue;
             }
-            let voiding = last > self.commit.0 && self.rng.chance(15);
-            let index = if voiding { self.rng.between(self.commit.0 + 1, last) } else { last + 1 };
-            let term = Term(model.term.0.max(1) + u64::from(voiding || self.rng.chance(5)));
+            let overwriting = last > self.commit.0 && self.rng.chance(15);
+            let index = if overwriting { self.rng.between(self.commit.0 + 1, last) } else { last + 1 };
+            let term = Term(model.term.0.max(1) + u64::from(overwriting || self.rng.chance(5)));
             let kind = match (index, self.rng.below(20)) {
                 (1, _) | (_, 0) => EntryKind::Members,
                 _ => EntryKind::Command,
@@ -80,13 +80,13 @@ impl World {
             let last = self.model.last();
             self.commit = LogIndex(self.rng.between(self.commit.0.min(last), last)).max(self.commit);
         }
-        self.hand_over(log, records);
+        self.append_durably(log, records);
         if self.rng.chance(10) {
             log.seal().unwrap();
         }
     }
 
-    fn hand_over(&mut self, log: &mut Log<SimDisk>, records: Vec<Record>) {
+    fn append_durably(&mut self, log: &mut Log<SimDisk>, records: Vec<Record>) {
         self.appends += 1;
         let append =
             Append { id: AppendId(self.appends), records, commits: vec![(ROOT, self.commit)], sync: true, items: 0 };
@@ -96,12 +96,12 @@ impl World {
     }
 
     fn bases(&self) -> Vec<Lsn> {
-        let names = self.disk.list(FOLDER).unwrap();
+        let names = self.disk.list(DIR_NAME).unwrap();
         names.iter().filter_map(|name| base_of(name)).collect()
     }
 
     /// Returns the ranges proven to be synced, as (segment, length).
-    fn proved(&self) -> Vec<(Lsn, u64)> {
+    fn synced_ranges(&self) -> Vec<(Lsn, u64)> {
         let (mut synced, mut ends) = (self.reached, Vec::new());
         for base in self.bases() {
             let bytes = self.disk.contents(&file_name(base)).unwrap();
@@ -136,12 +136,12 @@ impl World {
         ends
     }
 
-    fn damage(&mut self) {
-        let places = self.proved();
-        let flip = |world: &mut World| {
-            let (base, end) = places[world.rng.below(places.len() as u64) as usize];
-            let (at, bit) = (world.rng.below(end), world.rng.below(8) as u32);
-            assert!(world.disk.flip_bit(&file_name(base), at, bit));
+    fn corrupt(&mut self) {
+        let ranges = self.synced_ranges();
+        let flip = |test: &mut CorruptionTest| {
+            let (base, end) = ranges[test.rng.below(ranges.len() as u64) as usize];
+            let (at, bit) = (test.rng.below(end), test.rng.below(8) as u32);
+            assert!(test.disk.flip_bit(&file_name(base), at, bit));
         };
         match self.rng.below(10) {
             0..=4 => flip(self),
@@ -150,7 +150,7 @@ impl World {
                 flip(self);
             }
             7 | 8 => {
-                let (base, end) = places[self.rng.below(places.len() as u64) as usize];
+                let (base, end) = ranges[self.rng.below(ranges.len() as u64) as usize];
                 let page = self.rng.below(end) / 4096 * 4096;
                 if self.loses_pages {
                     assert!(self.disk.lose_page(&file_name(base), page));
@@ -162,10 +162,10 @@ impl World {
                 file.sync_data().unwrap();
             }
             _ => {
-                let (base, _) = places[self.rng.below(places.len() as u64) as usize];
+                let (base, _) = ranges[self.rng.below(ranges.len() as u64) as usize];
                 if self.bases().last() != Some(&base) {
                     self.disk.remove(&file_name(base)).unwrap();
-                    self.disk.sync_dir(FOLDER).unwrap();
+                    self.disk.sync_dir(DIR_NAME).unwrap();
                 }
             }
         }
@@ -174,10 +174,10 @@ impl World {
     /// Checks that everything recovered and not reported as a hole is correct.
     fn check(&mut self, opened: &mut OpenedLog<SimDisk>) -> Recovered {
         let found = opened.groups[0].1.clone();
-        let truth = self.model.recovered(LogIndex(0));
-        assert_eq!((found.state.term, found.state.vote), (truth.state.term, truth.state.vote));
-        assert_eq!(found.last, truth.last);
-        assert!(found.last_chain == 0 || found.last_chain == truth.last_chain);
+        let expected = self.model.recovered(LogIndex(0));
+        assert_eq!((found.state.term, found.state.vote), (expected.state.term, expected.state.vote));
+        assert_eq!(found.last, expected.last);
+        assert!(found.last_chain == 0 || found.last_chain == expected.last_chain);
         assert!(found.state.commit <= self.commit);
         assert_eq!(opened.report.cut_bytes, 0);
         let is_hole = |index: LogIndex| found.holes.iter().any(|hole| hole.index == index);
@@ -185,7 +185,7 @@ impl World {
             let request =
                 ReadRequest::Entries { token: 1, group: ROOT, from: entry.index, to: entry.index, bytes_max: 5000 };
             let read = match opened.reader.read(&request).unwrap_or_else(|error| panic!("{error}")) {
-                ReadAnswer::Entries { mut entries, .. } => entries.pop(),
+                ReadResponse::Entries { mut entries, .. } => entries.pop(),
                 _ => None,
             };
             if is_hole(entry.index) {
@@ -206,7 +206,7 @@ impl World {
         found
     }
 
-    fn life(&mut self, counts: &mut Counts) {
+    fn run(&mut self, counts: &mut Counts) {
         let mut opened = self.open().unwrap();
         for _ in 0..self.rng.between(5, 60) {
             self.write(&mut opened.log);
@@ -220,8 +220,8 @@ impl World {
             }
             drop(opened);
             self.disk.kill();
-            if !self.proved().is_empty() {
-                self.damage();
+            if !self.synced_ranges().is_empty() {
+                self.corrupt();
             }
             let before = self.disk.copy();
             opened = match self.open() {
@@ -251,7 +251,7 @@ impl World {
             for hole in &found.holes {
                 if self.rng.chance(80) {
                     let fill = self.model.fill(hole.index);
-                    self.hand_over(&mut opened.log, vec![fill]);
+                    self.append_durably(&mut opened.log, vec![fill]);
                     counts.filled += 1;
                 }
             }
@@ -270,13 +270,14 @@ fn corrupted_entries_are_correct_or_holes_or_log_is_untrusted() {
     let mut counts = Counts::default();
     let seeds = std::env::var("SYNCNET_DAMAGE_SEEDS").ok().and_then(|text| text.parse().ok());
     for seed in 0..seeds.unwrap_or(2000) {
-        let mut of_this = Counts::default();
-        let outcome = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| World::new(seed).life(&mut of_this)));
+        let mut seed_counts = Counts::default();
+        let outcome =
+            std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| CorruptionTest::new(seed).run(&mut seed_counts)));
         assert!(outcome.is_ok(), "with seed {seed}");
-        counts.opened += of_this.opened;
-        counts.holes += of_this.holes;
-        counts.untrusted += of_this.untrusted;
-        counts.filled += of_this.filled;
+        counts.opened += seed_counts.opened;
+        counts.holes += seed_counts.holes;
+        counts.untrusted += seed_counts.untrusted;
+        counts.filled += seed_counts.filled;
     }
     println!("{counts:?}");
     // Make sure that both outcomes occur and that most corruption is repairable.
@@ -286,70 +287,70 @@ fn corrupted_entries_are_correct_or_holes_or_log_is_untrusted() {
 
 #[test]
 fn fill_replaces_only_its_hole() {
-    let mut world = World::new(3);
-    let mut opened = world.open().unwrap();
-    let mut records = vec![world.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members")];
-    records.extend((0..9).map(|at| world.model.say(format!("text {at}").as_bytes())));
-    world.hand_over(&mut opened.log, records);
+    let mut test = CorruptionTest::new(3);
+    let mut opened = test.open().unwrap();
+    let mut records = vec![test.model.entry(LogIndex(1), Term(1), EntryKind::Members, b"members")];
+    records.extend((0..9).map(|at| test.model.post(format!("text {at}").as_bytes())));
+    test.append_durably(&mut opened.log, records);
     opened.log.close().unwrap();
     let lsn = opened.log.index().read().find(ROOT, LogIndex(5)).unwrap();
     drop(opened);
-    world.disk.flip_bit(&file_name(Lsn(0)), lsn.0 + 66, 1);
-    let mut opened = world.open().unwrap();
-    let found = world.check(&mut opened);
+    test.disk.flip_bit(&file_name(Lsn(0)), lsn.0 + 66, 1);
+    let mut opened = test.open().unwrap();
+    let found = test.check(&mut opened);
     assert_eq!(found.holes.len(), 1);
     assert_eq!((found.holes[0].index, found.holes[0].term), (LogIndex(5), Some(Term(1))));
-    let fill = world.model.fill(LogIndex(5));
-    world.hand_over(&mut opened.log, vec![fill]);
-    let found = world.check(&mut world.open().unwrap());
-    assert_eq!(found, world.model.recovered(LogIndex(0)));
+    let fill = test.model.fill(LogIndex(5));
+    test.append_durably(&mut opened.log, vec![fill]);
+    let found = test.check(&mut test.open().unwrap());
+    assert_eq!(found, test.model.recovered(LogIndex(0)));
     // A later entry at or below its index overwrites a fill like any other entry.
-    let mut opened = world.open().unwrap();
-    let other = world.model.entry(LogIndex(4), Term(2), EntryKind::Command, b"other");
-    world.hand_over(&mut opened.log, vec![other]);
-    let found = world.check(&mut world.open().unwrap());
+    let mut opened = test.open().unwrap();
+    let other = test.model.entry(LogIndex(4), Term(2), EntryKind::Command, b"other");
+    test.append_durably(&mut opened.log, vec![other]);
+    let found = test.check(&mut test.open().unwrap());
     assert_eq!((found.last.index, found.holes.len()), (LogIndex(4), 0));
     // A corrupt fill becomes a hole again.
-    let mut opened = world.open().unwrap();
-    let fill = world.model.fill(LogIndex(2));
-    world.hand_over(&mut opened.log, vec![fill]);
+    let mut opened = test.open().unwrap();
+    let fill = test.model.fill(LogIndex(2));
+    test.append_durably(&mut opened.log, vec![fill]);
     opened.log.close().unwrap();
     let lsn = opened.log.index().read().find(ROOT, LogIndex(2)).unwrap();
-    let bytes = world.disk.contents(&file_name(Lsn(0))).unwrap();
+    let bytes = test.disk.contents(&file_name(Lsn(0))).unwrap();
     let parsed = record::parse(&bytes[lsn.0 as usize..], lsn, DIRECTORY);
     assert!(matches!(parsed, ParsedRecord::Record(header, ..) if header.kind == RecordKind::Fill));
-    world.disk.flip_bit(&file_name(Lsn(0)), lsn.0 + 66, 1);
-    let found = world.check(&mut world.open().unwrap());
+    test.disk.flip_bit(&file_name(Lsn(0)), lsn.0 + 66, 1);
+    let found = test.check(&mut test.open().unwrap());
     assert_eq!(found.holes.len(), 1);
     assert_eq!(found.holes[0].index, LogIndex(2));
 }
 
 #[test]
 fn entry_with_unknown_running_checksum_is_not_corruption() {
-    let mut bench = TestLog::new();
-    bench.say(&["one", "two", "three"]);
+    let mut fixture = TestLog::new();
+    fixture.post(&["one", "two", "three"]);
     // Two entries written with an unknown checksum, then one after the leader supplied it.
     let unknown = [4, 5].map(|index| {
-        let record = bench.model.entry(LogIndex(index), Term(3), EntryKind::Command, b"unknown");
+        let record = fixture.model.entry(LogIndex(index), Term(3), EntryKind::Command, b"unknown");
         let Record::Entry { group, entry, .. } = record else { panic!("expected an entry record") };
         Record::Entry { group, entry, chain: 0 }
     });
-    let known = bench.model.entry(LogIndex(6), Term(3), EntryKind::Command, b"known");
-    bench.append([&unknown[..], &[known]].concat(), 0);
-    bench.log.flush().unwrap();
-    bench.log.sync().unwrap();
-    let mut bench = bench.again();
-    assert_eq!(bench.texts(), ["one", "two", "three", "unknown", "unknown", "known"]);
-    bench.say(&["seven"]);
+    let known = fixture.model.entry(LogIndex(6), Term(3), EntryKind::Command, b"known");
+    fixture.append([&unknown[..], &[known]].concat(), 0);
+    fixture.log.flush().unwrap();
+    fixture.log.sync().unwrap();
+    let mut fixture = fixture.reopen();
+    assert_eq!(fixture.texts(), ["one", "two", "three", "unknown", "unknown", "known"]);
+    fixture.post(&["seven"]);
     // Start a new segment while the checksum is unknown.
     let long = "y".repeat(SEGMENT as usize / 3);
     for index in 8..=11 {
-        let record = bench.model.entry(LogIndex(index), Term(4), EntryKind::Command, long.as_bytes());
+        let record = fixture.model.entry(LogIndex(index), Term(4), EntryKind::Command, long.as_bytes());
         let Record::Entry { group, entry, .. } = record else { panic!("expected an entry record") };
-        bench.append(vec![Record::Entry { group, entry, chain: 0 }], 0);
+        fixture.append(vec![Record::Entry { group, entry, chain: 0 }], 0);
     }
-    bench.log.flush().unwrap();
-    bench.log.sync().unwrap();
-    assert!(bench.log.segment().base > Lsn(0));
-    assert_eq!(bench.again().found.last.index, LogIndex(11));
+    fixture.log.flush().unwrap();
+    fixture.log.sync().unwrap();
+    assert!(fixture.log.segment().base > Lsn(0));
+    assert_eq!(fixture.reopen().found.last.index, LogIndex(11));
 }

@@ -8,7 +8,7 @@ use super::disk::simulated::SimDisk;
 use super::reader::LogReader;
 use super::recovery::{LogOptions, OpenError, OpenedLog, RecoveryReport};
 use super::writer::Log;
-use super::{Append, HardState, ReadAnswer, ReadRequest, Record, Recovered};
+use super::{Append, HardState, ReadRequest, ReadResponse, Record, Recovered};
 use crate::cluster::chain::chain;
 use crate::cluster::message::{Entry, EntryKind, LogPosition};
 use crate::types::{AppendId, Blob, DirectoryId, GroupId, LogIndex, ServerId, Term};
@@ -50,7 +50,7 @@ impl<D: Disk> TestLog<D> {
         let opened = try_open(disk).unwrap_or_else(|error| panic!("{error}"));
         let mut groups = opened.groups;
         assert_eq!(groups.len(), 1);
-        let bench = TestLog {
+        let fixture = TestLog {
             disk: disk.clone(),
             log: opened.log,
             reader: opened.reader,
@@ -59,12 +59,12 @@ impl<D: Disk> TestLog<D> {
             model,
             appends: 0,
         };
-        assert_eq!(bench.found.state.commit.0.max(bench.found.last.index.0), bench.found.last.index.0);
-        bench
+        assert_eq!(fixture.found.state.commit.0.max(fixture.found.last.index.0), fixture.found.last.index.0);
+        fixture
     }
 
     /// Reopens the log, as after a process crash.
-    pub fn again(self) -> TestLog<D> {
+    pub fn reopen(self) -> TestLog<D> {
         TestLog::open(&self.disk, self.model)
     }
 
@@ -82,8 +82,8 @@ impl<D: Disk> TestLog<D> {
     }
 
     /// Durably appends entries with these texts.
-    pub fn say(&mut self, texts: &[&str]) {
-        let records = texts.iter().map(|text| self.model.say(text.as_bytes())).collect();
+    pub fn post(&mut self, texts: &[&str]) {
+        let records = texts.iter().map(|text| self.model.post(text.as_bytes())).collect();
         self.append(records, 0);
         self.log.flush().unwrap();
         assert_eq!(self.log.sync().unwrap(), Some(AppendId(self.appends)));
@@ -109,9 +109,9 @@ pub(super) fn read_from<D: Disk>(reader: &mut LogReader<D>, first: LogIndex) -> 
         let from = LogIndex(all.len() as u64 + first.0);
         let request = ReadRequest::Entries { token: 1, group: ROOT, from, to: LogIndex(u64::MAX - 1), bytes_max: 5000 };
         match reader.read(&request).unwrap_or_else(|error| panic!("{error}")) {
-            ReadAnswer::Entries { entries, .. } if entries.is_empty() => return all,
-            ReadAnswer::Damaged { .. } => return all,
-            ReadAnswer::Entries { entries, .. } => {
+            ReadResponse::Entries { entries, .. } if entries.is_empty() => return all,
+            ReadResponse::Damaged { .. } => return all,
+            ReadResponse::Entries { entries, .. } => {
                 assert_eq!(entries[0].index, from);
                 all.extend(entries);
             }
@@ -183,7 +183,7 @@ impl LogModel {
     }
 
     /// Appends a command entry in the current term.
-    pub fn say(&mut self, payload: &[u8]) -> Record {
+    pub fn post(&mut self, payload: &[u8]) -> Record {
         let index = LogIndex(self.last() + 1);
         let (term, kind) = (self.term.max(Term(1)), EntryKind::Command);
         self.entry(index, term, kind, payload)

@@ -32,8 +32,8 @@ pub(in crate::log) struct GroupTail {
 
 impl GroupTail {
     /// Restarts the log after `base`, the last entry of a checkpoint.
-    pub fn begin(&mut self, base: LogPosition, chain: u32, members: Vec<Entry>) {
-        self.void(LogIndex(0));
+    pub fn restart(&mut self, base: LogPosition, chain: u32, members: Vec<Entry>) {
+        self.truncate(LogIndex(0));
         (self.base, self.base_chain) = (base, chain);
         self.start(base, chain, members);
     }
@@ -50,7 +50,7 @@ impl GroupTail {
 
     /// Appends an entry, overwriting any entries at or after its index.
     pub fn entry(&mut self, at: LogPosition, kind: EntryKind, payload: &[u8], chain: u32) {
-        self.place(at, chain);
+        self.push_position(at, chain);
         if kind == EntryKind::Members {
             self.members.push(members_entry(at, payload));
         }
@@ -58,13 +58,13 @@ impl GroupTail {
 
     /// Appends an entry whose payload is unreadable.
     pub fn unreadable(&mut self, at: LogPosition, chain: u32) {
-        self.place(at, chain);
+        self.push_position(at, chain);
         self.holes.insert(at.index, Some(at.term));
     }
 
     /// Truncates the log at `from` and appends holes up to `to`.
-    pub fn lost(&mut self, from: LogIndex, to: LogIndex) {
-        self.void(from);
+    pub fn mark_lost(&mut self, from: LogIndex, to: LogIndex) {
+        self.truncate(from);
         self.holes.extend((from.0..=to.0).map(|index| (LogIndex(index), None)));
         let term = self.term_of(to).unwrap_or_default();
         (self.last, self.chain) = (LogPosition { term, index: to }, 0);
@@ -91,14 +91,14 @@ impl GroupTail {
         self.holes.remove(&at.index);
         if kind == EntryKind::Members {
             self.members.retain(|members| members.index != at.index);
-            let place = self.members.partition_point(|members| members.index < at.index);
-            self.members.insert(place, members_entry(at, payload));
+            let slot = self.members.partition_point(|members| members.index < at.index);
+            self.members.insert(slot, members_entry(at, payload));
         }
         true
     }
 
     /// Removes all entries at or after `from`. The caller must update `last`.
-    pub fn void(&mut self, from: LogIndex) {
+    pub fn truncate(&mut self, from: LogIndex) {
         while self.terms.last().is_some_and(|&(first, _)| first >= from) {
             self.terms.pop();
         }
@@ -158,8 +158,8 @@ impl GroupTail {
     }
 
     /// Appends an entry without looking at its payload.
-    pub fn place(&mut self, at: LogPosition, chain: u32) {
-        self.void(at.index);
+    pub fn push_position(&mut self, at: LogPosition, chain: u32) {
+        self.truncate(at.index);
         if self.terms.last().is_none_or(|&(_, term)| term != at.term) {
             self.terms.push((at.index, at.term));
         }

@@ -10,7 +10,7 @@ pub mod prewriter;
 use std::collections::BTreeMap;
 use std::io;
 
-use super::disk::{Disk, DiskFile, is_full, of_sync};
+use super::disk::{Disk, DiskFile, is_full, sync_error};
 use super::index::entries::SharedIndex;
 use super::segment::Segment;
 use super::segment::payload::{self, GroupHead, GroupSeal, SegmentHead};
@@ -19,7 +19,7 @@ use super::writer::group_tail::GroupTail;
 use super::writer::prewriter::Prewriter;
 use super::{Append, Record};
 use crate::cluster::message::{Entry, EntryKind, LogPosition};
-use crate::limits::{BLOCK_BYTES, LOG_BATCH_BYTES_MAX, SEGMENT_BYTES_PER_ITEM};
+use crate::limits::{BLOCK_BYTES, LOG_BATCH_BYTES_MAX, SEGMENT_BYTES_PER_EVENT};
 use crate::types::{AppendId, DirectoryId, GroupId, LogIndex, Lsn, Term};
 
 /// The write handle to a server's log.
@@ -46,14 +46,14 @@ pub struct Log<D: Disk> {
     /// The entries in `buffer`, to be indexed once written.
     pub(super) entries: Vec<PlacedEntry>,
     /// The number of room events applied while this segment was active.
-    pub(super) items: usize,
+    pub(super) events: usize,
     /// Whether there are written but unsynced records. A seal alone needs no sync.
     pub(super) unsynced: bool,
     /// Whether a record was written after the last seal.
     pub(super) unsealed: bool,
-    pub(super) taken: Option<AppendId>,
+    pub(super) accepted: Option<AppendId>,
     /// The append interrupted by a full disk, and how many of its records are already buffered or written.
-    pub(super) cut_short: Option<(AppendId, usize)>,
+    pub(super) interrupted: Option<(AppendId, usize)>,
     /// The last fully written append.
     pub(super) written: Option<AppendId>,
     /// The first error.
@@ -118,7 +118,7 @@ impl<D: Disk> Log<D> {
                 log.record_commits()?;
             }
             log.write()?;
-            log.written = log.taken;
+            log.written = log.accepted;
             Ok(())
         })
     }
@@ -208,12 +208,12 @@ impl<D: Disk> Log<D> {
         self.prewriter.clone()
     }
 
-    /// Runs `act` unless the log has already failed, and records any fatal error.
-    fn guarded<T>(&mut self, act: impl FnOnce(&mut Self) -> io::Result<T>) -> io::Result<T> {
+    /// Runs `operation` unless the log has already failed, and records any fatal error.
+    fn guarded<T>(&mut self, operation: impl FnOnce(&mut Self) -> io::Result<T>) -> io::Result<T> {
         if let Some(text) = &self.failed {
             return Err(io::Error::other(format!("the log is closed after an earlier error: {text}")));
         }
-        let outcome = act(self).map_err(|error| {
+        let outcome = operation(self).map_err(|error| {
             let text = format!("{}: {error}", self.segment.file());
             io::Error::new(error.kind(), text)
         });
@@ -226,11 +226,11 @@ impl<D: Disk> Log<D> {
     }
 
     fn append_records(&mut self, append: &Append) -> io::Result<()> {
-        let taken = self.cut_short.take().filter(|&(id, _)| id == append.id);
+        let taken = self.interrupted.take().filter(|&(id, _)| id == append.id);
         let first = taken.map_or(0, |(_, taken)| taken);
         for (number, record) in append.records.iter().enumerate().skip(first) {
             // After a disk-full error, the steps for this record may run again.
-            self.cut_short = Some((append.id, number));
+            self.interrupted = Some((append.id, number));
             // The append is acknowledged as a whole later, so part of it may become durable early.
             if self.buffer.len() >= LOG_BATCH_BYTES_MAX {
                 self.write()?;
@@ -243,17 +243,17 @@ impl<D: Disk> Log<D> {
                 }
                 Record::Entry { group, entry, chain } => self.record_entry(*group, entry, *chain)?,
                 Record::Fill { group, entry, chain } => self.record_fill(*group, entry, *chain)?,
-                Record::Base { group, at, chain, members } => self.begin_group(*group, *at, *chain, members)?,
+                Record::Base { group, at, chain, members } => self.restart_group(*group, *at, *chain, members)?,
             }
         }
-        self.cut_short = None;
-        self.items += append.items;
+        self.interrupted = None;
+        self.events += append.items;
         // Do this last, so that no record carries a commit index before the entries it covers are written. Recovery
         // relies on the commit index that precedes a corrupt range.
         for &(group, commit) in &append.commits {
             self.tails.entry(group).or_default().committed(commit);
         }
-        self.taken = Some(append.id);
+        self.accepted = Some(append.id);
         Ok(())
     }
 
@@ -287,18 +287,18 @@ impl<D: Disk> Log<D> {
 
     /// Restarts the group's log in the next segment. The old log remains valid until that segment's head record is
     /// durable.
-    fn begin_group(&mut self, group: GroupId, at: LogPosition, chain: u32, members: &Entry) -> io::Result<()> {
+    fn restart_group(&mut self, group: GroupId, at: LogPosition, chain: u32, members: &Entry) -> io::Result<()> {
         // Do this first, because it can fail on a full disk.
         self.complete_next()?;
         let tail = self.tails.entry(group).or_default();
-        tail.begin(at, chain, vec![members.clone()]);
+        tail.restart(at, chain, vec![members.clone()]);
         tail.committed(at.index);
-        self.shared.write().begin(group, at.index);
+        self.shared.write().restart(group, at.index);
         self.next_segment(Some(group))?;
         self.write()?;
         self.sync_file()?;
         if self.tails.len() == 1 {
-            self.shared.write().put_beginning(self.segment.base);
+            self.shared.write().set_log_start(self.segment.base);
         }
         Ok(())
     }
@@ -308,8 +308,14 @@ impl<D: Disk> Log<D> {
     ///
     /// # Errors
     /// Returns any disk error. The log is then closed.
-    pub fn begin_anew(&mut self, group: GroupId, at: LogPosition, chain: u32, members: &Entry) -> io::Result<()> {
-        self.guarded(|log| log.begin_group(group, at, chain, members))
+    pub fn restart_after_checkpoint(
+        &mut self,
+        group: GroupId,
+        at: LogPosition,
+        chain: u32,
+        members: &Entry,
+    ) -> io::Result<()> {
+        self.guarded(|log| log.restart_group(group, at, chain, members))
     }
 
     /// Writes new commit indexes at the end of a batch, after the entries they cover.
@@ -333,8 +339,8 @@ impl<D: Disk> Log<D> {
     /// Buffers a record, moving to the next segment if it does not fit in this one.
     fn put(&mut self, fields: &HeaderFields, payload: &[u8]) -> io::Result<Lsn> {
         let size = record::size(payload.len()) as u64;
-        let items_max = self.segment.size / SEGMENT_BYTES_PER_ITEM;
-        if self.end.0 + size > self.segment.end().0 || self.items as u64 > items_max {
+        let events_max = self.segment.size / SEGMENT_BYTES_PER_EVENT;
+        if self.end.0 + size > self.segment.end().0 || self.events as u64 > events_max {
             self.next_segment(None)?;
         }
         if self.end.0 + size > self.segment.end().0 {
@@ -365,7 +371,7 @@ impl<D: Disk> Log<D> {
 
     /// Switches to the next segment. The current one is synced first, so that no batch spans two segments and the next
     /// head record stores this one's final end.
-    fn next_segment(&mut self, anew: Option<GroupId>) -> io::Result<()> {
+    fn next_segment(&mut self, restarted: Option<GroupId>) -> io::Result<()> {
         self.complete_next()?;
         let (segment, file) = self.prewriter.take()?;
         assert_eq!(segment.base, self.segment.end(), "segments must be contiguous");
@@ -375,14 +381,14 @@ impl<D: Disk> Log<D> {
             groups: self
                 .tails
                 .iter()
-                .map(|(&group, tail)| GroupHead { anew: anew == Some(group), ..tail.head(group) })
+                .map(|(&group, tail)| GroupHead { anew: restarted == Some(group), ..tail.head(group) })
                 .collect(),
         };
         self.shared.write().put_segment(segment);
         (self.segment, self.file, self.end) = (segment, file, segment.base);
         self.encode(&HeaderFields::of(RecordKind::Head, GroupId(0)), &payload::encode_head(&head));
-        self.items = 0;
-        self.want_next();
+        self.events = 0;
+        self.request_next();
         Ok(())
     }
 
@@ -394,9 +400,9 @@ impl<D: Disk> Log<D> {
     }
 
     /// Requests preallocation of the next segment.
-    pub(super) fn want_next(&mut self) {
-        self.prewriter.used(self.end.0 - self.segment.base.0);
-        self.prewriter.want(Segment { base: self.segment.end(), size: self.segment_size });
+    pub(super) fn request_next(&mut self) {
+        self.prewriter.set_used(self.end.0 - self.segment.base.0);
+        self.prewriter.request(Segment { base: self.segment.end(), size: self.segment_size });
     }
 
     fn write(&mut self) -> io::Result<()> {
@@ -410,7 +416,7 @@ impl<D: Disk> Log<D> {
         let written = self.file.write_at(&self.buffer, end - length as u64);
         self.buffer.truncate(length);
         written?;
-        self.prewriter.used(self.end.0 - self.segment.base.0);
+        self.prewriter.set_used(self.end.0 - self.segment.base.0);
         self.buffer.clear();
         if !self.entries.is_empty() {
             let mut index = self.shared.write();
@@ -428,7 +434,7 @@ impl<D: Disk> Log<D> {
     }
 
     fn sync_file(&mut self) -> io::Result<()> {
-        self.file.sync_data().map_err(of_sync)?;
+        self.file.sync_data().map_err(sync_error)?;
         self.synced = Lsn(self.end.0 - self.buffer.len() as u64);
         self.unsynced = false;
         Ok(())

@@ -6,9 +6,9 @@ use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-use crate::limits::{DISK_KEPT_FREE_BYTES, PREWRITE_STEP_BYTES, PREWRITE_SYNC_BYTES};
-use crate::log::disk::{Disk, DiskFile, is_full, of_sync};
-use crate::log::segment::{FOLDER, Segment, temporary_name};
+use crate::limits::{DISK_RESERVED_BYTES, PREWRITE_STEP_BYTES, PREWRITE_SYNC_BYTES};
+use crate::log::disk::{Disk, DiskFile, is_full, sync_error};
+use crate::log::segment::{DIR_NAME, Segment, temporary_name};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum PrewriteStep {
@@ -41,9 +41,9 @@ struct Shared<D: Disk> {
 
 #[derive(Debug)]
 struct PrewriteState<F> {
-    wanted: Option<Segment>,
+    requested: Option<Segment>,
     /// The unfinished file and the number of bytes written to it.
-    making: Option<(F, u64)>,
+    in_progress: Option<(F, u64)>,
     /// The finished segment.
     ready: Option<F>,
     stopped: bool,
@@ -51,20 +51,20 @@ struct PrewriteState<F> {
 
 impl<D: Disk> Prewriter<D> {
     pub(in crate::log) fn new(disk: D) -> Prewriter<D> {
-        let state = PrewriteState { wanted: None, making: None, ready: None, stopped: false };
+        let state = PrewriteState { requested: None, in_progress: None, ready: None, stopped: false };
         Prewriter {
             shared: Arc::new(Shared { disk, state: Mutex::new(state), wake: Condvar::new(), used: AtomicU64::new(0) }),
         }
     }
 
     /// Requests the next segment.
-    pub(in crate::log) fn want(&self, segment: Segment) {
-        self.lock().wanted = Some(segment);
+    pub(in crate::log) fn request(&self, segment: Segment) {
+        self.lock().requested = Some(segment);
         self.shared.wake.notify_all();
     }
 
     /// Reports how many bytes of the active segment are used.
-    pub(in crate::log) fn used(&self, bytes: u64) {
+    pub(in crate::log) fn set_used(&self, bytes: u64) {
         self.shared.used.store(bytes, Ordering::Relaxed);
     }
 
@@ -77,7 +77,7 @@ impl<D: Disk> Prewriter<D> {
     /// If no segment was requested. The writer requests the next one whenever it takes one.
     pub(in crate::log) fn complete(&self) -> io::Result<()> {
         let mut state = self.lock();
-        let segment = state.wanted.expect("the writer must request a segment before taking it");
+        let segment = state.requested.expect("the writer must request a segment before taking it");
         while state.ready.is_none() {
             self.advance(&mut state, segment.size)?;
         }
@@ -95,8 +95,8 @@ impl<D: Disk> Prewriter<D> {
         loop {
             self.complete()?;
             let mut state = self.lock();
-            if let (Some(segment), Some(file)) = (state.wanted, state.ready.take()) {
-                state.wanted = None;
+            if let (Some(segment), Some(file)) = (state.requested, state.ready.take()) {
+                state.requested = None;
                 return Ok((segment, file));
             }
         }
@@ -118,7 +118,7 @@ impl<D: Disk> Prewriter<D> {
             if state.stopped {
                 return false;
             }
-            if state.wanted.is_some() && state.ready.is_none() {
+            if state.requested.is_some() && state.ready.is_none() {
                 return true;
             }
             state = self.shared.wake.wait(state).unwrap_or_else(PoisonError::into_inner);
@@ -126,10 +126,10 @@ impl<D: Disk> Prewriter<D> {
     }
 
     /// Sleeps for `time` or until the log is closed.
-    pub(in crate::log) fn rest(&self, time: std::time::Duration) {
+    pub(in crate::log) fn sleep(&self, time: std::time::Duration) {
         let state = self.lock();
-        let rested = self.shared.wake.wait_timeout_while(state, time, |state| !state.stopped);
-        drop(rested);
+        let result = self.shared.wake.wait_timeout_while(state, time, |state| !state.stopped);
+        drop(result);
     }
 
     /// Stops the preallocation thread because the log is closed.
@@ -143,13 +143,13 @@ impl<D: Disk> Prewriter<D> {
     }
 
     fn advance(&self, state: &mut PrewriteState<D::File>, bytes: u64) -> io::Result<PrewriteStep> {
-        let (Some(segment), None) = (state.wanted, &state.ready) else {
+        let (Some(segment), None) = (state.requested, &state.ready) else {
             return Ok(PrewriteStep::Idle);
         };
         let disk = &self.shared.disk;
         let temporary = temporary_name(segment.base);
-        let (file, done) = match state.making.take() {
-            Some(making) => making,
+        let (file, done) = match state.in_progress.take() {
+            Some(in_progress) => in_progress,
             None => {
                 // Remove any file left by a failed step.
                 match disk.remove(&temporary) {
@@ -158,7 +158,7 @@ impl<D: Disk> Prewriter<D> {
                 }
                 // Check first: a segment that does not fit would fill the disk on every attempt and block all other
                 // writes.
-                if disk.space()?.free < segment.size + DISK_KEPT_FREE_BYTES {
+                if disk.space()?.free < segment.size + DISK_RESERVED_BYTES {
                     let text = "no space left for another segment";
                     return Err(io::Error::new(io::ErrorKind::StorageFull, text));
                 }
@@ -175,15 +175,15 @@ impl<D: Disk> Prewriter<D> {
             return Err(error);
         }
         if end == segment.size || end.is_multiple_of(PREWRITE_SYNC_BYTES as u64) {
-            file.sync_data().map_err(of_sync)?;
+            file.sync_data().map_err(sync_error)?;
         }
         if end < segment.size {
-            state.making = Some((file, end));
+            state.in_progress = Some((file, end));
             let used = self.shared.used.load(Ordering::Relaxed);
             return Ok(PrewriteStep::More { behind: end < used });
         }
         disk.rename(&temporary, &segment.file())?;
-        disk.sync_dir(FOLDER).map_err(of_sync)?;
+        disk.sync_dir(DIR_NAME).map_err(sync_error)?;
         state.ready = Some(file);
         Ok(PrewriteStep::Idle)
     }
@@ -200,9 +200,9 @@ mod tests {
 
     fn prewriter() -> (SimDisk, Prewriter<SimDisk>) {
         let disk = SimDisk::new();
-        disk.create_folder(FOLDER).unwrap();
+        disk.create_folder(DIR_NAME).unwrap();
         let prewriter = Prewriter::new(disk.clone());
-        prewriter.want(SEGMENT);
+        prewriter.request(SEGMENT);
         (disk, prewriter)
     }
 
@@ -216,7 +216,7 @@ mod tests {
         assert_eq!(prewriter.step().unwrap(), PrewriteStep::Idle);
         disk.power_cut(&mut Rng::new(1));
         assert_eq!(disk.open(&SEGMENT.file()).unwrap().size().unwrap(), SEGMENT.size);
-        assert_eq!(disk.list(FOLDER).unwrap().len(), 1);
+        assert_eq!(disk.list(DIR_NAME).unwrap().len(), 1);
     }
 
     #[test]
@@ -230,7 +230,7 @@ mod tests {
             assert_eq!(segment, SEGMENT);
             assert_eq!(file.size().unwrap(), SEGMENT.size);
             assert_eq!(prewriter.step().unwrap(), PrewriteStep::Idle);
-            assert_eq!(disk.list(FOLDER).unwrap().len(), 1);
+            assert_eq!(disk.list(DIR_NAME).unwrap().len(), 1);
         }
     }
 
@@ -245,7 +245,7 @@ mod tests {
         assert!(is_full(&prewriter.take().unwrap_err()));
         // No space stays in use, whether the disk was full from the start or filled up midway.
         assert_eq!(disk.used(), 0);
-        disk.set_space(Some(SEGMENT.size + DISK_KEPT_FREE_BYTES));
+        disk.set_space(Some(SEGMENT.size + DISK_RESERVED_BYTES));
         prewriter.step().unwrap();
         disk.set_space(Some(PREWRITE_STEP_BYTES as u64));
         assert!(is_full(&prewriter.take().unwrap_err()));
@@ -253,13 +253,13 @@ mod tests {
         disk.set_space(None);
         prewriter.take().unwrap();
         disk.power_cut(&mut Rng::new(1));
-        assert_eq!(disk.list(FOLDER).unwrap().len(), 1);
+        assert_eq!(disk.list(DIR_NAME).unwrap().len(), 1);
     }
 
     #[test]
     fn reports_behind_when_active_segment_fills_faster() {
         let (_, prewriter) = prewriter();
-        prewriter.used(PREWRITE_STEP_BYTES as u64 + 1);
+        prewriter.set_used(PREWRITE_STEP_BYTES as u64 + 1);
         assert_eq!(prewriter.step().unwrap(), PrewriteStep::More { behind: true });
         assert_eq!(prewriter.step().unwrap(), PrewriteStep::More { behind: false });
     }

@@ -2,25 +2,25 @@
 
 use std::collections::BTreeMap;
 
-use super::{Asker, HashJob, Hashed};
+use super::{AccountCaller, HashJob, HashResult};
 use crate::chat::accounts::Account;
-use crate::chat::command::{AccountCommand, By, Change, NewKey};
+use crate::chat::command::{AccountCommand, Actor, Change, NewKey};
 use crate::chat::shares::has_share;
 use crate::limits;
 use crate::node::Effect;
-use crate::talk::{Code, Hidden, Name};
+use crate::talk::{ErrorCode, Name, SecretString};
 use crate::types::AccountId;
 
 /// The account and password generation that a job verifies against.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Subject {
+struct PasswordOwner {
     account: AccountId,
     generation: u32,
     name: Name,
 }
 
 /// Proof that a client knows an account's password. Only [`HashJobs::finish`] constructs it.
-pub(super) struct VerifiedPassword(Subject);
+pub(super) struct VerifiedPassword(PasswordOwner);
 
 impl VerifiedPassword {
     pub fn name(&self) -> &Name {
@@ -29,15 +29,21 @@ impl VerifiedPassword {
 
     /// Returns the command that issues a login key for the verified account.
     pub fn log_in(self, ticket: u64, key: NewKey) -> AccountCommand<'static> {
-        let Subject { account, generation, name } = self.0;
+        let PasswordOwner { account, generation, name } = self.0;
         let (author, name) = (name.shown.to_string().into(), name.shown.to_string().into());
-        AccountCommand { ticket, by: By::Nobody, author, name, change: Change::AddKey { account, generation, key } }
+        AccountCommand {
+            ticket,
+            by: Actor::Anonymous,
+            author,
+            name,
+            change: Change::AddKey { account, generation, key },
+        }
     }
 }
 
 /// What to do when a job has succeeded.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Next {
+pub(super) enum AfterHash {
     LogIn(NewKey),
     /// Propose the command, with the hash of the new password filled in.
     Propose(AccountCommand<'static>),
@@ -46,17 +52,17 @@ pub(super) enum Next {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Pending {
-    asker: Asker,
-    subject: Option<Subject>,
-    next: Next,
+struct PendingHashJob {
+    requester: AccountCaller,
+    owner: Option<PasswordOwner>,
+    next: AfterHash,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct HashJobs {
     /// The number of the last job. The server assigns it, so that no request can receive another's result.
     last: u64,
-    pending: BTreeMap<u64, Pending>,
+    pending: BTreeMap<u64, PendingHashJob>,
 }
 
 impl HashJobs {
@@ -68,25 +74,30 @@ impl HashJobs {
     /// takes the same time as any other.
     pub fn start(
         &mut self,
-        asker: Asker,
-        check: Option<(Hidden, Option<&Account>)>,
-        make: Option<Hidden>,
-        next: Next,
-    ) -> Result<Effect, Code> {
-        let own = self.pending.values().filter(|job| job.asker.origin == asker.origin).count();
+        requester: AccountCaller,
+        check: Option<(SecretString, Option<&Account>)>,
+        new_password: Option<SecretString>,
+        next: AfterHash,
+    ) -> Result<Effect, ErrorCode> {
+        let own = self.pending.values().filter(|job| job.requester.origin == requester.origin).count();
         if !has_share(own, self.len(), limits::HASHES_MAX) {
-            return Err(Code::Busy);
+            return Err(ErrorCode::Busy);
         }
         let account = check.as_ref().and_then(|(_, account)| *account);
-        let subject = account.map(|it| Subject { account: it.id, generation: it.generation, name: it.name.clone() });
+        let owner =
+            account.map(|it| PasswordOwner { account: it.id, generation: it.generation, name: it.name.clone() });
         let check = check.map(|(password, _)| (password, account.and_then(|account| account.password.clone())));
         self.last += 1;
-        self.pending.insert(self.last, Pending { asker, subject, next });
-        Ok(Effect::Hash(self.last, HashJob { check, make }))
+        self.pending.insert(self.last, PendingHashJob { requester, owner, next });
+        Ok(Effect::Hash(self.last, HashJob { check, make: new_password }))
     }
 
-    pub fn finish(&mut self, job: u64, result: &Hashed) -> Option<(Asker, Option<VerifiedPassword>, Next)> {
-        let Pending { asker, subject, next } = self.pending.remove(&job)?;
-        Some((asker, subject.filter(|_| result.is_right).map(VerifiedPassword), next))
+    pub fn finish(
+        &mut self,
+        job: u64,
+        result: &HashResult,
+    ) -> Option<(AccountCaller, Option<VerifiedPassword>, AfterHash)> {
+        let PendingHashJob { requester, owner, next } = self.pending.remove(&job)?;
+        Some((requester, owner.filter(|_| result.is_right).map(VerifiedPassword), next))
     }
 }

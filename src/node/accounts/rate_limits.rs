@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use crate::limits;
-use crate::node::pace::Pace;
-use crate::talk::{Code, Name};
+use crate::node::pace::RateLimiter;
+use crate::talk::{ErrorCode, Name};
 use crate::types::{AccountId, Origin, Span, Tick};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum Attempts {
+enum AttemptKey {
     NameFrom(Arc<str>, Origin),
     Name(Arc<str>),
     From(Origin),
@@ -26,41 +26,44 @@ pub(super) enum Budget {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct RateLimits {
-    attempts: Pace<Attempts>,
-    changes: Pace<Budget>,
+    attempts: RateLimiter<AttemptKey>,
+    changes: RateLimiter<Budget>,
 }
 
 impl RateLimits {
     pub fn new() -> RateLimits {
-        RateLimits { attempts: Pace::new(limits::LOGIN_TRIES_AHEAD), changes: Pace::new(limits::ACCOUNT_CHANGES_AHEAD) }
+        RateLimits {
+            attempts: RateLimiter::new(limits::LOGIN_ATTEMPT_BURST),
+            changes: RateLimiter::new(limits::ACCOUNT_CHANGE_BURST),
+        }
     }
 
     /// Counts a password attempt for the named account or, without a name, a registration attempt.
-    pub fn attempt(&mut self, now: Tick, servers: usize, name: Option<&Name>, origin: Origin) -> Result<(), Code> {
-        let cost = limits::LOGIN_TRY_TIME.times(servers as u64);
+    pub fn attempt(&mut self, now: Tick, servers: usize, name: Option<&Name>, origin: Origin) -> Result<(), ErrorCode> {
+        let cost = limits::LOGIN_ATTEMPT_COST.times(servers as u64);
         // The per-name and per-network limits are looser, so other clients block this one only if they make many
         // attempts.
-        let shared = Span(cost.0 / limits::LOGIN_TRIES_SHARED);
+        let shared = Span(cost.0 / limits::LOGIN_SHARED_MULTIPLIER);
         let costs = match name {
             Some(Name { folded, .. }) => vec![
-                (Attempts::NameFrom(folded.clone(), origin), cost),
-                (Attempts::Name(folded.clone()), shared),
-                (Attempts::From(origin), shared),
+                (AttemptKey::NameFrom(folded.clone(), origin), cost),
+                (AttemptKey::Name(folded.clone()), shared),
+                (AttemptKey::From(origin), shared),
             ],
-            None => vec![(Attempts::RegistrationsFrom(origin), shared)],
+            None => vec![(AttemptKey::RegistrationsFrom(origin), shared)],
         };
         self.spend(now, costs)
     }
 
     /// Counts a password check of `user add`. Only failures add up, because a script may repeat it for many accounts.
-    pub fn repeat(&mut self, now: Tick, servers: usize, name: &Name, origin: Origin) -> Result<(), Code> {
-        let cost = limits::LOGIN_TRY_TIME.times(servers as u64);
-        self.spend(now, vec![(Attempts::NameFrom(name.folded.clone(), origin), cost)])
+    pub fn repeated_add(&mut self, now: Tick, servers: usize, name: &Name, origin: Origin) -> Result<(), ErrorCode> {
+        let cost = limits::LOGIN_ATTEMPT_COST.times(servers as u64);
+        self.spend(now, vec![(AttemptKey::NameFrom(name.folded.clone(), origin), cost)])
     }
 
-    fn spend(&mut self, now: Tick, costs: Vec<(Attempts, Span)>) -> Result<(), Code> {
+    fn spend(&mut self, now: Tick, costs: Vec<(AttemptKey, Span)>) -> Result<(), ErrorCode> {
         if costs.iter().any(|(key, _)| self.attempts.wait(now, key).is_some()) {
-            return Err(Code::TooManyTries);
+            return Err(ErrorCode::TooManyTries);
         }
         costs.into_iter().for_each(|(key, cost)| self.attempts.spend(now, key, cost));
         Ok(())
@@ -68,19 +71,19 @@ impl RateLimits {
 
     /// Resets the attempts of a client that knows the password.
     pub fn reset(&mut self, verified: &super::passwords::VerifiedPassword, origin: Origin) {
-        self.attempts.forgive(&Attempts::NameFrom(verified.name().folded.clone(), origin));
+        self.attempts.reset(&AttemptKey::NameFrom(verified.name().folded.clone(), origin));
     }
 
-    pub fn change(&mut self, now: Tick, servers: usize, budget: Budget) -> Result<(), Code> {
+    pub fn change(&mut self, now: Tick, servers: usize, budget: Budget) -> Result<(), ErrorCode> {
         if self.changes.wait(now, &budget).is_some() {
-            return Err(Code::TooFast);
+            return Err(ErrorCode::TooFast);
         }
         let cost = match budget {
-            Budget::LoginKeys(_) | Budget::Tokens(_) => limits::ACCOUNT_CHANGE_TIME,
+            Budget::LoginKeys(_) | Budget::Tokens(_) => limits::ACCOUNT_CHANGE_COST,
             Budget::Registrations { origin, is_invited: false } if origin != Origin(0) => {
-                limits::REGISTER_TIME.times(servers as u64)
+                limits::REGISTER_COST.times(servers as u64)
             }
-            Budget::Logins(_) | Budget::Registrations { .. } => limits::ACCOUNT_CHANGE_TIME.times(servers as u64),
+            Budget::Logins(_) | Budget::Registrations { .. } => limits::ACCOUNT_CHANGE_COST.times(servers as u64),
         };
         self.changes.spend(now, budget, cost);
         Ok(())

@@ -3,19 +3,21 @@
 use sha2::{Digest, Sha256};
 
 use crate::chat::command::KeyId;
-use crate::talk::{AccountAsk, AccountChange, AdminAsk};
+use crate::talk::{AccountChange, AccountRequest, AdminRequest};
 use crate::wire::auth;
 
 /// Scopes a client's retry key to its principal, the operation and the operation's target, so that no other request
 /// can be mistaken for a retry. Tickets are stored in the log, so no password goes into one.
-pub(super) fn ticket(once: u64, key: Option<KeyId>, is_operator: bool, request: &AccountAsk) -> u64 {
+pub(super) fn ticket(retry_key: u64, key: Option<KeyId>, is_operator: bool, request: &AccountRequest) -> u64 {
     let principal = match request {
         // These authenticate the connection, so a retry may arrive as another principal.
-        AccountAsk::Login { key, .. } | AccountAsk::Register { key, .. } => (Some(auth::key_id(&key.secret.0)), false),
+        AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. } => {
+            (Some(auth::key_id(&key.secret.0)), false)
+        }
         _ => (key, is_operator),
     };
     let hash = Sha256::new()
-        .chain_update(once.to_le_bytes())
+        .chain_update(retry_key.to_le_bytes())
         .chain_update(principal.0.unwrap_or_default().0)
         .chain_update([u8::from(principal.1)])
         .chain_update(operation(request))
@@ -24,30 +26,30 @@ pub(super) fn ticket(once: u64, key: Option<KeyId>, is_operator: bool, request: 
 }
 
 /// Describes a request as hash input. Servers of different versions must produce the same strings.
-fn operation(request: &AccountAsk) -> String {
+fn operation(request: &AccountRequest) -> String {
     let number = |id: KeyId| u128::from_le_bytes(id.0);
     match request {
-        AccountAsk::Whoami | AccountAsk::Keys { .. } => "query".to_string(),
-        AccountAsk::Login { name, .. } => format!("login {name}"),
-        AccountAsk::Register { name, .. } => format!("register {name}"),
-        AccountAsk::Logout => "logout".to_string(),
-        AccountAsk::Password { .. } => "password".to_string(),
-        AccountAsk::AddKey(key) => format!("add-key {}", number(auth::key_id(&key.secret.0))),
-        AccountAsk::RemoveKey { name, which } => format!("remove-key {name} {which}"),
-        AccountAsk::Administer(request) => match request {
-            AdminAsk::Accounts { .. } | AdminAsk::Invitations | AdminAsk::Bans => "query".to_string(),
-            AdminAsk::Add { name, rank, .. } => format!("add {} {name}", rank.name()),
-            AdminAsk::Change { name, change } => match change {
+        AccountRequest::Whoami | AccountRequest::Keys { .. } => "query".to_string(),
+        AccountRequest::Login { name, .. } => format!("login {name}"),
+        AccountRequest::Register { name, .. } => format!("register {name}"),
+        AccountRequest::Logout => "logout".to_string(),
+        AccountRequest::Password { .. } => "password".to_string(),
+        AccountRequest::AddKey(key) => format!("add-key {}", number(auth::key_id(&key.secret.0))),
+        AccountRequest::RemoveKey { name, which } => format!("remove-key {name} {which}"),
+        AccountRequest::Administer(request) => match request {
+            AdminRequest::Accounts { .. } | AdminRequest::Invitations | AdminRequest::Bans => "query".to_string(),
+            AdminRequest::Add { name, rank, .. } => format!("add {} {name}", rank.name()),
+            AdminRequest::Change { name, change } => match change {
                 AccountChange::Rank(rank) => format!("rank {} {name}", rank.name()),
                 AccountChange::Suspended(is_suspended) => format!("suspend {is_suspended} {name}"),
                 AccountChange::Password(_) => format!("set-password {name}"),
                 AccountChange::PasswordAndRevoke(_) => format!("set-password-and-revoke {name}"),
                 AccountChange::Deleted => format!("delete {name}"),
             },
-            AdminAsk::Invite { code, .. } => format!("invite {}", number(auth::invitation_id(&code.0))),
-            AdminAsk::Uninvite { which } => format!("uninvite {which}"),
-            AdminAsk::Ban { network, .. } => format!("ban {network}"),
-            AdminAsk::Unban { network } => format!("unban {network}"),
+            AdminRequest::Invite { code, .. } => format!("invite {}", number(auth::invitation_id(&code.0))),
+            AdminRequest::Uninvite { which } => format!("uninvite {which}"),
+            AdminRequest::Ban { network, .. } => format!("ban {network}"),
+            AdminRequest::Unban { network } => format!("unban {network}"),
         },
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::doors::Codec;
 use crate::limits;
-use crate::talk::Item;
+use crate::talk::RoomEvent;
 use crate::types::{Lamport, Position};
 
 /// Consecutive encoded events of one room.
@@ -13,21 +13,21 @@ pub(super) struct Block {
     /// The offset of each event in `bytes`.
     starts: Vec<usize>,
     /// The Lamport time of each event.
-    made: Vec<Lamport>,
+    lamports: Vec<Lamport>,
     pub bytes: Vec<u8>,
     /// When it was last used, for eviction.
-    pub used: u64,
+    pub last_used: u64,
 }
 
 impl Block {
     pub fn new(start: Position) -> Block {
-        Block { start, starts: Vec::new(), made: Vec::new(), bytes: Vec::new(), used: 0 }
+        Block { start, starts: Vec::new(), lamports: Vec::new(), bytes: Vec::new(), last_used: 0 }
     }
 
     /// Returns the memory charged for this block. Some codecs write nothing for most events, but each event still has
     /// an index entry.
     pub fn weight(&self) -> usize {
-        self.bytes.len() + self.starts.len() * limits::ITEM_PLACE_BYTES
+        self.bytes.len() + self.starts.len() * limits::EVENT_OVERHEAD_BYTES
     }
 
     /// Returns the position after the last event.
@@ -35,15 +35,15 @@ impl Block {
         Position(self.start.0 + self.starts.len() as u64)
     }
 
-    pub fn holds(&self, at: Position) -> bool {
+    pub fn contains(&self, at: Position) -> bool {
         self.start <= at && at < self.next()
     }
 
     /// Encodes and appends an event. `room` is the name of its room.
-    pub fn push(&mut self, codec: Codec, room: &str, item: &Item<'_>) {
+    pub fn push(&mut self, codec: Codec, room: &str, event: &RoomEvent<'_>) {
         self.starts.push(self.bytes.len());
-        self.made.push(item.lamport);
-        codec.item(room, item, &mut self.bytes);
+        self.lamports.push(event.lamport);
+        codec.encode_event(room, event, &mut self.bytes);
     }
 
     /// Returns the offset of the event at `at`, or the end of the bytes for the position after the last event.
@@ -58,13 +58,13 @@ impl Block {
     }
 
     /// Returns the Lamport time of the event at `at`.
-    pub fn made(&self, at: Position) -> Option<Lamport> {
-        self.made.get(at.0.checked_sub(self.start.0)? as usize).copied()
+    pub fn lamport_at(&self, at: Position) -> Option<Lamport> {
+        self.lamports.get(at.0.checked_sub(self.start.0)? as usize).copied()
     }
 
     /// Returns the first event at or after the given Lamport time.
     pub fn first_since(&self, lamport: Lamport) -> Position {
-        Position(self.start.0 + self.made.partition_point(|made| *made < lamport) as u64)
+        Position(self.start.0 + self.lamports.partition_point(|time| *time < lamport) as u64)
     }
 
     /// Drops events from the front until the weight is at most `keep`.
@@ -74,13 +74,13 @@ impl Block {
             return;
         }
         let mut ends = self.starts.iter().enumerate();
-        let items = ends.position(|(items, start)| start + items * limits::ITEM_PLACE_BYTES >= surplus);
-        let items = items.unwrap_or(self.starts.len());
-        let cut = Position(self.start.0 + items as u64);
+        let count = ends.position(|(count, start)| start + count * limits::EVENT_OVERHEAD_BYTES >= surplus);
+        let count = count.unwrap_or(self.starts.len());
+        let cut = Position(self.start.0 + count as u64);
         let offset = self.offset(cut);
         self.bytes.drain(..offset);
-        self.starts.drain(..items);
-        self.made.drain(..items);
+        self.starts.drain(..count);
+        self.lamports.drain(..count);
         for start in &mut self.starts {
             *start -= offset;
         }

@@ -2,12 +2,12 @@
 
 use super::Channel;
 use crate::log::ReadFrom;
-use crate::talk::Answer;
+use crate::talk::Response;
 use crate::types::{Lamport, Position, Seq};
 
 /// The position of a cursor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum At {
+pub(super) enum CursorPosition {
     /// At this event.
     Position(Position),
     /// After the message with this number. The log reader resolves the position.
@@ -19,69 +19,69 @@ pub(super) enum At {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Cursor {
     pub channel: Channel,
-    pub at: At,
+    pub at: CursorPosition,
     /// The last event to deliver, or the maximum position for an endless subscription.
     pub end: Position,
     /// The token of the read that it is waiting for, or 0.
-    pub waits: u64,
+    pub awaited_read: u64,
     /// A gap frame to send before anything else. Boxed because it is rare.
-    pub gap: Option<Box<Gap>>,
+    pub gap: Option<Box<GapFrame>>,
     /// Events up to this Lamport time are skipped here, because the log reader cannot see events that are not written
     /// yet. Reset to 0 at the first later event.
-    pub skips: Lamport,
+    pub skip_until: Lamport,
     /// The Lamport time of the event at the cursor, if known.
-    pub due: Option<Lamport>,
+    pub next_lamport: Option<Lamport>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Gap {
+pub(super) struct GapFrame {
     pub frame: Vec<u8>,
 }
 
 impl Cursor {
     /// Moves the cursor to an event.
-    pub fn go(&mut self, at: Position) {
-        (self.at, self.due) = (At::Position(at), None);
+    pub fn seek(&mut self, at: Position) {
+        (self.at, self.next_lamport) = (CursorPosition::Position(at), None);
     }
 
     /// Returns where a log read for this cursor must start.
-    pub fn wanted(&self) -> ReadFrom {
+    pub fn read_from(&self) -> ReadFrom {
         match self.at {
-            At::Position(at) => ReadFrom::Position(at),
-            At::AfterSeq(seq) => ReadFrom::AfterSeq(seq),
-            At::Since(lamport, time_ms) => ReadFrom::Since(lamport, time_ms),
+            CursorPosition::Position(at) => ReadFrom::Position(at),
+            CursorPosition::AfterSeq(seq) => ReadFrom::AfterSeq(seq),
+            CursorPosition::Since(lamport, time_ms) => ReadFrom::Since(lamport, time_ms),
         }
     }
 
     pub fn is_done(&self) -> bool {
-        self.gap.is_none() && matches!(self.at, At::Position(at) if at > self.end)
+        self.gap.is_none() && matches!(self.at, CursorPosition::Position(at) if at > self.end)
     }
 
     /// Handles a read result that starts at `start`, after `before` messages. If that is beyond the cursor, the cursor
     /// jumps there.
-    pub fn found(&mut self, start: Position, before: Seq) {
+    pub fn resolve(&mut self, start: Position, before: Seq) {
         let (first, first_seq) = match self.at {
-            At::Position(at) if start <= at => return,
-            At::Position(Position(1)) => (Position(1), Seq(1)),
-            At::Position(at) => (at, Seq(0)),
-            At::Since(lamport, _) => {
-                self.go(start);
-                self.skips = lamport;
+            CursorPosition::Position(at) if start <= at => return,
+            CursorPosition::Position(Position(1)) => (Position(1), Seq(1)),
+            CursorPosition::Position(at) => (at, Seq(0)),
+            CursorPosition::Since(lamport, _) => {
+                self.seek(start);
+                self.skip_until = lamport;
                 return;
             }
-            At::AfterSeq(seq) if before <= seq => {
+            CursorPosition::AfterSeq(seq) if before <= seq => {
                 // Only events other than messages can be missing before the first retained one, and the client did not
                 // request those.
-                self.go(start);
+                self.seek(start);
                 return;
             }
-            At::AfterSeq(seq) => (Position(0), seq.next()),
+            CursorPosition::AfterSeq(seq) => (Position(0), seq.next()),
         };
-        self.go(start);
+        self.seek(start);
         let ((room, codec), mut frame) = (self.channel, Vec::new());
-        let gap = Answer::Gap { room, positions: (first, start.previous()), seqs: (first_seq, before) };
-        codec.answer(&gap, &mut frame);
+        let gap = Response::Gap { room, positions: (first, start.previous()), seqs: (first_seq, before) };
+        codec.write_response(&gap, &mut frame);
         // Some codecs have no gap frame.
-        self.gap = (!frame.is_empty()).then(|| Gap { frame }.into());
+        self.gap = (!frame.is_empty()).then(|| GapFrame { frame }.into());
     }
 }

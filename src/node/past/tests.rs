@@ -7,28 +7,28 @@ fn id(n: u16) -> ServerId {
 }
 
 /// The history of `server1` in a cluster of three.
-struct Cluster {
-    memory: Memory,
+struct ObservedCluster {
+    history: HistoryRecorder,
     ms: u64,
     leader: Option<u16>,
-    here: [bool; 2],
+    reachable: [bool; 2],
     stopping: [bool; 2],
     last: [u64; 2],
     commit: u64,
-    was_handed_over: bool,
+    was_transferred: bool,
 }
 
-impl Cluster {
-    fn new() -> Cluster {
-        let mut cluster = Cluster {
-            memory: Memory::default(),
+impl ObservedCluster {
+    fn new() -> ObservedCluster {
+        let mut cluster = ObservedCluster {
+            history: HistoryRecorder::default(),
             ms: 1_000,
             leader: Some(3),
-            here: [true; 2],
+            reachable: [true; 2],
             stopping: [false; 2],
             last: [10; 2],
             commit: 10,
-            was_handed_over: false,
+            was_transferred: false,
         };
         cluster.after(1_000);
         cluster
@@ -38,41 +38,41 @@ impl Cluster {
     fn after(&mut self, ms: u64) {
         self.ms += ms;
         let now = Now { tick: Tick(self.ms * 1_000), wall_ms: self.ms };
-        let sight = |n: usize| Sight {
+        let peer_status = |n: usize| PeerStatus {
             server: id(n as u16 + 2),
-            is_here: self.here[n],
+            is_here: self.reachable[n],
             is_stopping: self.stopping[n],
             last: Some((LogIndex(self.last[n]), now.tick)),
         };
-        let view = View {
+        let view = ClusterView {
             me: id(1),
-            own: Doing::Follows,
+            own_activity: ServerActivity::Follows,
             leader: self.leader.map(id),
             commit: LogIndex(self.commit),
-            others: vec![sight(0), sight(1)],
-            was_handed_over: self.was_handed_over,
+            peers: vec![peer_status(0), peer_status(1)],
+            was_transferred: self.was_transferred,
             ring: (1..=3).map(|n| (id(n), RingPosition(n))).collect(),
         };
-        self.memory.look(now, &view);
+        self.history.observe(now, &view);
     }
 
-    fn told(&self) -> Vec<String> {
-        self.memory.events.iter().skip(1).map(|event| format!("{} {}", event.server, event.what)).collect()
+    fn event_texts(&self) -> Vec<String> {
+        self.history.events.iter().skip(1).map(|event| format!("{} {}", event.server, event.kind)).collect()
     }
 
-    fn does(&self, server: u16) -> Vec<Doing> {
-        let changes = self.memory.changes.iter().filter(|change| change.server == id(server));
+    fn activities(&self, server: u16) -> Vec<ServerActivity> {
+        let changes = self.history.changes.iter().filter(|change| change.server == id(server));
         changes.map(|change| change.does).collect()
     }
 }
 
 #[test]
 fn records_leader_failure_successor_and_recovery() {
-    let mut cluster = Cluster::new();
-    (cluster.here[1], cluster.leader) = (false, None);
+    let mut cluster = ObservedCluster::new();
+    (cluster.reachable[1], cluster.leader) = (false, None);
     cluster.after(500);
     assert_eq!(
-        cluster.told(),
+        cluster.event_texts(),
         ["server3 Became unreachable. It was the leader, and no new leader has been elected. The cluster cannot \
          tolerate another failure."]
     );
@@ -80,61 +80,76 @@ fn records_leader_failure_successor_and_recovery() {
     cluster.after(8);
     let gone = "server3 Became unreachable. server2 became the leader after 8 ms without one. The cluster cannot \
          tolerate another failure.";
-    assert_eq!(cluster.told(), [gone]);
+    assert_eq!(cluster.event_texts(), [gone]);
 
     cluster.commit = 351;
     cluster.after(180_000);
-    cluster.here[1] = true;
+    cluster.reachable[1] = true;
     cluster.after(100);
-    assert_eq!(cluster.told()[1], "server3 Reconnected after 3 min and is fetching the 341 entries that it missed.");
+    assert_eq!(
+        cluster.event_texts()[1],
+        "server3 Reconnected after 3 min and is fetching the 341 entries that it missed."
+    );
     cluster.last[1] = 351;
     cluster.after(100);
-    assert_eq!(cluster.told()[1], "server3 Reconnected after 3 min and fetched the 341 entries that it had missed.");
-    (cluster.leader, cluster.was_handed_over) = (Some(3), true);
+    assert_eq!(
+        cluster.event_texts()[1],
+        "server3 Reconnected after 3 min and fetched the 341 entries that it had missed."
+    );
+    (cluster.leader, cluster.was_transferred) = (Some(3), true);
     cluster.after(100);
     let passed = "server2 Transferred leadership to server3, which has a higher ring position. Time without a leader: \
          less than 1 ms.";
-    assert_eq!(cluster.told()[2..], [passed]);
-    assert_eq!(cluster.does(3), [Doing::Leads, Doing::Silent, Doing::CatchesUp, Doing::Follows, Doing::Leads]);
-    assert_eq!(cluster.does(2), [Doing::Follows, Doing::Leads, Doing::Follows]);
+    assert_eq!(cluster.event_texts()[2..], [passed]);
+    assert_eq!(
+        cluster.activities(3),
+        [
+            ServerActivity::Leads,
+            ServerActivity::Silent,
+            ServerActivity::CatchesUp,
+            ServerActivity::Follows,
+            ServerActivity::Leads
+        ]
+    );
+    assert_eq!(cluster.activities(2), [ServerActivity::Follows, ServerActivity::Leads, ServerActivity::Follows]);
 }
 
 #[test]
 fn leader_can_be_replaced_before_its_failure_is_detected() {
-    let mut cluster = Cluster::new();
+    let mut cluster = ObservedCluster::new();
     cluster.leader = None;
     cluster.after(100);
     cluster.leader = Some(2);
     cluster.after(20);
-    cluster.here[1] = false;
+    cluster.reachable[1] = false;
     cluster.after(300);
     let gone = "server3 Became unreachable. server2 became the leader after 20 ms without one. The cluster cannot \
          tolerate another failure.";
-    assert_eq!(cluster.told(), [gone]);
+    assert_eq!(cluster.event_texts(), [gone]);
 }
 
 #[test]
 fn leader_fails_and_is_replaced_between_two_polls() {
-    let mut cluster = Cluster::new();
+    let mut cluster = ObservedCluster::new();
     cluster.leader = None;
     cluster.after(100);
-    (cluster.here[1], cluster.leader) = (false, Some(2));
+    (cluster.reachable[1], cluster.leader) = (false, Some(2));
     cluster.after(100);
     let gone = "server3 Became unreachable. server2 became the leader after 100 ms without one. The cluster cannot \
          tolerate another failure.";
-    assert_eq!(cluster.told(), [gone]);
+    assert_eq!(cluster.event_texts(), [gone]);
 }
 
 #[test]
 fn records_graceful_shutdown_and_quorum_loss() {
-    let mut cluster = Cluster::new();
+    let mut cluster = ObservedCluster::new();
     cluster.stopping[1] = true;
     cluster.leader = Some(2);
     cluster.after(100);
-    cluster.here[1] = false;
+    cluster.reachable[1] = false;
     cluster.after(100);
     assert_eq!(
-        cluster.told(),
+        cluster.event_texts(),
         [
             "server3 Transferred leadership to server2 before shutting down. Time without a leader: less \
                  than 1 ms.",
@@ -142,34 +157,34 @@ fn records_graceful_shutdown_and_quorum_loss() {
                  another failure.",
         ]
     );
-    cluster.here[0] = false;
+    cluster.reachable[0] = false;
     cluster.leader = None;
     cluster.after(100);
     let lost = "server2 Became unreachable. It was the leader, and no new leader has been elected. No new messages \
              can be stored until another server is back.";
-    assert_eq!(cluster.told()[2..], [lost]);
+    assert_eq!(cluster.event_texts()[2..], [lost]);
 }
 
 #[test]
 fn quick_reconnect_is_not_recorded() {
-    let mut cluster = Cluster::new();
-    cluster.here[0] = false;
+    let mut cluster = ObservedCluster::new();
+    cluster.reachable[0] = false;
     cluster.after(100);
-    cluster.here[0] = true;
+    cluster.reachable[0] = true;
     cluster.after(100);
-    assert_eq!(cluster.told(), [""; 0]);
+    assert_eq!(cluster.event_texts(), [""; 0]);
 }
 
 #[test]
 fn history_is_bounded_and_keeps_the_initial_activities() {
-    let mut cluster = Cluster::new();
+    let mut cluster = ObservedCluster::new();
     for n in 0..4_000 {
-        cluster.here[0] = n % 2 == 1;
+        cluster.reachable[0] = n % 2 == 1;
         cluster.after(1_000);
     }
-    assert_eq!(cluster.memory.events.len(), limits::PAST_EVENTS_MAX);
-    let begin = cluster.ms - limits::PAST_TIME.as_ms();
+    assert_eq!(cluster.history.events.len(), limits::CLUSTER_HISTORY_EVENTS_MAX);
+    let begin = cluster.ms - limits::CLUSTER_HISTORY_SPAN.as_ms();
     // One change per server may be older.
-    assert_eq!(cluster.memory.changes.iter().filter(|change| change.at_ms <= begin).count(), 3);
-    assert!(cluster.memory.changes.len() <= limits::PAST_TIME.as_ms() as usize / 1_000 + 3);
+    assert_eq!(cluster.history.changes.iter().filter(|change| change.at_ms <= begin).count(), 3);
+    assert!(cluster.history.changes.len() <= limits::CLUSTER_HISTORY_SPAN.as_ms() as usize / 1_000 + 3);
 }

@@ -4,12 +4,15 @@ use super::super::tests::config;
 use super::*;
 use crate::chat::command::{LeaderCommand, ServerCommand};
 
-fn mark(index: u64, age_ms: u64, bytes_after: u64) -> Mark {
-    Mark { index: LogIndex(index), age_ms, bytes_after }
+fn mark(index: u64, age_ms: u64, bytes_after: u64) -> RetainedCheckpoint {
+    RetainedCheckpoint { index: LogIndex(index), age_ms, bytes_after }
 }
 
-fn holdings() -> Holdings {
-    Holdings { first: LogIndex(1), marks: vec![mark(10, 1_000, 900), mark(20, 2_000, 500), mark(30, 3_000, 100)] }
+fn holdings() -> RetentionStatus {
+    RetentionStatus {
+        first: LogIndex(1),
+        marks: vec![mark(10, 1_000, 900), mark(20, 2_000, 500), mark(30, 3_000, 100)],
+    }
 }
 
 /// Returns a state that is applied and trimmed up to the given indexes.
@@ -35,7 +38,7 @@ fn size_retention_keeps_at_least_the_size_and_trims_only_at_checkpoints() {
     assert_eq!(size(500), Some(20));
     assert_eq!(size(0), Some(30));
     assert_eq!(due(Retention::Forever, u64::MAX, &state), None);
-    assert_eq!(trim_due(Retention::Size(0), &Holdings::default(), 0, &state), None);
+    assert_eq!(trim_due(Retention::Size(0), &RetentionStatus::default(), 0, &state), None);
 }
 
 #[test]
@@ -71,9 +74,9 @@ fn drops_forwarded_leader_only_commands() {
     let touch = Command::Server(ServerCommand::Touch { server, sessions: Vec::new() });
     let trim = Command::Leader(LeaderCommand::Trim { index: LogIndex(1) });
     let mut proposer = Proposer::default();
-    for (command, held) in [(trim, 0), (Command::Leader(LeaderCommand::ForgetKeys), 0), (touch, 1)] {
-        proposer.hold_forwarded(command::encode(&command), FeatureLevel::RELEASED);
-        assert_eq!(proposer.held.len(), held, "{command:?}");
+    for (command, queued) in [(trim, 0), (Command::Leader(LeaderCommand::ForgetKeys), 0), (touch, 1)] {
+        proposer.enqueue_forwarded(command::encode(&command), FeatureLevel::RELEASED);
+        assert_eq!(proposer.queue.len(), queued, "{command:?}");
     }
 }
 
@@ -82,12 +85,13 @@ fn idle_leader_wakes_to_advance_the_log_age() {
     let age = Retention::Age(Span::from_ms(60_000));
     let stamper = Stamper {
         stamp: Stamp { age_ms: 60_900, ..Stamp::default() },
-        aged: Tick::from_ms(5_000),
+        aged_at: Tick::from_ms(5_000),
         proposed: LogIndex(0),
     };
     let proposer = Proposer { stamper: Some(stamper), ..Proposer::default() };
-    let wakes =
-        |retention, holdings: &Holdings, trimmed| proposer.deadline(&config(retention), &state(40, trimmed), holdings);
+    let wakes = |retention, holdings: &RetentionStatus, trimmed| {
+        proposer.deadline(&config(retention), &state(40, trimmed), holdings)
+    };
     assert_eq!(wakes(age, &holdings(), 0), Some(Tick::from_ms(5_100)));
     // The log age advances by a bounded step, so the leader wakes before the next trim is due.
     assert_eq!(wakes(age, &holdings(), 10), Some(Tick::from_ms(6_000)));

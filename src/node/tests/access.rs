@@ -2,23 +2,24 @@
 
 use super::*;
 use crate::chat::command::PasswordHash;
-use crate::talk::{AccountAsk, AccountChange, AdminAsk, Hidden, KeyOffer, KeySecret};
+use crate::talk::{AccountChange, AccountRequest, AdminRequest, KeySecret, KeySpec, SecretString};
 use crate::wire::peer::ANNOUNCES_AUTH;
 
-const READER: ConnId = ConnId(2);
+const SUBSCRIBER: ConnId = ConnId(2);
 const LOGIN: KeySecret = KeySecret([1; 32]);
 const TOKEN: KeySecret = KeySecret([2; 32]);
-const SUBSCRIBE: Ask = Ask::Subscribe { id: 1, room: RoomId::LOBBY, from: Begin::Last(0), until: Until::Forever };
+const SUBSCRIBE: Request =
+    Request::Subscribe { id: 1, room: RoomId::LOBBY, from: StartAt::Last(0), until: StopAt::Forever };
 
 /// Two linked servers. The second is the leader.
-struct Pair([Alone; 2]);
+struct Pair([TestNode; 2]);
 
 impl Pair {
-    fn new(auth: [Auth; 2], version: u16) -> Pair {
+    fn new(auth: [AuthMode; 2], version: u16) -> Pair {
         let mut pair = Pair([0, 1].map(|me| {
             let mut config = config_of_two(Retention::Forever);
             config.chat.auth = auth[me];
-            Alone::started_as(config, me)
+            TestNode::started_as(config, me)
         }));
         pair.link(version);
         pair
@@ -48,111 +49,111 @@ impl Pair {
         }
     }
 
-    fn configure(&mut self, at: usize, auth: Auth) {
+    fn configure(&mut self, at: usize, auth: AuthMode) {
         Arc::make_mut(&mut self.0[at].node.config).chat.auth = auth;
     }
 
     /// Sends a request to the follower, and returns the last response.
-    fn request(&mut self, conn: ConnId, ask: Ask) -> Answer {
-        self.0[0].step(Input::Client(conn, ask));
+    fn request(&mut self, conn: ConnId, request: Request) -> Response {
+        self.0[0].step(Input::Client(conn, request));
         self.run(500);
         replies(&mut self.0[0], conn).pop().unwrap()
     }
 }
 
-fn replies(server: &mut Alone, conn: ConnId) -> Vec<Answer> {
+fn replies(server: &mut TestNode, conn: ConnId) -> Vec<Response> {
     let to_conn = |effect| match effect {
-        Effect::Reply(to, answer) if to == conn => Some(answer),
+        Effect::Reply(to, response) if to == conn => Some(response),
         _ => None,
     };
     server.effects.drain(..).filter_map(to_conn).collect()
 }
 
-fn open(key: KeySecret) -> Ask {
-    Ask::Open { name: "eve".into(), key: key.0, secret: [1; 16], lamport: Lamport(0), is_guess: false }
+fn open(key: KeySecret) -> Request {
+    Request::Open { name: "eve".into(), key: key.0, secret: [1; 16], lamport: Lamport(0), is_guess: false }
 }
 
-fn change_account(server: &mut Alone, ask: AccountAsk) {
-    server.step(Input::Client(ANN, Ask::Account { id: 1, once: 0, ask: ask.into() }));
+fn change_account(server: &mut TestNode, request: AccountRequest) {
+    server.step(Input::Client(ANN, Request::Account { id: 1, once: 0, ask: request.into() }));
 }
 
 /// Returns an open server with an account, which is logged in on `ANN` and has `TOKEN`.
-fn with_token(expires_ms: u64) -> Alone {
-    let mut server = Alone::new(Retention::Forever);
+fn with_token(expires_ms: u64) -> TestNode {
+    let mut server = TestNode::new(Retention::Forever);
     server.hello(ANN);
-    let key = KeyOffer { secret: LOGIN, label: "login".into(), ..KeyOffer::default() };
-    let (password, invitation) = (Hidden("correct horse".into()), Hidden::default());
-    change_account(&mut server, AccountAsk::Register { name: "ann".into(), password, key, invitation });
+    let key = KeySpec { secret: LOGIN, label: "login".into(), ..KeySpec::default() };
+    let (password, invitation) = (SecretString("correct horse".into()), SecretString::default());
+    change_account(&mut server, AccountRequest::Register { name: "ann".into(), password, key, invitation });
     let job =
         server.effects.iter().find_map(|effect| if let Effect::Hash(job, _) = effect { Some(*job) } else { None });
-    server.step(Input::Hashed(job.unwrap(), Hashed { is_right: true, made: Some(PasswordHash("hash".into())) }));
-    let token = KeyOffer { secret: TOKEN, label: "token".into(), expires_ms, ..KeyOffer::default() };
-    change_account(&mut server, AccountAsk::AddKey(token));
+    server.step(Input::Hashed(job.unwrap(), HashResult { is_right: true, made: Some(PasswordHash("hash".into())) }));
+    let token = KeySpec { secret: TOKEN, label: "token".into(), expires_ms, ..KeySpec::default() };
+    change_account(&mut server, AccountRequest::AddKey(token));
     assert!(server.node.is_valid_key(&crate::wire::auth::key_id(&TOKEN.0)));
     server
 }
 
 #[test]
 fn the_strictest_auth_is_replicated_until_all_servers_relax_it() {
-    let mut pair = Pair::new([Auth::Closed, Auth::Open], ANNOUNCES_AUTH);
+    let mut pair = Pair::new([AuthMode::Closed, AuthMode::Open], ANNOUNCES_AUTH);
     assert_eq!(pair.0[1].node.cluster().role(), ReplicaRole::Leader);
-    assert_eq!(pair.0[1].node.state().auth(), Auth::Closed);
-    pair.configure(0, Auth::Open);
+    assert_eq!(pair.0[1].node.state().auth(), AuthMode::Closed);
+    pair.configure(0, AuthMode::Open);
     pair.link(ANNOUNCES_AUTH - 1);
-    assert_eq!(pair.0[1].node.auth(), Auth::Closed, "the follower's setting is unknown");
+    assert_eq!(pair.0[1].node.auth(), AuthMode::Closed, "the follower's setting is unknown");
     pair.link(ANNOUNCES_AUTH);
-    assert_eq!(pair.0.each_ref().map(|server| server.node.auth()), [Auth::Open; 2]);
+    assert_eq!(pair.0.each_ref().map(|server| server.node.auth()), [AuthMode::Open; 2]);
 }
 
 #[test]
 fn closed_server_is_open_only_with_a_peer_that_has_no_accounts() {
     let mut config = config_of_two(Retention::Forever);
-    config.chat.auth = Auth::Closed;
-    assert_eq!(Alone::started(config).node.auth(), Auth::Closed, "nothing is applied yet");
-    let pair = Pair::new([Auth::Closed; 2], FeatureLevel::RELEASED.0);
-    assert_eq!(pair.0.each_ref().map(|server| server.node.auth()), [Auth::Open; 2]);
+    config.chat.auth = AuthMode::Closed;
+    assert_eq!(TestNode::started(config).node.auth(), AuthMode::Closed, "nothing is applied yet");
+    let pair = Pair::new([AuthMode::Closed; 2], FeatureLevel::RELEASED.0);
+    assert_eq!(pair.0.each_ref().map(|server| server.node.auth()), [AuthMode::Open; 2]);
 }
 
 #[test]
 fn existing_guest_sessions_obey_a_stricter_local_auth() {
-    let mut pair = Pair::new([Auth::Open; 2], ANNOUNCES_AUTH - 1);
+    let mut pair = Pair::new([AuthMode::Open; 2], ANNOUNCES_AUTH - 1);
     pair.0[0].hello(ANN);
-    let Answer::Opened { session, .. } = pair.request(ANN, open(LOGIN)) else { panic!("no session") };
-    pair.configure(0, Auth::Closed);
-    let head = Head { session, seq: ClientSeq(1), ..Head::default() };
-    let act = Act::Post { room: RoomId::LOBBY, text: "hi".into(), dedup: None };
-    let posted = pair.request(ANN, Ask::Act(Numbered { head, user: "eve".into(), act }));
-    assert_eq!(posted, Answer::Acks(vec![Ack { seq: head.seq, outcome: Outcome::Refused(Code::LoginNeeded) }]));
-    pair.0[0].hello(READER);
-    let attached = pair.request(READER, Ask::Attach { session, secret: [1; 16] });
-    assert!(matches!(attached, Answer::OpenRefused { code: Code::LoginNeeded, .. }), "{attached:?}");
-    assert_eq!(pair.0[0].node.state().auth(), Auth::Open);
+    let Response::Opened { session, .. } = pair.request(ANN, open(LOGIN)) else { panic!("no session") };
+    pair.configure(0, AuthMode::Closed);
+    let head = OperationHeader { session, seq: ClientSeq(1), ..OperationHeader::default() };
+    let operation = Operation::Post { room: RoomId::LOBBY, text: "hi".into(), dedup: None };
+    let posted = pair.request(ANN, Request::Act(SequencedOperation { head, user: "eve".into(), act: operation }));
+    assert_eq!(posted, Response::Acks(vec![Ack { seq: head.seq, outcome: Outcome::Refused(ErrorCode::LoginNeeded) }]));
+    pair.0[0].hello(SUBSCRIBER);
+    let attached = pair.request(SUBSCRIBER, Request::Attach { session, secret: [1; 16] });
+    assert!(matches!(attached, Response::OpenRefused { code: ErrorCode::LoginNeeded, .. }), "{attached:?}");
+    assert_eq!(pair.0[0].node.state().auth(), AuthMode::Open);
 }
 
 #[test]
 fn streams_of_public_rooms_end_when_their_token_expires_or_is_revoked() {
-    let identify = Ask::Identify { key: TOKEN };
-    let http = Codec::Web(crate::doors::web::Form::Json);
-    let missing_room = Ask::Lookup { id: 1, name: "later".into(), fresh: true };
+    let identify = Request::Identify { key: TOKEN };
+    let http = Codec::Web(crate::doors::web::StreamFormat::Json);
+    let missing_room = Request::Lookup { id: 1, name: "later".into(), fresh: true };
     for (codec, requests) in [
         (Codec::Native(2), [identify.clone(), SUBSCRIBE]),
-        (Codec::Page, [open(TOKEN), SUBSCRIBE]),
+        (Codec::WebUi, [open(TOKEN), SUBSCRIBE]),
         (Codec::Native(2), [SUBSCRIBE, identify.clone()]),
-        (Codec::Page, [SUBSCRIBE, open(TOKEN)]),
+        (Codec::WebUi, [SUBSCRIBE, open(TOKEN)]),
         (http, [identify.clone(), SUBSCRIBE]),
         (http, [identify, missing_room]),
     ] {
         for expires_ms in [7_777, 0, u64::MAX] {
             let mut server = with_token(expires_ms);
-            server.step(Input::ClientCame(READER, codec, Origin(0)));
-            requests.iter().for_each(|ask| server.step(Input::Client(READER, ask.clone())));
+            server.step(Input::ClientCame(SUBSCRIBER, codec, Origin(0)));
+            requests.iter().for_each(|request| server.step(Input::Client(SUBSCRIBER, request.clone())));
             server.run(7_776 - server.ms);
-            assert!(!server.effects.contains(&Effect::Close(READER)));
+            assert!(!server.effects.contains(&Effect::Close(SUBSCRIBER)));
             if expires_ms != 7_777 {
-                change_account(&mut server, AccountAsk::RemoveKey { name: String::new(), which: "token".into() });
+                change_account(&mut server, AccountRequest::RemoveKey { name: String::new(), which: "token".into() });
             }
             server.run(1);
-            assert!(server.effects.contains(&Effect::Close(READER)), "{codec:?} {expires_ms}");
+            assert!(server.effects.contains(&Effect::Close(SUBSCRIBER)), "{codec:?} {expires_ms}");
             assert_eq!(server.node.fanout.subscriptions(), []);
         }
     }
@@ -162,20 +163,20 @@ fn streams_of_public_rooms_end_when_their_token_expires_or_is_revoked() {
 fn a_proxy_session_with_an_expired_token_does_not_become_a_guest() {
     let mut server = with_token(6_000);
     server.run(2_000);
-    server.step(Input::AgentCame(READER, Origin(7)));
-    server.step(Input::Client(READER, open(TOKEN)));
-    let answer = replies(&mut server, READER).pop();
-    assert!(matches!(answer, Some(Answer::OpenRefused { code: Code::LoginNeeded, .. })), "{answer:?}");
+    server.step(Input::AgentCame(SUBSCRIBER, Origin(7)));
+    server.step(Input::Client(SUBSCRIBER, open(TOKEN)));
+    let response = replies(&mut server, SUBSCRIBER).pop();
+    assert!(matches!(response, Some(Response::OpenRefused { code: ErrorCode::LoginNeeded, .. })), "{response:?}");
 }
 
 #[test]
 fn operators_are_disconnected_when_a_secret_is_removed() {
     let [old, new] = [1, 2].map(|byte| crate::config::Secret(vec![byte; 32]));
     let key = KeySecret(crate::wire::auth::operator_key("test", Some(&old)));
-    let mut server = Alone::new(Retention::Forever);
+    let mut server = TestNode::new(Retention::Forever);
     server.step(Input::Secrets(vec![old.clone()]));
     server.hello(ANN);
-    server.step(Input::Client(ANN, Ask::Identify { key }));
+    server.step(Input::Client(ANN, Request::Identify { key }));
     server.step(Input::Secrets(vec![old, new.clone()]));
     assert!(!server.effects.contains(&Effect::Close(ANN)));
     server.step(Input::Secrets(vec![new]));
@@ -185,53 +186,57 @@ fn operators_are_disconnected_when_a_secret_is_removed() {
 #[test]
 fn subscription_ends_when_the_new_identity_may_not_read() {
     let mut server = with_token(0);
-    Arc::make_mut(&mut server.node.config).chat.auth = Auth::Closed;
+    Arc::make_mut(&mut server.node.config).chat.auth = AuthMode::Closed;
     let operator = KeySecret(crate::wire::auth::operator_key("test", None));
-    for ask in [Ask::Identify { key: operator }, SUBSCRIBE, Ask::Identify { key: TOKEN }] {
-        server.step(Input::Client(ANN, ask));
+    for request in [Request::Identify { key: operator }, SUBSCRIBE, Request::Identify { key: TOKEN }] {
+        server.step(Input::Client(ANN, request));
     }
     assert_eq!(server.node.fanout.subscriptions(), [(ANN, RoomId::LOBBY)]);
-    server.step(Input::Client(ANN, Ask::Identify { key: KeySecret([9; 32]) }));
+    server.step(Input::Client(ANN, Request::Identify { key: KeySecret([9; 32]) }));
     server.run(0);
     assert_eq!(server.node.fanout.subscriptions(), []);
 }
 
-fn is_served(server: &mut Alone, ask: Ask) -> bool {
-    server.hello(READER);
-    server.step(Input::Client(READER, ask));
-    server.step(Input::ClientGone(READER));
-    !replies(server, READER).iter().any(|answer| matches!(answer, Answer::Refused { code: Code::Busy, .. }))
+fn is_served(server: &mut TestNode, request: Request) -> bool {
+    server.hello(SUBSCRIBER);
+    server.step(Input::Client(SUBSCRIBER, request));
+    server.step(Input::ClientGone(SUBSCRIBER));
+    !replies(server, SUBSCRIBER)
+        .iter()
+        .any(|response| matches!(response, Response::Refused { code: ErrorCode::Busy, .. }))
 }
 
 #[test]
 fn a_restarted_server_serves_no_reads_until_it_has_replayed_its_log() {
     let mut server = with_token(0);
     server.node.access.contact = availability::QuorumContact::new(server.node.state().applied().next());
-    let reads = [SUBSCRIBE, Ask::OwnRooms { id: 1 }, Ask::Search { id: 1, search: Default::default(), before: None }];
-    assert_eq!(reads.clone().map(|ask| is_served(&mut server, ask)), [false; 3]);
-    change_account(&mut server, AccountAsk::Logout);
-    assert_eq!(reads.map(|ask| is_served(&mut server, ask)), [true; 3]);
+    let reads =
+        [SUBSCRIBE, Request::OwnRooms { id: 1 }, Request::Search { id: 1, search: Default::default(), before: None }];
+    assert_eq!(reads.clone().map(|request| is_served(&mut server, request)), [false; 3]);
+    change_account(&mut server, AccountRequest::Logout);
+    assert_eq!(reads.map(|request| is_served(&mut server, request)), [true; 3]);
 }
 
 #[test]
 fn a_server_without_a_quorum_does_not_claim_that_an_account_or_key_is_missing() {
     let operator = KeySecret(crate::wire::auth::operator_key("test", None));
-    let delete = AccountAsk::Administer(AdminAsk::Change { name: "bob".into(), change: AccountChange::Deleted });
-    let revoke = AccountAsk::RemoveKey { name: "bob".into(), which: "ci".into() };
-    let Pair([mut server, _]) = Pair::new([Auth::Open; 2], ANNOUNCES_AUTH);
+    let delete =
+        AccountRequest::Administer(AdminRequest::Change { name: "bob".into(), change: AccountChange::Deleted });
+    let revoke = AccountRequest::RemoveKey { name: "bob".into(), which: "ci".into() };
+    let Pair([mut server, _]) = Pair::new([AuthMode::Open; 2], ANNOUNCES_AUTH);
     server.run(5_000);
     server.hello(ANN);
-    for (key, request) in [(operator, delete), (operator, revoke), (TOKEN, AccountAsk::Whoami)] {
-        server.step(Input::Client(ANN, Ask::Identify { key }));
+    for (key, request) in [(operator, delete), (operator, revoke), (TOKEN, AccountRequest::Whoami)] {
+        server.step(Input::Client(ANN, Request::Identify { key }));
         change_account(&mut server, request);
-        let answer = replies(&mut server, ANN).pop();
-        assert!(matches!(answer, Some(Answer::Refused { code: Code::Busy, .. })), "{answer:?}");
+        let response = replies(&mut server, ANN).pop();
+        assert!(matches!(response, Some(Response::Refused { code: ErrorCode::Busy, .. })), "{response:?}");
     }
 }
 
 #[test]
 fn a_server_without_a_quorum_stops_serving_reads_after_the_limit_even_if_restarted() {
-    let mut pair = Pair::new([Auth::Open; 2], ANNOUNCES_AUTH);
+    let mut pair = Pair::new([AuthMode::Open; 2], ANNOUNCES_AUTH);
     Arc::make_mut(&mut pair.0[0].node.config).chat.read_without_quorum = Some(Span::from_ms(60_000));
     // Idle time with a quorum does not count.
     pair.run(100_000);
@@ -240,23 +245,23 @@ fn a_server_without_a_quorum_stops_serving_reads_after_the_limit_even_if_restart
     server.step(Input::Client(ANN, SUBSCRIBE));
     let reads = [
         SUBSCRIBE,
-        Ask::Lookup { id: 1, name: "lobby".into(), fresh: false },
-        Ask::Rooms { id: 1, after: RoomId(0) },
-        Ask::Who { id: 1, room: RoomId::LOBBY },
+        Request::Lookup { id: 1, name: "lobby".into(), fresh: false },
+        Request::Rooms { id: 1, after: RoomId(0) },
+        Request::Who { id: 1, room: RoomId::LOBBY },
     ];
     for (wait_ms, expected) in [(45_000, true), (20_000, false)] {
         server.run(wait_ms);
         assert_eq!(server.effects.contains(&Effect::Close(ANN)), !expected);
-        let mut restarted = Alone::started((*server.node.config).clone());
+        let mut restarted = TestNode::started((*server.node.config).clone());
         restarted.node.state = server.node.state.clone();
         (restarted.ms, restarted.node.started) = (server.ms, server.now().tick);
-        for ask in &reads {
-            assert_eq!(is_served(server, ask.clone()), expected, "{ask:?}");
-            assert_eq!(is_served(&mut restarted, ask.clone()), expected, "restarted: {ask:?}");
+        for read in &reads {
+            assert_eq!(is_served(server, read.clone()), expected, "{read:?}");
+            assert_eq!(is_served(&mut restarted, read.clone()), expected, "restarted: {read:?}");
         }
     }
-    assert!(!is_served(server, Ask::Search { id: 1, search: Default::default(), before: None }));
-    assert!(is_served(server, Ask::Status { id: 1 }));
+    assert!(!is_served(server, Request::Search { id: 1, search: Default::default(), before: None }));
+    assert!(is_served(server, Request::Status { id: 1 }));
     pair.0[1].run(65_000);
     pair.link(ANNOUNCES_AUTH);
     assert!(is_served(&mut pair.0[0], SUBSCRIBE), "the quorum is back");
@@ -264,17 +269,17 @@ fn a_server_without_a_quorum_stops_serving_reads_after_the_limit_even_if_restart
 
 #[test]
 fn rejected_credentials_are_all_counted_but_logged_at_a_limited_rate() {
-    let mut server = Alone::new(Retention::Forever);
+    let mut server = TestNode::new(Retention::Forever);
     server.hello(ANN);
     server.step(Input::Client(ANN, open(LOGIN)));
-    let Some(Answer::Opened { session, .. }) = replies(&mut server, ANN).pop() else { panic!("no session") };
+    let Some(Response::Opened { session, .. }) = replies(&mut server, ANN).pop() else { panic!("no session") };
     for n in 0..200 {
         // Here the cause is hidden from the client.
         if n == 100 {
-            Arc::make_mut(&mut server.node.config).chat.auth = Auth::Closed;
+            Arc::make_mut(&mut server.node.config).chat.auth = AuthMode::Closed;
         }
         server.step(Input::ClientCame(ConnId(10 + n), Codec::Native(2), Origin(0xC000_0200 + n / 2)));
-        server.step(Input::Client(ConnId(10 + n), Ask::Attach { session, secret: [9; 16] }));
+        server.step(Input::Client(ConnId(10 + n), Request::Attach { session, secret: [9; 16] }));
     }
     let lines = server.effects.iter().filter_map(|effect| match effect {
         Effect::Event(event) => event.text.strip_prefix("credential rejected: "),
@@ -283,32 +288,34 @@ fn rejected_credentials_are_all_counted_but_logged_at_a_limited_rate() {
     let lines: Vec<&str> = lines.collect();
     assert_eq!(lines.len() as u64, limits::REJECTION_LOG_LINES + 1);
     assert_eq!(lines[1], "kind=session_secret source=192.0.2.1 suppressed=1");
-    let mut page = crate::figures::Page::default();
-    server.node.figures(&mut page);
-    assert!(page.into_text().contains("syncnet_credentials_rejected_total{kind=\"session_secret\"} 200"));
+    let mut metrics = crate::figures::MetricsPage::default();
+    server.node.write_metrics(&mut metrics);
+    assert!(metrics.into_text().contains("syncnet_credentials_rejected_total{kind=\"session_secret\"} 200"));
 }
 
 #[test]
 fn no_ban_matches_a_cluster_token() {
-    let mut server = Alone::new(Retention::Forever);
+    let mut server = TestNode::new(Retention::Forever);
     server.hello(ANN);
-    server.step(Input::Client(ANN, Ask::Identify { key: KeySecret(crate::wire::auth::operator_key("test", None)) }));
-    let ban = crate::talk::AdminAsk::Ban { network: "ff00::/8".parse().unwrap(), expires_ms: 0 };
-    change_account(&mut server, AccountAsk::Administer(ban));
+    server
+        .step(Input::Client(ANN, Request::Identify { key: KeySecret(crate::wire::auth::operator_key("test", None)) }));
+    let ban = crate::talk::AdminRequest::Ban { network: "ff00::/8".parse().unwrap(), expires_ms: 0 };
+    change_account(&mut server, AccountRequest::Administer(ban));
     assert_eq!(server.node.state().bans().all().count(), 1);
-    assert!(!server.node.keeps_out(Origin::of_cluster_token(7)));
+    assert!(!server.node.is_banned(Origin::of_cluster_token(7)));
 }
 
 #[test]
 fn a_wrong_password_is_logged_with_its_source_after_the_client_has_left() {
     let mut server = with_token(0);
     server.effects.clear();
-    server.step(Input::ClientCame(READER, Codec::Native(2), Origin(0xC000_0207)));
-    let key = KeyOffer { secret: KeySecret([3; 32]), label: "x".into(), ..KeyOffer::default() };
-    let ask = AccountAsk::Login { name: "ann".into(), password: Hidden("wrong horse".into()), key }.into();
-    server.step(Input::Client(READER, Ask::Account { id: 1, once: 0, ask }));
+    server.step(Input::ClientCame(SUBSCRIBER, Codec::Native(2), Origin(0xC000_0207)));
+    let key = KeySpec { secret: KeySecret([3; 32]), label: "x".into(), ..KeySpec::default() };
+    let request =
+        AccountRequest::Login { name: "ann".into(), password: SecretString("wrong horse".into()), key }.into();
+    server.step(Input::Client(SUBSCRIBER, Request::Account { id: 1, once: 0, ask: request }));
     let Some(Effect::Hash(job, _)) = server.effects.pop() else { panic!("no hash job") };
-    server.step(Input::ClientGone(READER));
-    server.step(Input::Hashed(job, Hashed::default()));
+    server.step(Input::ClientGone(SUBSCRIBER));
+    server.step(Input::Hashed(job, HashResult::default()));
     assert!(format!("{:?}", server.effects).contains("kind=password source=192.0.2.7"));
 }

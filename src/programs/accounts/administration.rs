@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use super::{admin, all, keys_of_accounts, show};
-use crate::agent::calls::{Event, Options, Question};
-use crate::cli::accounts::Admin;
-use crate::programs::asking::{Asker, Failed};
-use crate::programs::render::clean;
-use crate::programs::{REFUSED, refusal_code};
-use crate::talk::{AccountAsk, AccountTold, AdminAsk, Code, KeyInfo};
-use crate::tls::trust::Trust;
+use super::{admin_request, format_response, keys_of_accounts, list_accounts};
+use crate::agent::calls::{Event, Options, Query};
+use crate::cli::accounts::AdminCommand;
+use crate::programs::asking::{Failure, Requester};
+use crate::programs::render::sanitize;
+use crate::programs::{EXIT_REJECTED, rejection_code};
+use crate::talk::{AccountRequest, AccountResponse, AdminRequest, ErrorCode, KeyInfo};
+use crate::tls::trust::TlsConnector;
 
 /// Runs a command other than `Audit` and returns the lines to print. The timeout applies to each request.
 ///
@@ -17,16 +17,18 @@ use crate::tls::trust::Trust;
 /// Returns the exit code and message of the first request that fails.
 pub fn administer(
     options: &Options,
-    trust: &Trust,
-    command: Admin,
+    trust: &TlsConnector,
+    command: AdminCommand,
     json: bool,
     timeout: Duration,
-) -> Result<Vec<String>, Failed> {
-    let connect = || Asker::start(options.clone(), trust.clone(), None).map(|asker| Connection { asker, timeout });
+) -> Result<Vec<String>, Failure> {
+    let connect = || {
+        Requester::start(options.clone(), trust.clone(), None).map(|requester| AdminConnection { requester, timeout })
+    };
     match command {
-        Admin::Users => return Ok(show(&all(options, trust, Some(timeout))?, "", json)),
-        Admin::AllKeys => {
-            let AccountTold::Accounts(accounts, _) = all(options, trust, Some(timeout))? else {
+        AdminCommand::Users => return Ok(format_response(&list_accounts(options, trust, Some(timeout))?, "", json)),
+        AdminCommand::AllKeys => {
+            let AccountResponse::Accounts(accounts, _) = list_accounts(options, trust, Some(timeout))? else {
                 return Err(unexpected());
             };
             let (mut connection, mut keys) = (connect()?, Vec::new());
@@ -37,21 +39,21 @@ pub fn administer(
         }
         _ => {}
     }
-    let Some((request, summary)) = admin(command)? else { return Ok(Vec::new()) };
+    let Some((request, summary)) = admin_request(command)? else { return Ok(Vec::new()) };
     let response = connect()?.request(request.clone())?.map_err(|rejection| explain(&request, rejection))?;
-    Ok(show(&response, &summary, json))
+    Ok(format_response(&response, &summary, json))
 }
 
-type Rejection = (Code, String);
+type Rejection = (ErrorCode, String);
 
-fn failure((code, text): Rejection) -> Failed {
-    (refusal_code(code), text)
+fn failure((code, text): Rejection) -> Failure {
+    (rejection_code(code), text)
 }
 
 /// Replaces a server message that is written for users with one for administrators.
-fn explain(request: &AccountAsk, (code, mut text): Rejection) -> Failed {
-    if let (AccountAsk::Administer(AdminAsk::Add { name, .. }), Code::NameOwned) = (request, code) {
-        let name = clean(name);
+fn explain(request: &AccountRequest, (code, mut text): Rejection) -> Failure {
+    if let (AccountRequest::Administer(AdminRequest::Add { name, .. }), ErrorCode::NameOwned) = (request, code) {
+        let name = sanitize(name);
         text = format!(
             "the account {name} already exists and was not changed. Check who owns it: \
              `syncnetctl user password --revoke-keys {name}` takes it over, and \
@@ -61,19 +63,19 @@ fn explain(request: &AccountAsk, (code, mut text): Rejection) -> Failed {
     failure((code, text))
 }
 
-fn unexpected() -> Failed {
-    (REFUSED, "unexpected response from the server".to_string())
+fn unexpected() -> Failure {
+    (EXIT_REJECTED, "unexpected response from the server".to_string())
 }
 
-struct Connection {
-    asker: Asker,
+struct AdminConnection {
+    requester: Requester,
     timeout: Duration,
 }
 
-impl Connection {
-    fn request(&mut self, request: AccountAsk) -> Result<Result<AccountTold, Rejection>, Failed> {
-        self.asker.renew(self.timeout);
-        match self.asker.try_ask(Question::Account(request))? {
+impl AdminConnection {
+    fn request(&mut self, request: AccountRequest) -> Result<Result<AccountResponse, Rejection>, Failure> {
+        self.requester.reset_timeout(self.timeout);
+        match self.requester.try_query(Query::Account(request))? {
             Ok(Event::Account { told, .. }) => Ok(Ok(told)),
             Ok(_) => Err(unexpected()),
             Err(rejection) => Ok(Err(rejection)),
@@ -81,14 +83,14 @@ impl Connection {
     }
 
     /// Returns an account's keys, oldest first. An account that was just deleted has none.
-    fn keys(&mut self, name: &str) -> Result<Vec<KeyInfo>, Failed> {
-        match self.request(AccountAsk::Keys { name: name.to_string() })? {
-            Ok(AccountTold::Keys(mut keys)) => {
+    fn keys(&mut self, name: &str) -> Result<Vec<KeyInfo>, Failure> {
+        match self.request(AccountRequest::Keys { name: name.to_string() })? {
+            Ok(AccountResponse::Keys(mut keys)) => {
                 keys.sort_by_key(|key| key.since_ms);
                 Ok(keys)
             }
             Ok(_) => Err(unexpected()),
-            Err((Code::NoSuchAccount, _)) => Ok(Vec::new()),
+            Err((ErrorCode::NoSuchAccount, _)) => Ok(Vec::new()),
             Err(rejection) => Err(failure(rejection)),
         }
     }

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::agent::calls::{Options, Question};
+use crate::agent::calls::{Options, Query};
 use crate::client::key::Replacement;
-use crate::programs::asking::{Asker, Failed};
-use crate::programs::{complain, refusal_code};
-use crate::talk::{AccountAsk, AccountTold, Code, KeySecret};
-use crate::tls::trust::Trust;
+use crate::programs::asking::{Failure, Requester};
+use crate::programs::{print_error, rejection_code};
+use crate::talk::{AccountRequest, AccountResponse, ErrorCode, KeySecret};
+use crate::tls::trust::TlsConnector;
 
 /// Sends a login or registration. If the key in `key_file` was revoked, repeats it with a new key and stores that.
 ///
@@ -16,31 +16,31 @@ use crate::tls::trust::Trust;
 /// Returns the exit code and message. The key file is then unchanged.
 pub fn log_in(
     options: Options,
-    trust: Trust,
-    mut request: AccountAsk,
+    trust: TlsConnector,
+    mut request: AccountRequest,
     key_file: &Path,
     timeout: Option<Duration>,
-) -> Result<AccountTold, Failed> {
-    let mut cluster = Asker::start(options, trust, timeout)?;
-    match cluster.try_ask(Question::Account(request.clone()))? {
-        Ok(_) => return Ok(AccountTold::Done),
-        Err((Code::KeyRevoked, _)) => {}
-        Err((code, text)) => return Err((refusal_code(code), text)),
+) -> Result<AccountResponse, Failure> {
+    let mut cluster = Requester::start(options, trust, timeout)?;
+    match cluster.try_query(Query::Account(request.clone()))? {
+        Ok(_) => return Ok(AccountResponse::Done),
+        Err((ErrorCode::KeyRevoked, _)) => {}
+        Err((code, text)) => return Err((rejection_code(code), text)),
     }
     let path = key_file.display();
-    let failed = |error| {
+    let to_failure = |error| {
         let text = format!("cannot replace the revoked key in {path}: {error}; set SYNCNET_KEY_FILE to a new file");
-        (refusal_code(Code::KeyRevoked), text)
+        (rejection_code(ErrorCode::KeyRevoked), text)
     };
-    let replacement = Replacement::prepare(key_file).map_err(failed)?;
-    if let AccountAsk::Login { key, .. } | AccountAsk::Register { key, .. } = &mut request {
+    let replacement = Replacement::prepare(key_file).map_err(to_failure)?;
+    if let AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. } = &mut request {
         key.secret = KeySecret(replacement.key);
     }
-    cluster.ask(Question::Account(request))?;
-    replacement.commit().map_err(failed)?;
-    complain(&format!(
+    cluster.query(Query::Account(request))?;
+    replacement.commit().map_err(to_failure)?;
+    print_error(&format!(
         "replaced the revoked key in {path}. Restart running chats. \
          If you use this file with another cluster, log in there again and revoke the old key"
     ));
-    Ok(AccountTold::Done)
+    Ok(AccountResponse::Done)
 }

@@ -2,12 +2,12 @@
 
 use crate::limits;
 use crate::plain::is_blank;
-use crate::talk::{Amendment, Standing};
+use crate::talk::{Amendment, RoomRole};
 use crate::types::Span;
 
 /// A parsed line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Typed {
+pub enum ChatInput {
     /// A blank line.
     Nothing,
     /// A message.
@@ -35,7 +35,7 @@ pub enum Typed {
     /// `/msg NAMES [TEXT]`
     Tell(Vec<String>, String),
     /// `/set NAME ROLE`, `/invite NAME`, or `/remove NAME` if the role is `None`.
-    Place(String, Option<Standing>),
+    Place(String, Option<RoomRole>),
     /// `/rename ROOM`
     Title(String),
     /// `/archive` and `/reopen`
@@ -62,38 +62,38 @@ pub enum Typed {
     Wrong(String),
 }
 
-impl Typed {
+impl ChatInput {
     /// Returns true if the input's meaning depends on the current room.
     #[must_use]
     pub fn needs_room(&self) -> bool {
         match self {
-            Typed::Text(_)
-            | Typed::Create(_)
-            | Typed::Private(_)
-            | Typed::Join(_)
-            | Typed::Leave(_)
-            | Typed::Who(_)
-            | Typed::History(_)
-            | Typed::Since(_)
-            | Typed::Reply(_)
-            | Typed::Search(_)
-            | Typed::Topic(_)
-            | Typed::Place(..)
-            | Typed::Title(_)
-            | Typed::Archive(_)
-            | Typed::Delete(_)
-            | Typed::Amend(..) => true,
+            ChatInput::Text(_)
+            | ChatInput::Create(_)
+            | ChatInput::Private(_)
+            | ChatInput::Join(_)
+            | ChatInput::Leave(_)
+            | ChatInput::Who(_)
+            | ChatInput::History(_)
+            | ChatInput::Since(_)
+            | ChatInput::Reply(_)
+            | ChatInput::Search(_)
+            | ChatInput::Topic(_)
+            | ChatInput::Place(..)
+            | ChatInput::Title(_)
+            | ChatInput::Archive(_)
+            | ChatInput::Delete(_)
+            | ChatInput::Amend(..) => true,
             // Must stay in order with the other lines, because `/edit` refers to the last one.
-            Typed::Tell(..) => true,
-            Typed::Nothing
-            | Typed::Rooms
-            | Typed::WhereAmI
-            | Typed::Name(_)
-            | Typed::Ping
-            | Typed::Status
-            | Typed::Help
-            | Typed::Quit
-            | Typed::Wrong(_) => false,
+            ChatInput::Tell(..) => true,
+            ChatInput::Nothing
+            | ChatInput::Rooms
+            | ChatInput::WhereAmI
+            | ChatInput::Name(_)
+            | ChatInput::Ping
+            | ChatInput::Status
+            | ChatInput::Help
+            | ChatInput::Quit
+            | ChatInput::Wrong(_) => false,
         }
     }
 }
@@ -138,83 +138,85 @@ pub const HELP: &str = "\
 
 /// Parses one line of input.
 #[must_use]
-pub fn parse(line: &str) -> Typed {
+pub fn parse(line: &str) -> ChatInput {
     let line = line.trim_end_matches(['\r', '\n']);
     if is_blank(line) {
-        return Typed::Nothing;
+        return ChatInput::Nothing;
     }
     let Some(command) = line.strip_prefix('/') else {
-        return Typed::Text(line.to_string());
+        return ChatInput::Text(line.to_string());
     };
     if command.starts_with('/') {
-        return Typed::Text(command.to_string());
+        return ChatInput::Text(command.to_string());
     }
     let (word, rest) = command.split_once(char::is_whitespace).unwrap_or((command, ""));
     let rest = rest.trim();
     let (first, more) =
         rest.split_once(char::is_whitespace).map_or((rest, ""), |(first, more)| (first, more.trim_start()));
-    let given = || (!rest.is_empty()).then(|| rest.to_string());
-    let needs = |what: &str| Typed::Wrong(format!("usage: /{word} {what}"));
+    let argument = || (!rest.is_empty()).then(|| rest.to_string());
+    let usage = |arguments: &str| ChatInput::Wrong(format!("usage: /{word} {arguments}"));
     match word.to_ascii_lowercase().as_str() {
-        "create" => given().map_or_else(|| needs("ROOM"), Typed::Create),
-        "join" => given().map_or_else(|| needs("ROOM"), Typed::Join),
-        "leave" => Typed::Leave(given()),
-        "rooms" => Typed::Rooms,
-        "who" => Typed::Who(given()),
-        "whereami" => Typed::WhereAmI,
-        "history" if rest.is_empty() => Typed::History(HISTORY_DEFAULT),
+        "create" => argument().map_or_else(|| usage("ROOM"), ChatInput::Create),
+        "join" => argument().map_or_else(|| usage("ROOM"), ChatInput::Join),
+        "leave" => ChatInput::Leave(argument()),
+        "rooms" => ChatInput::Rooms,
+        "who" => ChatInput::Who(argument()),
+        "whereami" => ChatInput::WhereAmI,
+        "history" if rest.is_empty() => ChatInput::History(HISTORY_DEFAULT),
         "history" => rest.parse().map_or_else(
-            |_| Typed::Wrong(format!("/history: {rest} is not a valid number of messages")),
-            Typed::History,
+            |_| ChatInput::Wrong(format!("/history: {rest} is not a valid number of messages")),
+            ChatInput::History,
         ),
-        "topic" => Typed::Topic(given()),
-        "private" => given().map_or_else(|| needs("ROOM"), Typed::Private),
-        "msg" | "tell" if rest.is_empty() => needs("NAME"),
+        "topic" => ChatInput::Topic(argument()),
+        "private" => argument().map_or_else(|| usage("ROOM"), ChatInput::Private),
+        "msg" | "tell" if rest.is_empty() => usage("NAME"),
         "msg" | "tell" => {
-            let people = first.split(',').filter(|name| !name.is_empty()).map(str::to_string);
-            Typed::Tell(people.collect(), more.to_string())
+            let recipients = first.split(',').filter(|name| !name.is_empty()).map(str::to_string);
+            ChatInput::Tell(recipients.collect(), more.to_string())
         }
-        "invite" => given().map_or_else(|| needs("NAME"), |name| Typed::Place(name, Some(Standing::Member))),
-        "remove" => given().map_or_else(|| needs("NAME"), |name| Typed::Place(name, None)),
-        "set" => match Standing::named(more) {
-            Some(standing) => Typed::Place(first.to_string(), Some(standing)),
-            None => needs("NAME owner|moderator|member|muted|banned"),
+        "invite" => argument().map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, Some(RoomRole::Member))),
+        "remove" => argument().map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, None)),
+        "set" => match RoomRole::from_name(more) {
+            Some(role) => ChatInput::Place(first.to_string(), Some(role)),
+            None => usage("NAME owner|moderator|member|muted|banned"),
         },
-        "rename" => given().map_or_else(|| needs("ROOM"), Typed::Title),
-        "archive" => Typed::Archive(true),
-        "reopen" => Typed::Archive(false),
-        "delete" => given().map_or_else(|| needs("ROOM"), Typed::Delete),
-        "edit" => {
-            given().map_or_else(|| needs("TEXT"), |text| Typed::Amend(Amendment::Text(text.into()), String::new()))
-        }
-        "undo" => Typed::Amend(Amendment::Deleted, rest.to_string()),
-        "reply" => given().map_or_else(|| needs("TEXT"), Typed::Reply),
-        "react" if rest.is_empty() => needs("EMOJI"),
-        "react" => Typed::Amend(Amendment::Reaction(first.to_string().into(), true), more.to_string()),
-        "take" | "ack" => Typed::Amend(Amendment::Taken, rest.to_string()),
-        "settle" => Typed::Amend(Amendment::Settled, rest.to_string()),
-        "since" => match Span::read(rest) {
-            Some(ago) => Typed::Since(Some(ago)),
-            None if rest.is_empty() => Typed::Since(None),
-            None => needs("TIME (such as 10m or 2h)"),
+        "rename" => argument().map_or_else(|| usage("ROOM"), ChatInput::Title),
+        "archive" => ChatInput::Archive(true),
+        "reopen" => ChatInput::Archive(false),
+        "delete" => argument().map_or_else(|| usage("ROOM"), ChatInput::Delete),
+        "edit" => argument()
+            .map_or_else(|| usage("TEXT"), |text| ChatInput::Amend(Amendment::Text(text.into()), String::new())),
+        "undo" => ChatInput::Amend(Amendment::Deleted, rest.to_string()),
+        "reply" => argument().map_or_else(|| usage("TEXT"), ChatInput::Reply),
+        "react" if rest.is_empty() => usage("EMOJI"),
+        "react" => ChatInput::Amend(Amendment::Reaction(first.to_string().into(), true), more.to_string()),
+        "take" | "ack" => ChatInput::Amend(Amendment::Taken, rest.to_string()),
+        "settle" => ChatInput::Amend(Amendment::Settled, rest.to_string()),
+        "since" => match Span::parse(rest) {
+            Some(ago) => ChatInput::Since(Some(ago)),
+            None if rest.is_empty() => ChatInput::Since(None),
+            None => usage("TIME (such as 10m or 2h)"),
         },
         "remind" => {
-            let (least, most) = limits::REMINDER_EVERY;
-            match Span::read(first).filter(|every| (least..=most).contains(every)) {
-                Some(every) => {
-                    Typed::Amend(Amendment::Reminder { text: "".into(), every_ms: every.as_ms() }, more.to_string())
-                }
-                None => needs("TIME (1m to 24h)"),
+            let (min, max) = limits::REMINDER_INTERVAL_RANGE;
+            match Span::parse(first).filter(|interval| (min..=max).contains(interval)) {
+                Some(interval) => ChatInput::Amend(
+                    Amendment::Reminder { text: "".into(), every_ms: interval.as_ms() },
+                    more.to_string(),
+                ),
+                None => usage("TIME (1m to 24h)"),
             }
         }
-        "search" if rest.is_empty() => needs("WORDS"),
-        "search" => Typed::Search(rest.to_string()),
-        "name" | "nick" => given().map_or_else(|| needs("NAME"), Typed::Name),
-        "ping" => Typed::Ping,
-        "status" => Typed::Status,
-        "help" | "" => Typed::Help,
-        "quit" | "exit" => Typed::Quit,
-        _ => Typed::Wrong(format!("unknown command /{word}; /help lists the commands, //{word} sends it as a message")),
+        "search" if rest.is_empty() => usage("WORDS"),
+        "search" => ChatInput::Search(rest.to_string()),
+        "name" | "nick" => argument().map_or_else(|| usage("NAME"), ChatInput::Name),
+        "ping" => ChatInput::Ping,
+        "status" => ChatInput::Status,
+        "help" | "" => ChatInput::Help,
+        "quit" | "exit" => ChatInput::Quit,
+        _ => ChatInput::Wrong(format!(
+            "unknown command /{word}; /help lists the commands, //{word} sends it as a message"
+        )),
     }
 }
 
@@ -224,18 +226,18 @@ mod tests {
 
     #[test]
     fn one_slash_starts_a_command_and_two_escape_it() {
-        assert_eq!(parse("hello /join"), Typed::Text("hello /join".into()));
-        assert_eq!(parse("//etc is full"), Typed::Text("/etc is full".into()));
-        assert_eq!(parse("/join  ops "), Typed::Join("ops".into()));
-        assert_eq!(parse("/JOIN ops"), Typed::Join("ops".into()));
-        assert_eq!(parse("/history 5"), Typed::History(5));
-        assert_eq!(parse("/history"), Typed::History(20));
-        assert_eq!(parse("/topic"), Typed::Topic(None));
-        assert_eq!(parse("/topic new plan"), Typed::Topic(Some("new plan".into())));
-        assert_eq!(parse("  "), Typed::Nothing);
-        assert!(matches!(parse("/join"), Typed::Wrong(_)));
-        assert!(matches!(parse("/history x"), Typed::Wrong(_)));
-        assert!(matches!(parse("/jion ops"), Typed::Wrong(text) if text.contains("/help")));
+        assert_eq!(parse("hello /join"), ChatInput::Text("hello /join".into()));
+        assert_eq!(parse("//etc is full"), ChatInput::Text("/etc is full".into()));
+        assert_eq!(parse("/join  ops "), ChatInput::Join("ops".into()));
+        assert_eq!(parse("/JOIN ops"), ChatInput::Join("ops".into()));
+        assert_eq!(parse("/history 5"), ChatInput::History(5));
+        assert_eq!(parse("/history"), ChatInput::History(20));
+        assert_eq!(parse("/topic"), ChatInput::Topic(None));
+        assert_eq!(parse("/topic new plan"), ChatInput::Topic(Some("new plan".into())));
+        assert_eq!(parse("  "), ChatInput::Nothing);
+        assert!(matches!(parse("/join"), ChatInput::Wrong(_)));
+        assert!(matches!(parse("/history x"), ChatInput::Wrong(_)));
+        assert!(matches!(parse("/jion ops"), ChatInput::Wrong(text) if text.contains("/help")));
     }
 
     #[test]
@@ -274,11 +276,15 @@ mod tests {
         ] {
             let word = command.split(' ').next().unwrap_or_default();
             assert!(HELP.contains(&format!("/{word} ")), "{command}");
-            assert!(!matches!(parse(&format!("/{command}")), Typed::Wrong(_)), "{command}");
+            assert!(!matches!(parse(&format!("/{command}")), ChatInput::Wrong(_)), "{command}");
         }
-        for wrong in ["/msg", "/set ann king", "/remind", "/remind 59s", "/search", "/since soon", "/edit", "/delete"] {
-            assert!(matches!(parse(wrong), Typed::Wrong(_)), "{wrong}");
+        for invalid in ["/msg", "/set ann king", "/remind", "/remind 59s", "/search", "/since soon", "/edit", "/delete"]
+        {
+            assert!(matches!(parse(invalid), ChatInput::Wrong(_)), "{invalid}");
         }
-        assert_eq!(parse("/msg ann,bob  hello you"), Typed::Tell(vec!["ann".into(), "bob".into()], "hello you".into()));
+        assert_eq!(
+            parse("/msg ann,bob  hello you"),
+            ChatInput::Tell(vec!["ann".into(), "bob".into()], "hello you".into())
+        );
     }
 }

@@ -47,11 +47,11 @@ impl AbovePrompt {
     /// Returns the output that replaces the line of `message` with `text`, or `None` if that line is no longer tracked.
     pub fn rewrite(&mut self, message: (RoomId, Seq), text: String) -> Option<String> {
         let at = self.lines.iter().rposition(|line| line.message == Some(message))?;
-        let mut again = self.lines.split_off(at);
-        let up: usize = again.iter().map(|line| line.rows).sum();
-        again.front_mut()?.text = text;
-        again.iter().for_each(|line| self.printed(line.message, &line.text));
-        let texts: Vec<&str> = again.iter().map(|line| line.text.as_str()).collect();
+        let mut redrawn = self.lines.split_off(at);
+        let up: usize = redrawn.iter().map(|line| line.rows).sum();
+        redrawn.front_mut()?.text = text;
+        redrawn.iter().for_each(|line| self.printed(line.message, &line.text));
+        let texts: Vec<&str> = redrawn.iter().map(|line| line.text.as_str()).collect();
         Some(format!("\r\x1b[{up}A\x1b[J{}", texts.join("\n")))
     }
 

@@ -15,52 +15,52 @@ use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{Editor, ExternalPrinter};
 
-use super::model::{Do, Model};
-use super::names::Names;
+use super::model::{ChatModel, Effect};
+use super::names::Completions;
 use super::screen::AbovePrompt;
 use crate::agent::calls::{Call, Event, Options};
 use crate::client::link::Client;
 use crate::limits;
 use crate::programs::render::Style;
-use crate::programs::time::Clock;
-use crate::programs::{self, complain};
-use crate::tls::trust::Trust;
+use crate::programs::time::LocalClock;
+use crate::programs::{self, print_error};
+use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Seq};
 
 /// An acknowledgment that takes longer than this is reported as pending.
-const SLOW: Duration = Duration::from_secs(1);
+const SLOW_ACK: Duration = Duration::from_secs(1);
 
 /// How long the next prompt waits for the output of the previous line. The wait must be bounded: without an active
 /// prompt the editor buffers only one line, so printing a second one blocks until the prompt appears, which would
 /// deadlock.
-const TURN: Duration = Duration::from_millis(200);
+const PROMPT_WAIT: Duration = Duration::from_millis(200);
 
 /// Capacity of the input queue, in lines.
-const KEYS_MAX: usize = 1024;
+const INPUT_QUEUE_MAX: usize = 1024;
 
 /// Input from the prompt thread.
-enum Key {
+enum TerminalInput {
     Line(String),
     /// Ctrl-C.
     Interrupt,
     /// Invalid UTF-8, which makes the editor discard the line typed so far.
-    Garbled,
+    InvalidUtf8,
     /// A line that may be mangled and is offered for editing again instead of being sent, with the reason.
-    Rest(&'static str),
+    Mangled(&'static str),
     /// Ctrl-D, or the terminal was closed.
     End,
 }
 
 /// Returns true if stdin is a terminal. Otherwise each line of stdin is a message (see `send`).
 #[must_use]
-pub fn is_there() -> bool {
+pub fn is_interactive() -> bool {
     std::io::stdin().is_terminal()
 }
 
 /// Prints plain lines to a stdout that is not a terminal, such as a pipe to `tee`.
-struct Piped;
+struct PipePrinter;
 
-impl ExternalPrinter for Piped {
+impl ExternalPrinter for PipePrinter {
     fn print(&mut self, lines: String) -> rustyline::Result<()> {
         let mut out = std::io::stdout().lock();
         out.write_all(lines.as_bytes())?;
@@ -69,25 +69,25 @@ impl ExternalPrinter for Piped {
 }
 
 /// Time that a starting prompt needs to finish configuring the terminal.
-const BEGINS: Duration = Duration::from_millis(20);
+const PROMPT_SETUP: Duration = Duration::from_millis(20);
 
 /// Restores the terminal settings on any exit. The prompt thread may be editing a line or about to start one.
-struct Restore(Option<Termios>);
+struct TerminalGuard(Option<Termios>);
 
-impl Drop for Restore {
+impl Drop for TerminalGuard {
     fn drop(&mut self) {
         if let Some(termios) = &self.0 {
-            std::thread::sleep(BEGINS);
+            std::thread::sleep(PROMPT_SETUP);
             // Erase any new prompt and turn off bracketed paste, which the editor enabled.
             let _ = write!(std::io::stdout(), "\r\x1b[K\x1b[?2004l");
             let _ = std::io::stdout().flush();
-            set_back(termios);
+            restore_termios(termios);
         }
     }
 }
 
 /// Applies `termios` immediately, without blocking on a terminal that accepts no output.
-fn set_back(termios: &Termios) {
+fn restore_termios(termios: &Termios) {
     let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, termios);
 }
 
@@ -100,62 +100,72 @@ fn stop_signal() -> SigSet {
 
 /// Runs the interactive chat and returns the exit code. `history` is the input history file.
 #[must_use]
-pub fn run(options: Options, trust: Trust, room: String, style: Style, history: Option<PathBuf>) -> u8 {
-    let (name, names) = (options.name.clone(), Names::default());
+pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, history: Option<PathBuf>) -> u8 {
+    let (name, names) = (options.name.clone(), Completions::default());
     let termios = tcgetattr(std::io::stdin()).ok();
-    let before = termios.clone();
+    let original = termios.clone();
     let is_piped = !std::io::stdout().is_terminal();
     if !is_piped {
         // Threads spawned from here on inherit the signal mask.
         let _ = stop_signal().thread_block();
     }
-    let is_disturbed = Arc::new(AtomicBool::new(false));
+    let screen_changed = Arc::new(AtomicBool::new(false));
     let started = (|| {
-        signal_hook::flag::register(signal_hook::consts::SIGCONT, Arc::clone(&is_disturbed))?;
+        signal_hook::flag::register(signal_hook::consts::SIGCONT, Arc::clone(&screen_changed))?;
         let (editor, printer): (_, Box<dyn ExternalPrinter>) = if is_piped {
-            (None, Box::new(Piped))
+            (None, Box::new(PipePrinter))
         } else {
             let (editor, printer) = prompt(names.clone())?;
             (Some(editor), Box::new(printer))
         };
-        let interrupts = programs::interrupts(move || before.iter().for_each(set_back))?;
+        let interrupts = programs::interrupts(move || original.iter().for_each(restore_termios))?;
         let (client, events) = Client::start(options, trust)?;
         Ok::<_, ReadlineError>((editor, printer, interrupts, client, events))
     })();
     let (editor, printer, interrupts, client, events) = match started {
         Ok(started) => started,
         Err(error) => {
-            complain(&format!("cannot start the chat: {error}"));
-            return programs::REFUSED;
+            print_error(&format!("cannot start the chat: {error}"));
+            return programs::EXIT_REJECTED;
         }
     };
-    let _restore = (!is_piped).then(|| Restore(termios));
-    let (next, turns) = bounded(1);
-    let (keys, typed) = bounded(KEYS_MAX);
-    let disturbs = Arc::clone(&is_disturbed);
-    let reading = std::thread::Builder::new().name("syncnet-prompt".to_string()).spawn(move || match editor {
-        Some(editor) => read(editor, history.as_deref(), &turns, &keys, &disturbs),
-        None => read_lines(&keys),
+    let _restore = (!is_piped).then(|| TerminalGuard(termios));
+    let (ready_tx, ready) = bounded(1);
+    let (input_tx, input_rx) = bounded(INPUT_QUEUE_MAX);
+    let changed_flag = Arc::clone(&screen_changed);
+    let spawned = std::thread::Builder::new().name("syncnet-prompt".to_string()).spawn(move || match editor {
+        Some(editor) => run_prompt(editor, history.as_deref(), &ready, &input_tx, &changed_flag),
+        None => read_lines(&input_tx),
     });
-    if let Err(error) = reading {
-        complain(&format!("cannot spawn thread: {error}"));
-        return programs::REFUSED;
+    if let Err(error) = spawned {
+        print_error(&format!("cannot spawn thread: {error}"));
+        return programs::EXIT_REJECTED;
     }
-    let mut model = Model::new(name, room, style, Clock::local());
+    let mut model = ChatModel::new(name, room, style, LocalClock::local());
     model.is_recorded = is_piped;
     let screen = AbovePrompt::default();
-    let mut chat =
-        Chat { model, names, client, printer, screen, is_disturbed, next, interrupted: false, is_piped, ending: false };
-    chat.all(&events, &typed, &interrupts)
+    let mut chat = TerminalChat {
+        model,
+        names,
+        client,
+        printer,
+        screen,
+        screen_changed,
+        ready_tx,
+        interrupted: false,
+        is_piped,
+        is_exiting: false,
+    };
+    chat.event_loop(&events, &input_rx, &interrupts)
 }
 
 /// Creates the line editor and the printer for output above its prompt.
-fn prompt(names: Names) -> rustyline::Result<(Editor<Names, FileHistory>, impl ExternalPrinter + 'static)> {
+fn prompt(names: Completions) -> rustyline::Result<(Editor<Completions, FileHistory>, impl ExternalPrinter + 'static)> {
     let config = Config::builder().max_history_size(limits::CLIENT_HISTORY_LINES_MAX)?;
-    // `Names` highlights nothing, but it can only detect Ctrl-R as a highlighter.
+    // `Completions` highlights nothing, but it can only detect Ctrl-R as a highlighter.
     let config =
         config.color_mode(ColorMode::Forced).auto_add_history(true).completion_type(CompletionType::List).build();
-    let mut editor: Editor<Names, FileHistory> = Editor::with_config(config)?;
+    let mut editor: Editor<Completions, FileHistory> = Editor::with_config(config)?;
     editor.set_helper(Some(names));
     if log::set_logger(&EditorLog).is_ok() {
         log::set_max_level(log::LevelFilter::Debug);
@@ -169,27 +179,27 @@ fn prompt(names: Names) -> rustyline::Result<(Editor<Names, FileHistory>, impl E
 }
 
 /// Reads typed lines without a prompt.
-fn read_lines(keys: &Sender<Key>) {
+fn read_lines(input_tx: &Sender<TerminalInput>) {
     for line in std::io::stdin().lines() {
-        let key = match line {
-            Ok(line) => Key::Line(line),
-            Err(error) if error.kind() == ErrorKind::InvalidData => Key::Garbled,
+        let input = match line {
+            Ok(line) => TerminalInput::Line(line),
+            Err(error) if error.kind() == ErrorKind::InvalidData => TerminalInput::InvalidUtf8,
             Err(_) => break,
         };
-        if keys.send(key).is_err() {
+        if input_tx.send(input).is_err() {
             return;
         }
     }
-    let _ = keys.send(Key::End);
+    let _ = input_tx.send(TerminalInput::End);
 }
 
-/// Runs the prompt. Waits for a signal on `turns` before each line so that the previous line's output is printed first.
-fn read(
-    mut editor: Editor<Names, FileHistory>,
+/// Runs the prompt. Waits for a signal on `ready` before each line so that the previous line's output is printed first.
+fn run_prompt(
+    mut editor: Editor<Completions, FileHistory>,
     history: Option<&Path>,
-    turns: &Receiver<()>,
-    keys: &Sender<Key>,
-    disturbs: &AtomicBool,
+    ready: &Receiver<()>,
+    input_tx: &Sender<TerminalInput>,
+    changed_flag: &AtomicBool,
 ) {
     let _ = stop_signal().thread_unblock();
     if let Some(file) = history {
@@ -197,44 +207,45 @@ fn read(
         let _ = file.parent().map(std::fs::create_dir_all);
         let _ = editor.load_history(file);
     }
-    let (mut is_garbled, mut rest) = (false, String::new());
-    while turns.recv_timeout(TURN) != Err(RecvTimeoutError::Disconnected) {
+    let (mut was_invalid, mut rest) = (false, String::new());
+    while ready.recv_timeout(PROMPT_WAIT) != Err(RecvTimeoutError::Disconnected) {
         let line = editor.readline_with_initial("> ", (&std::mem::take(&mut rest), ""));
-        disturbs.store(true, Ordering::Relaxed);
-        let key = match line {
+        changed_flag.store(true, Ordering::Relaxed);
+        let input = match line {
             Ok(line) => {
-                let why = match (std::mem::take(&mut is_garbled), HAS_REMAINS.swap(false, Ordering::Relaxed)) {
-                    (true, _) => Some("not sent: part of the line was lost; check what remains"),
-                    (_, true) => Some("not sent: the line may contain fragments of color codes; remove them"),
-                    _ => None,
-                };
+                let reason =
+                    match (std::mem::take(&mut was_invalid), HAS_ESCAPE_FRAGMENT.swap(false, Ordering::Relaxed)) {
+                        (true, _) => Some("not sent: part of the line was lost; check what remains"),
+                        (_, true) => Some("not sent: the line may contain fragments of color codes; remove them"),
+                        _ => None,
+                    };
                 // Let commands through, since they are not posted as messages.
-                if let Some(why) = why.filter(|_| !line.starts_with('/')) {
+                if let Some(reason) = reason.filter(|_| !line.starts_with('/')) {
                     rest = line;
-                    Key::Rest(why)
+                    TerminalInput::Mangled(reason)
                 } else {
                     // Save immediately, because the program may exit at any time.
                     if let Some(file) = history {
                         let _ = editor.append_history(file);
                     }
-                    Key::Line(line)
+                    TerminalInput::Line(line)
                 }
             }
-            Err(ReadlineError::Interrupted) => Key::Interrupt,
+            Err(ReadlineError::Interrupted) => TerminalInput::Interrupt,
             Err(ReadlineError::Io(error)) if error.kind() == ErrorKind::InvalidData => {
-                is_garbled = true;
-                Key::Garbled
+                was_invalid = true;
+                TerminalInput::InvalidUtf8
             }
-            Err(_) => Key::End,
+            Err(_) => TerminalInput::End,
         };
-        if keys.send(key).is_err() {
+        if input_tx.send(input).is_err() {
             return;
         }
     }
 }
 
 /// Set when the editor consumed the start of an escape sequence and treated the rest as text.
-static HAS_REMAINS: AtomicBool = AtomicBool::new(false);
+static HAS_ESCAPE_FRAGMENT: AtomicBool = AtomicBool::new(false);
 
 /// Intercepts the editor's log, the only place where it reports an unsupported escape sequence.
 struct EditorLog;
@@ -247,10 +258,11 @@ impl log::Log for EditorLog {
     fn log(&self, record: &log::Record<'_>) {
         if self.enabled(record.metadata()) {
             let text = record.args().to_string();
-            let read = text.strip_prefix("unsupported esc sequence: \\E[").map(|read| read.trim_end_matches('\''));
+            let sequence =
+                text.strip_prefix("unsupported esc sequence: \\E[").map(|sequence| sequence.trim_end_matches('\''));
             // A complete sequence ends with a byte in this range.
-            if read.is_some_and(|read| !read.ends_with(|c| ('@'..='~').contains(&c))) {
-                HAS_REMAINS.store(true, Ordering::Relaxed);
+            if sequence.is_some_and(|sequence| !sequence.ends_with(|c| ('@'..='~').contains(&c))) {
+                HAS_ESCAPE_FRAGMENT.store(true, Ordering::Relaxed);
             }
         }
     }
@@ -258,120 +270,125 @@ impl log::Log for EditorLog {
     fn flush(&self) {}
 }
 
-struct Chat {
-    model: Model,
-    names: Names,
+struct TerminalChat {
+    model: ChatModel,
+    names: Completions,
     client: Client,
     printer: Box<dyn ExternalPrinter>,
     screen: AbovePrompt,
     /// Set when the screen changed outside the chat's control: a line was entered, or the process was suspended.
-    is_disturbed: Arc<AtomicBool>,
-    next: Sender<()>,
+    screen_changed: Arc<AtomicBool>,
+    ready_tx: Sender<()>,
     interrupted: bool,
     /// Stdout is not a terminal.
     is_piped: bool,
     /// The program is about to exit, so output cannot be left to the prompt thread.
-    ending: bool,
+    is_exiting: bool,
 }
 
-impl Chat {
-    fn all(&mut self, events: &Receiver<Event>, typed: &Receiver<Key>, interrupts: &Receiver<()>) -> u8 {
+impl TerminalChat {
+    fn event_loop(
+        &mut self,
+        events: &Receiver<Event>,
+        input_rx: &Receiver<TerminalInput>,
+        interrupts: &Receiver<()>,
+    ) -> u8 {
         if let Some(code) = self.drain() {
-            return self.end(code, events);
+            return self.shut_down(code, events);
         }
-        let _ = self.next.try_send(());
+        let _ = self.ready_tx.try_send(());
         loop {
             let pending = self.model.pending() > 0;
-            let wait = if pending { SLOW } else { Duration::from_secs(3600) };
+            let wait = if pending { SLOW_ACK } else { Duration::from_secs(3600) };
             select! {
                 recv(events) -> event => match event {
                     Ok(event) => {
-                        self.names.note(&event);
-                        self.model.event(event);
+                        self.names.record(&event);
+                        self.model.handle_event(event);
                     }
-                    Err(_) => return programs::REFUSED,
+                    Err(_) => return programs::EXIT_REJECTED,
                 },
-                recv(typed) -> key => {
-                    match key {
-                        Ok(Key::Line(line)) => {
+                recv(input_rx) -> input => {
+                    match input {
+                        Ok(TerminalInput::Line(line)) => {
                             self.interrupted = false;
-                            self.model.typed(&line);
+                            self.model.handle_line(&line);
                         }
-                        Ok(Key::Interrupt) if !self.interrupted => {
+                        Ok(TerminalInput::Interrupt) if !self.interrupted => {
                             self.interrupted = true;
                             self.print("-- press Ctrl-C again, Ctrl-D or type /quit to exit");
                         }
-                        Ok(Key::Garbled) => {
+                        Ok(TerminalInput::InvalidUtf8) => {
                             self.print("-- input discarded: not valid UTF-8; set your terminal's encoding to UTF-8");
                         }
-                        Ok(Key::Rest(why)) => self.print(&format!("-- {why}")),
-                        Ok(Key::Interrupt | Key::End) | Err(_) => self.model.quit(),
+                        Ok(TerminalInput::Mangled(reason)) => self.print(&format!("-- {reason}")),
+                        Ok(TerminalInput::Interrupt | TerminalInput::End) | Err(_) => self.model.quit(),
                     }
                     if let Some(code) = self.drain() {
-                        return self.end(code, events);
+                        return self.shut_down(code, events);
                     }
-                    let _ = self.next.try_send(());
+                    let _ = self.ready_tx.try_send(());
                 }
                 recv(interrupts) -> _ => self.model.quit(),
-                default(wait) => self.model.slow(),
+                default(wait) => self.model.report_slow(),
             }
             if let Some(code) = self.drain() {
-                return self.end(code, events);
+                return self.shut_down(code, events);
             }
         }
     }
 
     /// Performs the model's effects. Returns the exit code if the model quits.
     fn drain(&mut self) -> Option<u8> {
-        self.ending |= self.model.ends();
-        let mut instead = None;
-        while let Some(what) = instead.take().or_else(|| self.model.poll()) {
-            match what {
-                Do::Print(line) => self.print(&line),
-                Do::Message(of, line) => self.print_as(Some(of), &line),
-                Do::Rewrite { of, line, or } => match self.screen().rewrite(of, line) {
+        self.is_exiting |= self.model.is_quitting();
+        let mut fallback = None;
+        while let Some(effect) = fallback.take().or_else(|| self.model.poll()) {
+            match effect {
+                Effect::Print(line) => self.print(&line),
+                Effect::Message(of, line) => self.print_as(Some(of), &line),
+                Effect::Rewrite { of, line, or } => match self.screen().rewrite(of, line) {
                     Some(lines) => self.write(&lines),
-                    None => instead = Some(*or),
+                    None => fallback = Some(*or),
                 },
-                Do::Call(call) => {
+                Effect::Call(call) => {
                     let ticket = match &call {
                         Call::Submit { ticket, .. } => Some(*ticket),
                         _ => None,
                     };
                     match (self.client.try_call(call), ticket) {
-                        (Ok(false), Some(ticket)) => self.model.full(ticket),
+                        (Ok(false), Some(ticket)) => self.model.outbox_full(ticket),
                         (Ok(_), _) => {}
-                        (Err(_), _) => return Some(programs::REFUSED),
+                        (Err(_), _) => return Some(programs::EXIT_REJECTED),
                     }
                 }
-                Do::Quit(code) => return Some(code),
+                Effect::Quit(code) => return Some(code),
             }
         }
         None
     }
 
     /// Closes the session, giving pending messages a last chance to be acknowledged.
-    fn end(&mut self, code: u8, events: &Receiver<Event>) -> u8 {
-        if code == programs::OK {
-            let until = Instant::now() + Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0);
-            while self.model.holds()
-                && let Ok(event) = events.recv_deadline(until)
+    fn shut_down(&mut self, code: u8, events: &Receiver<Event>) -> u8 {
+        if code == programs::EXIT_OK {
+            let deadline = Instant::now() + Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0);
+            while self.model.has_deferred()
+                && let Ok(event) = events.recv_deadline(deadline)
             {
-                self.model.event(event);
+                self.model.handle_event(event);
                 self.drain();
             }
         }
-        if code == programs::OK && self.client.close().is_ok() {
+        if code == programs::EXIT_OK && self.client.close().is_ok() {
             let grace = Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0 * 2);
-            let until = Instant::now() + grace;
-            while let Ok(event) = events.recv_deadline(until) {
+            let deadline = Instant::now() + grace;
+            while let Ok(event) = events.recv_deadline(deadline) {
                 if event == Event::Closed {
                     break;
                 }
                 if matches!(event, Event::Done { .. } | Event::Unknown { .. }) {
-                    self.model.event(event);
-                    while let Some(what) = self.model.poll() {
-                        if let Do::Print(line) = what {
+                    self.model.handle_event(event);
+                    while let Some(effect) = self.model.poll() {
+                        if let Effect::Print(line) = effect {
                             self.print(&line);
                         }
                     }
@@ -383,7 +400,7 @@ impl Chat {
             pending => {
                 self.print(&format!("-- unacknowledged messages: {pending}"));
                 match code {
-                    programs::OK => self.model.gives_up(),
+                    programs::EXIT_OK => self.model.abort_code(),
                     code => code,
                 }
             }
@@ -394,7 +411,7 @@ impl Chat {
     fn screen(&mut self) -> &mut AbovePrompt {
         let size = tcgetwinsize(std::io::stdout()).map(|size| (size.ws_row.into(), size.ws_col.into()));
         self.screen.resize(size.unwrap_or_default());
-        if self.names.was_asked() | self.is_disturbed.swap(false, Ordering::Relaxed) {
+        if self.names.take_was_used() | self.screen_changed.swap(false, Ordering::Relaxed) {
             self.screen.forget();
         }
         &mut self.screen
@@ -410,15 +427,15 @@ impl Chat {
     }
 
     fn write(&mut self, line: &str) {
-        if self.ending && !self.is_piped {
+        if self.is_exiting && !self.is_piped {
             // Overwrite the prompt, in a way that works in both raw and cooked mode.
             let _ = write!(std::io::stdout(), "\r\x1b[K{}\r\n", line.replace('\n', "\r\n"));
             let _ = std::io::stdout().flush();
             return;
         }
         // The prompt thread detects a closed terminal, but a closed pipe is only noticed here.
-        if self.printer.print(format!("{line}\n")).is_err() && self.is_piped && !self.ending {
-            self.ending = true;
+        if self.printer.print(format!("{line}\n")).is_err() && self.is_piped && !self.is_exiting {
+            self.is_exiting = true;
             self.model.quit();
         }
     }

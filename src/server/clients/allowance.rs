@@ -3,7 +3,7 @@
 use crate::limits;
 
 /// The limits for a single client.
-pub struct Allowance {
+pub struct ClientQuota {
     /// Bytes of queued responses above which the client is no longer read.
     pub output: usize,
     /// Commands submitted but not yet applied.
@@ -11,26 +11,26 @@ pub struct Allowance {
     /// Frames per iteration.
     pub frames: usize,
     /// Requests other than commands per iteration.
-    pub questions: usize,
+    pub queries: usize,
 }
 
-impl Allowance {
+impl ClientQuota {
     /// Returns the quota of each client, given the total bytes of responses queued for all clients.
     #[must_use]
-    pub fn of(all: usize) -> Allowance {
-        if all > limits::CLIENTS_OUTPUT_BYTES_MAX {
-            Allowance {
-                output: limits::OUTPUT_BYTES_FEW,
-                commands: limits::COMMANDS_FEW,
-                frames: limits::COMMANDS_FEW,
-                questions: 1,
+    pub fn for_backlog(queued_bytes: usize) -> ClientQuota {
+        if queued_bytes > limits::CLIENTS_OUTPUT_BYTES_MAX {
+            ClientQuota {
+                output: limits::OUTPUT_BYTES_GUARANTEED,
+                commands: limits::COMMANDS_GUARANTEED,
+                frames: limits::COMMANDS_GUARANTEED,
+                queries: 1,
             }
         } else {
-            Allowance {
+            ClientQuota {
                 output: limits::OUTPUT_BYTES_MAX,
                 commands: limits::SESSION_RESULTS_MAX,
-                frames: limits::FRAMES_PER_TURN,
-                questions: limits::QUESTIONS_PER_TURN,
+                frames: limits::FRAMES_PER_ITERATION,
+                queries: limits::QUERIES_PER_ITERATION,
             }
         }
     }
@@ -45,23 +45,26 @@ pub struct SendBudget {
 
 impl Default for SendBudget {
     fn default() -> SendBudget {
-        SendBudget { bytes: limits::CLIENT_SEND_BYTES_PER_TURN, connections: limits::CLIENTS_SENT_TO_PER_TURN }
+        SendBudget {
+            bytes: limits::CLIENT_SEND_BYTES_PER_ITERATION,
+            connections: limits::CLIENTS_FLUSHED_PER_ITERATION,
+        }
     }
 }
 
 /// What may still be read from all clients in this iteration.
-pub struct Budget {
+pub struct ReadBudget {
     pub frames: usize,
-    pub questions: usize,
+    pub queries: usize,
     pub handshake_reads: usize,
 }
 
-impl Default for Budget {
-    fn default() -> Budget {
-        Budget {
-            frames: limits::CLIENT_FRAMES_PER_TURN,
-            questions: limits::CLIENT_QUESTIONS_PER_TURN,
-            handshake_reads: limits::CLIENT_HANDSHAKE_READS_PER_TURN,
+impl Default for ReadBudget {
+    fn default() -> ReadBudget {
+        ReadBudget {
+            frames: limits::CLIENT_FRAMES_PER_ITERATION,
+            queries: limits::CLIENT_QUERIES_PER_ITERATION,
+            handshake_reads: limits::CLIENT_HANDSHAKE_READS_PER_ITERATION,
         }
     }
 }

@@ -2,38 +2,38 @@
 //! briefly stops reading from a client that writes too fast, so nothing is lost and other clients are served.
 
 use crate::limits;
-use crate::node::pace::Pace;
-use crate::server::ready::Ready;
-use crate::talk::Act;
+use crate::node::pace::RateLimiter;
+use crate::server::ready::ReadyList;
+use crate::talk::Operation;
 use crate::types::{AccountId, ConnId, Origin, Span, Tick};
 
 /// How far a writer may run ahead of its rate.
 const BURST: Span = Span::from_ms(1_000);
 /// Extra delay for a throttled writer, so that it resumes with a batch of messages.
-const REST: Span = Span::from_ms(50);
+const RESUME_DELAY: Span = Span::from_ms(50);
 /// A message counts as one more for every this many bytes.
 const MESSAGE_BYTES: usize = 4096;
 /// Weight, in messages, of a change to a room or a name, which every client must be notified of and process.
 const CHANGE_WEIGHT: u64 = 10;
-/// One connection gets 1/`SHARE` of its network's rate, so that it cannot starve the others on that network.
-const SHARE: u64 = 2;
+/// One connection gets 1/`CONNECTION_DIVISOR` of its network's rate, so that it cannot starve the others on that network.
+const CONNECTION_DIVISOR: u64 = 2;
 
 /// A key with its own rate limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Writer {
+enum RateKey {
     Connection(ConnId),
     Account(AccountId),
     Network(Origin),
 }
 
 #[derive(Debug)]
-pub struct Pacing {
-    writers: Pace<Writer>,
-    newcomers: Pace<Origin>,
+pub struct ClientRateLimiter {
+    writers: RateLimiter<RateKey>,
+    connects: RateLimiter<Origin>,
     /// Time charged per message. Zero if there is no limit.
     cost: Span,
     /// Throttled connections, which are not being read.
-    pub waiting: Ready,
+    pub throttled: ReadyList,
 }
 
 /// Returns the weight, in messages, of a text of the given length.
@@ -42,28 +42,28 @@ pub fn weight_of_text(bytes: usize) -> u64 {
 }
 
 /// Returns the weight, in messages, of an operation with the given encoded length.
-pub fn weight(act: &Act<'_>, bytes: usize) -> u64 {
-    match act {
-        Act::Post { .. } | Act::Notify { .. } => weight_of_text(bytes),
-        Act::Create { .. }
-        | Act::Join { .. }
-        | Act::Leave { .. }
-        | Act::Topic { .. }
-        | Act::Rename { .. }
-        | Act::Gather { .. }
-        | Act::Place { .. }
-        | Act::Change { .. }
-        | Act::Amend { .. } => CHANGE_WEIGHT,
-        Act::Close => 1,
+pub fn weight(operation: &Operation<'_>, bytes: usize) -> u64 {
+    match operation {
+        Operation::Post { .. } | Operation::Notify { .. } => weight_of_text(bytes),
+        Operation::Create { .. }
+        | Operation::Join { .. }
+        | Operation::Leave { .. }
+        | Operation::Topic { .. }
+        | Operation::Rename { .. }
+        | Operation::Gather { .. }
+        | Operation::Place { .. }
+        | Operation::Change { .. }
+        | Operation::Amend { .. } => CHANGE_WEIGHT,
+        Operation::Close => 1,
     }
 }
 
-impl Pacing {
+impl ClientRateLimiter {
     #[must_use]
-    pub fn new(messages_per_second: u32) -> Pacing {
+    pub fn new(messages_per_second: u32) -> ClientRateLimiter {
         let cost = Span(1_000_000_u64.checked_div(messages_per_second.into()).unwrap_or_default());
-        let newcomers = Pace::new(limits::CONNECT_TIME.times(limits::CONNECTS_AHEAD));
-        Pacing { writers: Pace::new(BURST), newcomers, cost, waiting: Ready::default() }
+        let connects = RateLimiter::new(limits::CONNECT_COST.times(limits::CONNECT_BURST));
+        ClientRateLimiter { writers: RateLimiter::new(BURST), connects, cost, throttled: ReadyList::default() }
     }
 
     /// Charges a write of `weight` messages to the connection, its network and its account. Clients on the server's own
@@ -71,7 +71,7 @@ impl Pacing {
     ///
     /// # Errors
     /// Returns the time at which to retry if a limit is exceeded.
-    pub fn take(
+    pub fn charge_write(
         &mut self,
         now: Tick,
         (conn, from, account): (ConnId, Origin, Option<AccountId>),
@@ -80,10 +80,10 @@ impl Pacing {
         if self.cost == Span(0) || from == Origin::default() {
             return Ok(());
         }
-        let shares = [(Writer::Connection(conn), SHARE), (Writer::Network(from), 1)];
-        let shares = shares.into_iter().chain(account.map(|account| (Writer::Account(account), 1)));
+        let shares = [(RateKey::Connection(conn), CONNECTION_DIVISOR), (RateKey::Network(from), 1)];
+        let shares = shares.into_iter().chain(account.map(|account| (RateKey::Account(account), 1)));
         if let Some(wait) = shares.clone().filter_map(|(writer, _)| self.writers.wait(now, &writer)).max() {
-            return Err(now.after(wait).after(REST));
+            return Err(now.after(wait).after(RESUME_DELAY));
         }
         shares.for_each(|(writer, share)| self.writers.spend(now, writer, self.cost.times(weight * share)));
         Ok(())
@@ -93,14 +93,14 @@ impl Pacing {
     ///
     /// # Errors
     /// Returns a message for the client if the limit is exceeded.
-    pub fn connect(&mut self, now: Tick, from: Origin) -> Result<(), String> {
+    pub fn charge_connect(&mut self, now: Tick, from: Origin) -> Result<(), String> {
         if from == Origin::default() {
             return Ok(());
         }
-        if self.newcomers.wait(now, &from).is_some() {
+        if self.connects.wait(now, &from).is_some() {
             return Err("too many new connections from your network; retry in a second".to_owned());
         }
-        self.newcomers.spend(now, from, limits::CONNECT_TIME);
+        self.connects.spend(now, from, limits::CONNECT_COST);
         Ok(())
     }
 }
@@ -110,10 +110,11 @@ mod tests {
     use super::*;
 
     /// Returns how many messages a client writes in ten seconds, at the maximum rate, over `connections` connections.
-    fn written(pacing: &mut Pacing, from: Origin, connections: u64, weight: u64) -> u32 {
+    fn written(limiter: &mut ClientRateLimiter, from: Origin, connections: u64, weight: u64) -> u32 {
         let (mut now, end, mut written) = (Tick(0), Tick::from_ms(10_000), 0);
         while now < end && written < 100_000 {
-            let tries = (0..connections).map(|n| pacing.take(now, (ConnId(from.0 * 100 + n), from, None), weight));
+            let tries =
+                (0..connections).map(|n| limiter.charge_write(now, (ConnId(from.0 * 100 + n), from, None), weight));
             let tries: Vec<_> = tries.collect();
             written += tries.iter().filter(|tried| tried.is_ok()).count() as u32;
             if let Some(next) = tries.into_iter().map(Result::err).min().flatten() {
@@ -125,42 +126,42 @@ mod tests {
 
     #[test]
     fn limits_each_network_and_exempts_local_clients() {
-        let mut pacing = Pacing::new(1000);
+        let mut limiter = ClientRateLimiter::new(1000);
         for network in [Origin(1), Origin(2)] {
-            let written = written(&mut pacing, network, 4, 1);
+            let written = written(&mut limiter, network, 4, 1);
             assert!((10_000..=11_200).contains(&written), "ten seconds plus the burst: {written}");
         }
         let long = weight_of_text(MESSAGE_BYTES);
-        assert!((5_000..=5_700).contains(&written(&mut pacing, Origin(3), 4, long)), "each message counts twice");
-        assert_eq!(written(&mut pacing, Origin::default(), 1, 1), 100_000);
-        assert_eq!(written(&mut Pacing::new(0), Origin(1), 1, 1), 100_000);
+        assert!((5_000..=5_700).contains(&written(&mut limiter, Origin(3), 4, long)), "each message counts twice");
+        assert_eq!(written(&mut limiter, Origin::default(), 1, 1), 100_000);
+        assert_eq!(written(&mut ClientRateLimiter::new(0), Origin(1), 1, 1), 100_000);
     }
 
     #[test]
     fn limits_each_connection_and_account() {
-        let mut pacing = Pacing::new(1000);
-        assert!((5_000..=5_600).contains(&written(&mut pacing, Origin(1), 1, 1)));
+        let mut limiter = ClientRateLimiter::new(1000);
+        assert!((5_000..=5_600).contains(&written(&mut limiter, Origin(1), 1, 1)));
         let (now, account) = (Tick::from_ms(60_000), Some(AccountId(5)));
         let mut from = 0;
         let until = loop {
             from += 1;
-            if let Err(until) = pacing.take(now, (ConnId(from), Origin(from), account), 1) {
+            if let Err(until) = limiter.charge_write(now, (ConnId(from), Origin(from), account), 1) {
                 break until;
             }
         };
         assert!(from > 1000 && until > now, "the account limit applies across networks: {from}");
-        assert!(pacing.take(now, (ConnId(from), Origin(from), None), 1).is_ok());
+        assert!(limiter.charge_write(now, (ConnId(from), Origin(from), None), 1).is_ok());
     }
 
     #[test]
     fn limits_new_connections_after_a_burst() {
-        let mut pacing = Pacing::new(0);
-        let mut come =
-            |now, from| (0..100_000).take_while(|_| pacing.connect(now, Origin(from)).is_ok()).count() as u64;
+        let mut limiter = ClientRateLimiter::new(0);
+        let mut connect_many =
+            |now, from| (0..100_000).take_while(|_| limiter.charge_connect(now, Origin(from)).is_ok()).count() as u64;
         let now = Tick::from_ms(1000);
-        assert_eq!(come(now, 1), limits::CONNECTS_AHEAD + 1);
-        assert_eq!(come(now, 2), limits::CONNECTS_AHEAD + 1, "other networks are unaffected");
-        assert_eq!(come(now.after(limits::CONNECT_TIME.times(10)), 1), 10);
-        assert_eq!(come(now, 0), 100_000, "local clients are exempt");
+        assert_eq!(connect_many(now, 1), limits::CONNECT_BURST + 1);
+        assert_eq!(connect_many(now, 2), limits::CONNECT_BURST + 1, "other networks are unaffected");
+        assert_eq!(connect_many(now.after(limits::CONNECT_COST.times(10)), 1), 10);
+        assert_eq!(connect_many(now, 0), 100_000, "local clients are exempt");
     }
 }

@@ -3,30 +3,30 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use crate::doors::web::{Gate, Refusal, Source};
-use crate::node::{CredentialKind, KEPT_OUT, Node};
-use crate::server::listener::Census;
+use crate::doors::web::{Gate, HttpError, RequestSource};
+use crate::node::{BANNED_MESSAGE, CredentialKind, Node};
+use crate::server::listener::ConnectionCounter;
 use crate::types::{ConnId, Origin};
 
 /// The connections whose latest request was forwarded.
 #[derive(Debug)]
-pub(super) struct Proxied {
-    sources: BTreeMap<ConnId, Source>,
-    census: Census,
+pub(super) struct ProxiedClients {
+    sources: BTreeMap<ConnId, RequestSource>,
+    counter: ConnectionCounter,
 }
 
-impl Default for Proxied {
-    fn default() -> Proxied {
+impl Default for ProxiedClients {
+    fn default() -> ProxiedClients {
         // The total is already limited when connections are accepted.
-        Proxied { sources: BTreeMap::new(), census: Census::new(usize::MAX) }
+        ProxiedClients { sources: BTreeMap::new(), counter: ConnectionCounter::new(usize::MAX) }
     }
 }
 
-impl Proxied {
-    fn enter(&mut self, conn: ConnId, source: &Source) -> Result<(), String> {
+impl ProxiedClients {
+    fn enter(&mut self, conn: ConnId, source: &RequestSource) -> Result<(), String> {
         self.leave(conn);
         if !source.forwarded.is_empty() {
-            self.census.enter(counted_as(source))?;
+            self.counter.acquire(counted_as(source))?;
             self.sources.insert(conn, source.clone());
         }
         Ok(())
@@ -34,7 +34,7 @@ impl Proxied {
 
     pub fn leave(&mut self, conn: ConnId) {
         if let Some(source) = self.sources.remove(&conn) {
-            self.census.leave(counted_as(&source));
+            self.counter.release(counted_as(&source));
         }
     }
 
@@ -46,31 +46,31 @@ impl Proxied {
 }
 
 /// Clients with conflicting headers share one limit, so that they cannot exhaust the limit of a spoofed address.
-fn counted_as(source: &Source) -> IpAddr {
+fn counted_as(source: &RequestSource) -> IpAddr {
     match source.forwarded[..] {
         [address] if Origin::of(address) == source.origin => address,
         _ => IpAddr::from([0; 4]),
     }
 }
 
-fn is_banned(source: &Source, node: &Node) -> bool {
-    source.forwarded.iter().any(|address| node.keeps_out(Origin::of(*address)))
+fn is_banned(source: &RequestSource, node: &Node) -> bool {
+    source.forwarded.iter().any(|address| node.is_banned(Origin::of(*address)))
 }
 
 /// Admission control for the HTTP requests of one connection.
 pub(super) struct RequestGate<'a> {
     pub conn: ConnId,
     pub node: &'a mut Node,
-    pub proxied: &'a mut Proxied,
+    pub proxied: &'a mut ProxiedClients,
 }
 
 impl Gate for RequestGate<'_> {
-    fn admit(&mut self, source: &Source) -> Result<(), Refusal> {
+    fn admit(&mut self, source: &RequestSource) -> Result<(), HttpError> {
         // This also covers a direct keep-alive connection opened before the ban.
-        if self.node.keeps_out(source.origin) || is_banned(source, self.node) {
-            return Err(Refusal::new(403, "banned", KEPT_OUT));
+        if self.node.is_banned(source.origin) || is_banned(source, self.node) {
+            return Err(HttpError::new(403, "banned", BANNED_MESSAGE));
         }
-        self.proxied.enter(self.conn, source).map_err(|text| Refusal::new(503, "busy", &text))
+        self.proxied.enter(self.conn, source).map_err(|text| HttpError::new(503, "busy", &text))
     }
 
     fn token_rejected(&mut self, origin: Origin) {
@@ -84,14 +84,14 @@ mod tests {
 
     #[test]
     fn each_proxied_client_has_its_own_connection_limit() {
-        let [one, other] = [[192, 0, 2, 7], [198, 51, 100, 1]].map(IpAddr::from).map(|address| Source {
+        let [one, other] = [[192, 0, 2, 7], [198, 51, 100, 1]].map(IpAddr::from).map(|address| RequestSource {
             origin: Origin::of(address),
             is_local: false,
             forwarded: vec![address],
         });
-        let mut proxied = Proxied::default();
-        let refused = (0..100_000).map(ConnId).find(|conn| proxied.enter(*conn, &one).is_err()).unwrap();
+        let mut proxied = ProxiedClients::default();
+        let rejected = (0..100_000).map(ConnId).find(|conn| proxied.enter(*conn, &one).is_err()).unwrap();
         assert_eq!(proxied.enter(ConnId(0), &other), Ok(()));
-        assert_eq!(proxied.enter(refused, &one), Ok(()), "the proxy reused a connection for the other client");
+        assert_eq!(proxied.enter(rejected, &one), Ok(()), "the proxy reused a connection for the other client");
     }
 }

@@ -11,37 +11,37 @@ use super::*;
 use crate::chat::State as Chat;
 use crate::cluster::message::Recovered;
 use crate::config::{self, PlainFrom, TlsConfig};
-use crate::doors::native::decode_answer;
+use crate::doors::native::decode_response;
 use crate::doors::web;
 use crate::node::Setup;
-use crate::server::Ids;
-use crate::server::poll::LAST;
+use crate::server::ConnIdAllocator;
+use crate::server::poll::LAST_FIXED_TOKEN;
 use crate::server::timers::Timers;
-use crate::talk::Auth;
+use crate::talk::AuthMode;
 use crate::tls::tests::issued;
 use crate::types::{Boot, DirectoryId};
 use crate::wire::frame::{Split, split};
 
 /// A generous timeout that no passing test reaches.
-const LIMIT: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The client-facing part of a server.
-struct Side {
+struct TestServer {
     poll: Poll,
-    door: TcpListener,
+    listener: TcpListener,
     clients: Clients,
-    timers: Timers<Alarm>,
-    ids: Ids,
+    timers: Timers<TimerKey>,
+    ids: ConnIdAllocator,
     now: Now,
     node: Node,
 }
 
-impl Side {
-    fn new() -> Side {
-        Side::answering(&TlsConfig::default())
+impl TestServer {
+    fn new() -> TestServer {
+        TestServer::with_tls(&TlsConfig::default())
     }
 
-    fn answering(tls: &TlsConfig) -> Side {
+    fn with_tls(tls: &TlsConfig) -> TestServer {
         let mut config = config::load(Path::new(config::LOCAL_CONFIG)).unwrap();
         config.servers.truncate(1);
         let setup = Setup {
@@ -54,19 +54,19 @@ impl Side {
             replaced: false,
             seed: 1,
         };
-        Side {
+        TestServer {
             poll: Poll::new().unwrap(),
-            door: TcpListener::bind("127.0.0.1:0").unwrap(),
+            listener: TcpListener::bind("127.0.0.1:0").unwrap(),
             clients: Clients::new(100, 10, Certificates::load(tls).unwrap()),
             timers: Timers::default(),
-            ids: Ids::after(LAST.0 as u64),
+            ids: ConnIdAllocator::after(LAST_FIXED_TOKEN.0 as u64),
             now: Now::default(),
             node: Node::new(setup, Now::default()).unwrap(),
         }
     }
 
-    fn with<T>(&mut self, work: impl FnOnce(&mut Clients, &mut Node, &mut Context<'_>) -> T) -> T {
-        let mut context = Context {
+    fn with<T>(&mut self, work: impl FnOnce(&mut Clients, &mut Node, &mut LoopContext<'_>) -> T) -> T {
+        let mut context = LoopContext {
             now: self.now,
             sender: self.node.sender(),
             timers: &mut self.timers,
@@ -76,38 +76,38 @@ impl Side {
         work(&mut self.clients, &mut self.node, &mut context)
     }
 
-    fn connect(&mut self) -> Client {
-        let mut conversation = Conversation::Native(Default::default());
+    fn connect(&mut self) -> TestClient {
+        let mut conversation = ClientProtocol::Native(Default::default());
         conversation.next(b"\x0a\0\0\0\0\xfcSYNC\x01\x01\x01x", 0, &mut Vec::new());
         self.connect_as(conversation, Ipv4Addr::LOCALHOST.into())
     }
 
     /// Connects a client that appears to come from `from`.
-    fn connect_as(&mut self, conversation: Conversation, from: IpAddr) -> Client {
-        let stream = TcpStream::connect(self.door.local_addr().unwrap()).unwrap();
-        stream.set_read_timeout(Some(LIMIT)).unwrap();
-        let (accepted, _) = self.door.accept().unwrap();
+    fn connect_as(&mut self, conversation: ClientProtocol, from: IpAddr) -> TestClient {
+        let stream = TcpStream::connect(self.listener.local_addr().unwrap()).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+        let (accepted, _) = self.listener.accept().unwrap();
         accepted.set_nonblocking(true).unwrap();
         let accepted = mio::net::TcpStream::from_std(accepted);
         self.with(|clients, node, context| {
             clients.accept(accepted, ((from, 1).into(), Origin::of(from)), conversation, node, context)
         });
-        Client { id: ConnId(self.ids.0), stream, input: Vec::new() }
+        TestClient { id: ConnId(self.ids.0), stream, input: Vec::new() }
     }
 }
 
 /// The client's end of a connection.
-struct Client {
+struct TestClient {
     id: ConnId,
     stream: TcpStream,
     input: Vec<u8>,
 }
 
-impl Client {
-    fn hear(&mut self) -> Answer {
+impl TestClient {
+    fn receive(&mut self) -> Response {
         loop {
             if let Split::Complete { body, consumed } = split(&self.input, limits::CLIENT_FRAME_BYTES_MAX) {
-                let response = decode_answer(1, body).unwrap().answer().unwrap();
+                let response = decode_response(1, body).unwrap().into_response().unwrap();
                 self.input.drain(..consumed);
                 return response;
             }
@@ -121,27 +121,27 @@ impl Client {
 
 #[test]
 fn clients_skipped_for_lack_of_budget_go_first_in_the_next_iteration() {
-    let mut side = Side::new();
-    let mut all: Vec<Client> = (0..3).map(|_| side.connect()).collect();
-    let pong = |client: &Client| Answer::Pong { id: client.id.0 };
-    all.iter().for_each(|client| side.clients.reply(client.id, &pong(client)));
+    let mut server = TestServer::new();
+    let mut all: Vec<TestClient> = (0..3).map(|_| server.connect()).collect();
+    let pong = |client: &TestClient| Response::Pong { id: client.id.0 };
+    all.iter().for_each(|client| server.clients.reply(client.id, &pong(client)));
     for client in &mut all {
         let mut budget = SendBudget { bytes: 1, ..SendBudget::default() };
-        side.with(|clients, node, context| clients.flush(node, &mut budget, context));
-        assert_eq!(client.hear(), pong(client));
-        assert!(side.clients.has_unsent());
+        server.with(|clients, node, context| clients.flush(node, &mut budget, context));
+        assert_eq!(client.receive(), pong(client));
+        assert!(server.clients.has_unsent());
         // Its next response queues behind those of the other clients.
-        side.clients.reply(client.id, &Answer::Pong { id: 0 });
+        server.clients.reply(client.id, &Response::Pong { id: 0 });
     }
 }
 
 #[test]
 fn client_that_never_reads_fills_only_a_small_socket_buffer() {
-    let door = TcpListener::bind("127.0.0.1:0").unwrap();
-    let client = TcpStream::connect(door.local_addr().unwrap()).unwrap();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let client = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
     // Bounds how much the client's side can buffer.
     SockRef::from(&client).set_recv_buffer_size(4096).unwrap();
-    let (mut stream, _) = door.accept().unwrap();
+    let (mut stream, _) = listener.accept().unwrap();
     set_options(&SockRef::from(&stream), true);
     assert!(stream.nodelay().unwrap());
     stream.set_nonblocking(true).unwrap();
@@ -158,61 +158,61 @@ fn client_that_never_reads_fills_only_a_small_socket_buffer() {
 
 #[test]
 fn large_total_backlog_reduces_each_clients_quota() {
-    let mut side = Side::new();
-    let clients = [(); 2].map(|()| side.connect());
+    let mut server = TestServer::new();
+    let clients = [(); 2].map(|()| server.connect());
     let [greedy, modest] = [clients[0].id, clients[1].id];
-    let answer = |bytes| Answer::Fatal { text: "x".repeat(bytes) };
-    side.clients.reply(modest, &answer(limits::OUTPUT_BYTES_FEW));
-    let reads = |side: &mut Side| {
-        let conn = side.clients.table.get_mut(&modest).unwrap();
+    let response = |bytes| Response::Fatal { text: "x".repeat(bytes) };
+    server.clients.reply(modest, &response(limits::OUTPUT_BYTES_GUARANTEED));
+    let reads = |server: &mut TestServer| {
+        let conn = server.clients.table.get_mut(&modest).unwrap();
         (conn.choked, conn.readable) = (false, false);
         conn.input.extend(&[0]);
-        side.clients.unread.push(modest);
-        side.with(|clients, node, context| clients.read(node, &mut [0; 64], context));
-        !side.clients.table.get(&modest).unwrap().choked
+        server.clients.unread.push(modest);
+        server.with(|clients, node, context| clients.read(node, &mut [0; 64], context));
+        !server.clients.table.get(&modest).unwrap().choked
     };
-    assert!(reads(&mut side));
-    while side.clients.output <= limits::CLIENTS_OUTPUT_BYTES_MAX {
-        side.clients.reply(greedy, &answer(limits::CLIENT_FRAME_BYTES_MAX / 2));
+    assert!(reads(&mut server));
+    while server.clients.output <= limits::CLIENTS_OUTPUT_BYTES_MAX {
+        server.clients.reply(greedy, &response(limits::CLIENT_FRAME_BYTES_MAX / 2));
     }
-    assert!(!reads(&mut side), "the reduced quota applies");
-    assert_eq!(Allowance::of(side.clients.output).commands, limits::COMMANDS_FEW);
-    side.with(|clients, node, context| clients.gone(greedy, node, context));
-    assert!(reads(&mut side));
+    assert!(!reads(&mut server), "the reduced quota applies");
+    assert_eq!(ClientQuota::for_backlog(server.clients.output).commands, limits::COMMANDS_GUARANTEED);
+    server.with(|clients, node, context| clients.remove(greedy, node, context));
+    assert!(reads(&mut server));
     let mut budget = SendBudget { bytes: usize::MAX, connections: usize::MAX };
-    side.with(|clients, node, context| clients.flush(node, &mut budget, context));
-    assert_eq!(side.clients.output, 0);
+    server.with(|clients, node, context| clients.flush(node, &mut budget, context));
+    assert_eq!(server.clients.output, 0);
 }
 
 #[test]
 fn incomplete_frames_use_bounded_memory() {
-    let mut side = Side::new();
+    let mut server = TestServer::new();
     let many = limits::CLIENTS_INPUT_BYTES_MAX / limits::CLIENT_FRAME_BYTES_MAX + 20;
-    side.clients.census = Census::new(many + 1);
-    let mut scratch = vec![0; limits::READ_BYTES_PER_TURN];
-    let mut begins_a_frame = |side: &mut Side, bytes: usize| {
-        let mut client = side.connect();
+    server.clients.counter = ConnectionCounter::new(many + 1);
+    let mut scratch = vec![0; limits::READ_BYTES_PER_ITERATION];
+    let mut send_partial_frame = |server: &mut TestServer, bytes: usize| {
+        let mut client = server.connect();
         client.stream.set_nonblocking(true).unwrap();
-        side.clients.table.get_mut(&client.id).unwrap().state = State::Open;
+        server.clients.table.get_mut(&client.id).unwrap().state = ConnectionState::Open;
         let frame = [&(limits::CLIENT_FRAME_BYTES_MAX as u32).to_le_bytes()[..], &vec![7; bytes]].concat();
-        let (mut sent, mut came) = (0, 0);
-        while came < frame.len() {
+        let (mut sent, mut received) = (0, 0);
+        while received < frame.len() {
             sent += client.stream.write(&frame[sent..]).unwrap_or(0);
-            side.clients.ready(client.id, true, false);
-            side.with(|clients, node, context| clients.read(node, &mut scratch, context));
-            came = side.clients.table.get(&client.id).unwrap().input.len();
+            server.clients.ready(client.id, true, false);
+            server.with(|clients, node, context| clients.read(node, &mut scratch, context));
+            received = server.clients.table.get(&client.id).unwrap().input.len();
         }
         client
     };
-    let modest = begins_a_frame(&mut side, 100);
+    let modest = send_partial_frame(&mut server, 100);
     let mut greedy = Vec::new();
     for _ in 0..many {
-        greedy.push(begins_a_frame(&mut side, limits::CLIENT_FRAME_BYTES_MAX - 1));
-        let held: usize = side.clients.table.values().map(|conn| conn.input.len()).sum();
-        assert_eq!(held, side.clients.input);
-        assert!(held <= limits::CLIENTS_INPUT_BYTES_MAX + limits::READ_BYTES_PER_TURN);
+        greedy.push(send_partial_frame(&mut server, limits::CLIENT_FRAME_BYTES_MAX - 1));
+        let held: usize = server.clients.table.values().map(|conn| conn.input.len()).sum();
+        assert_eq!(held, server.clients.input);
+        assert!(held <= limits::CLIENTS_INPUT_BYTES_MAX + limits::READ_BYTES_PER_ITERATION);
     }
-    let is_served = |client: &Client| side.clients.table.get(&client.id).unwrap().state == State::Open;
+    let is_served = |client: &TestClient| server.clients.table.get(&client.id).unwrap().state == ConnectionState::Open;
     assert!(is_served(&modest));
     let left = greedy.iter().filter(|client| is_served(client)).count();
     assert!((many / 2..many).contains(&left), "{left} of {many}");
@@ -222,165 +222,174 @@ fn incomplete_frames_use_bounded_memory() {
 #[test]
 fn active_sender_is_not_evicted_for_the_backlog_of_others() {
     for choked in [false, true] {
-        let mut side = Side::new();
-        let (others, mut client) = (side.connect(), side.connect());
-        let conn = side.clients.table.get_mut(&others.id).unwrap();
+        let mut server = TestServer::new();
+        let (others, mut client) = (server.connect(), server.connect());
+        let conn = server.clients.table.get_mut(&others.id).unwrap();
         // Complete frames that are waiting for room in the log, or for their client to read its responses.
-        (conn.state, conn.choked) = (State::Open, choked);
+        (conn.state, conn.choked) = (ConnectionState::Open, choked);
         conn.input.extend(&vec![0; limits::CLIENTS_INPUT_BYTES_MAX]);
-        side.clients.input = conn.input.len();
-        side.clients.table.get_mut(&client.id).unwrap().state = State::Open;
+        server.clients.input = conn.input.len();
+        server.clients.table.get_mut(&client.id).unwrap().state = ConnectionState::Open;
         let length = (limits::CLIENT_FRAME_BYTES_MAX as u32).to_le_bytes();
         client.stream.write_all(&length).unwrap();
         for _ in 0..10 {
             client.stream.write_all(&[7; 6000]).unwrap();
-            side.clients.ready(client.id, true, false);
-            side.with(|clients, node, context| clients.read(node, &mut [0; 65_536], context));
+            server.clients.ready(client.id, true, false);
+            server.with(|clients, node, context| clients.read(node, &mut [0; 65_536], context));
         }
-        let state = |client: &Client| side.clients.table.get(&client.id).unwrap().state;
-        assert_eq!(state(&client), State::Open);
-        assert_eq!(state(&others), if choked { State::Closing } else { State::Open });
+        let state = |client: &TestClient| server.clients.table.get(&client.id).unwrap().state;
+        assert_eq!(state(&client), ConnectionState::Open);
+        assert_eq!(state(&others), if choked { ConnectionState::Closing } else { ConnectionState::Open });
     }
 }
 
 #[test]
 fn held_commands_are_read_as_soon_as_the_node_has_room() {
-    let mut side = Side::new();
-    let client = side.connect();
-    assert!(!side.clients.has_unread(&side.node));
-    side.clients.held.push(client.id);
-    assert!(side.node.accepts_commands(client.id, 1));
-    assert!(side.clients.has_unread(&side.node));
+    let mut server = TestServer::new();
+    let client = server.connect();
+    assert!(!server.clients.has_unread(&server.node));
+    server.clients.held.push(client.id);
+    assert!(server.node.accepts_commands(client.id, 1));
+    assert!(server.clients.has_unread(&server.node));
 }
 
 #[test]
 fn iteration_sends_to_a_bounded_number_of_clients() {
-    let mut side = Side::new();
-    let all: Vec<Client> = (0..3).map(|_| side.connect()).collect();
-    all.iter().for_each(|client| side.clients.reply(client.id, &Answer::Pong { id: 0 }));
+    let mut server = TestServer::new();
+    let all: Vec<TestClient> = (0..3).map(|_| server.connect()).collect();
+    all.iter().for_each(|client| server.clients.reply(client.id, &Response::Pong { id: 0 }));
     for left in [true, false] {
         let mut budget = SendBudget { connections: 2, ..SendBudget::default() };
-        side.with(|clients, node, context| clients.flush(node, &mut budget, context));
-        assert_eq!(side.clients.has_unsent(), left);
+        server.with(|clients, node, context| clients.flush(node, &mut budget, context));
+        assert_eq!(server.clients.has_unsent(), left);
     }
 }
 
 #[test]
 fn client_that_never_reads_does_not_delay_shutdown() {
-    let mut side = Side::new();
-    let mut client = side.connect();
-    let answer = Answer::Fatal { text: "x".repeat(limits::CLIENT_FRAME_BYTES_MAX / 2) };
+    let mut server = TestServer::new();
+    let mut client = server.connect();
+    let response = Response::Fatal { text: "x".repeat(limits::CLIENT_FRAME_BYTES_MAX / 2) };
     let mut budget = SendBudget { bytes: usize::MAX, connections: usize::MAX };
-    while side.clients.is_flushed(true) {
-        side.clients.reply(client.id, &answer);
-        assert!(!side.clients.is_flushed(false), "no write has been attempted yet");
-        side.with(|clients, node, context| clients.flush(node, &mut budget, context));
+    while server.clients.is_flushed(true) {
+        server.clients.reply(client.id, &response);
+        assert!(!server.clients.is_flushed(false), "no write has been attempted yet");
+        server.with(|clients, node, context| clients.flush(node, &mut budget, context));
     }
-    assert!(side.clients.is_flushed(false));
+    assert!(server.clients.is_flushed(false));
     // Once the client reads again, shutdown waits for its pending output again.
-    assert_eq!(client.hear(), answer);
-    side.clients.ready(client.id, false, true);
-    assert!(!side.clients.is_flushed(false));
+    assert_eq!(client.receive(), response);
+    server.clients.ready(client.id, false, true);
+    assert!(!server.clients.is_flushed(false));
 }
 
 /// Runs a few iterations and returns everything the client receives until its connection closes.
-fn last_words(side: &mut Side, mut client: Client) -> String {
+fn read_until_closed(server: &mut TestServer, mut client: TestClient) -> String {
     for _ in 0..3 {
-        side.clients.ready(client.id, true, true);
-        side.with(|clients, node, context| {
+        server.clients.ready(client.id, true, true);
+        server.with(|clients, node, context| {
             clients.read(node, &mut [0; 4096], context);
             clients.flush(node, &mut SendBudget::default(), context);
         });
     }
-    let mut told = Vec::new();
-    client.stream.read_to_end(&mut told).unwrap();
-    String::from_utf8_lossy(&told).into_owned()
+    let mut received = Vec::new();
+    client.stream.read_to_end(&mut received).unwrap();
+    String::from_utf8_lossy(&received).into_owned()
 }
 
 #[test]
 fn plaintext_client_gets_a_tls_error_in_its_own_protocol() {
-    let (_folder, files) = issued();
-    let mut side = Side::answering(&TlsConfig { files: Some(files), plain: PlainFrom::Loopback });
-    let elsewhere = IpAddr::from([192, 0, 2, 1]);
-    let native = || Conversation::Native(Default::default());
-    let web =
-        |from| Conversation::Web(web::Conversation::new(Arc::default(), (from, Origin::of(from)), Auth::Open).into());
+    let (_dir, files) = issued();
+    let mut server = TestServer::with_tls(&TlsConfig { files: Some(files), plain: PlainFrom::Loopback });
+    let remote = IpAddr::from([192, 0, 2, 1]);
+    let native = || ClientProtocol::Native(Default::default());
+    let web = |from| {
+        ClientProtocol::Web(web::HttpProtocol::new(Arc::default(), (from, Origin::of(from)), AuthMode::Open).into())
+    };
     let request = b"GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
 
-    let mut client = side.connect_as(native(), elsewhere);
+    let mut client = server.connect_as(native(), remote);
     client.stream.write_all(b"\x0a\0\0\0\0\xfcSYNC\x01\x01\x01x").unwrap();
-    assert!(last_words(&mut side, client).contains("requires TLS for remote clients: add --tls"));
-    let mut client = side.connect_as(web(elsewhere), elsewhere);
+    assert!(read_until_closed(&mut server, client).contains("requires TLS for remote clients: add --tls"));
+    let mut client = server.connect_as(web(remote), remote);
     client.stream.write_all(request).unwrap();
-    let told = last_words(&mut side, client);
-    assert!(told.starts_with("HTTP/1.1 403 ") && told.contains("https://"), "{told}");
+    let received = read_until_closed(&mut server, client);
+    assert!(received.starts_with("HTTP/1.1 403 ") && received.contains("https://"), "{received}");
 
-    let near = Ipv4Addr::LOCALHOST.into();
-    let mut client = side.connect_as(web(near), near);
+    let local = Ipv4Addr::LOCALHOST.into();
+    let mut client = server.connect_as(web(local), local);
     client.stream.write_all(request).unwrap();
-    assert!(last_words(&mut side, client).starts_with("HTTP/1.1 200 "));
-    assert_eq!(side.clients.output, 0);
+    assert!(read_until_closed(&mut server, client).starts_with("HTTP/1.1 200 "));
+    assert_eq!(server.clients.output, 0);
 }
 
 #[test]
 fn unfinished_tls_handshake_times_out_like_a_missing_hello() {
-    let (_folder, files) = issued();
-    let mut side = Side::answering(&TlsConfig { files: Some(files), plain: PlainFrom::Anywhere });
-    let mut client = side.connect_as(Conversation::Native(Default::default()), Ipv4Addr::LOCALHOST.into());
+    let (_dir, files) = issued();
+    let mut server = TestServer::with_tls(&TlsConfig { files: Some(files), plain: PlainFrom::Anywhere });
+    let mut client = server.connect_as(ClientProtocol::Native(Default::default()), Ipv4Addr::LOCALHOST.into());
     client.stream.write_all(&[22, 3, 1, 2, 0, 1, 0]).unwrap();
-    side.clients.ready(client.id, true, true);
-    side.with(|clients, node, context| clients.read(node, &mut [0; 4096], context));
+    server.clients.ready(client.id, true, true);
+    server.with(|clients, node, context| clients.read(node, &mut [0; 4096], context));
     let id = client.id;
-    assert!(side.clients.table.get(&id).unwrap().stream.is_shaking());
-    assert!(side.timers.next().is_some(), "the hello timeout is set");
-    side.with(|clients, _, context| clients.hello_timeout(id, context));
-    last_words(&mut side, client);
-    assert_eq!(side.clients.table.get(&id).unwrap().state, State::Lingering);
+    assert!(server.clients.table.get(&id).unwrap().stream.is_handshaking());
+    assert!(server.timers.next().is_some(), "the hello timeout is set");
+    server.with(|clients, _, context| clients.hello_timeout(id, context));
+    read_until_closed(&mut server, client);
+    assert_eq!(server.clients.table.get(&id).unwrap().state, ConnectionState::Lingering);
 }
 
 #[test]
 fn iteration_performs_a_bounded_number_of_handshakes() {
-    let (_folder, files) = issued();
-    let mut side = Side::answering(&TlsConfig { files: Some(files), plain: PlainFrom::Anywhere });
-    let many = 2 * limits::CLIENT_HANDSHAKE_READS_PER_TURN;
-    let clients: Vec<Client> = (0..many)
+    let (_dir, files) = issued();
+    let mut server = TestServer::with_tls(&TlsConfig { files: Some(files), plain: PlainFrom::Anywhere });
+    let many = 2 * limits::CLIENT_HANDSHAKE_READS_PER_ITERATION;
+    let clients: Vec<TestClient> = (0..many)
         .map(|_| {
-            let mut client = side.connect_as(Conversation::Native(Default::default()), Ipv4Addr::LOCALHOST.into());
+            let mut client = server.connect_as(ClientProtocol::Native(Default::default()), Ipv4Addr::LOCALHOST.into());
             client.stream.write_all(&[22, 3, 1, 2, 0, 1, 0]).unwrap();
-            side.clients.ready(client.id, true, true);
+            server.clients.ready(client.id, true, true);
             client
         })
         .collect();
-    let unread = |side: &Side| clients.iter().filter(|c| side.clients.table.get(&c.id).unwrap().readable).count();
-    side.with(|clients, node, context| clients.read(node, &mut [0; 4096], context));
-    assert!((many / 2..many).contains(&unread(&side)), "{}", unread(&side));
-    assert!(side.clients.has_unread(&side.node), "the next poll must not block");
+    let unread =
+        |server: &TestServer| clients.iter().filter(|c| server.clients.table.get(&c.id).unwrap().readable).count();
+    server.with(|clients, node, context| clients.read(node, &mut [0; 4096], context));
+    assert!((many / 2..many).contains(&unread(&server)), "{}", unread(&server));
+    assert!(server.clients.has_unread(&server.node), "the next poll must not block");
     for _ in 0..4 {
-        side.with(|clients, node, context| clients.read(node, &mut [0; 4096], context));
+        server.with(|clients, node, context| clients.read(node, &mut [0; 4096], context));
     }
-    assert_eq!(unread(&side), 0);
+    assert_eq!(unread(&server), 0);
 }
 
 #[test]
 fn a_large_http_request_is_charged_by_size_and_waits_for_the_budget() {
-    let mut side = Side::new();
+    let mut server = TestServer::new();
     let from = IpAddr::from(Ipv4Addr::LOCALHOST);
-    let conversation = web::Conversation::new(Arc::default(), (from, Origin(0)), Auth::Open);
-    let mut client = side.connect_as(Conversation::Web(conversation.into()), from);
+    let conversation = web::HttpProtocol::new(Arc::default(), (from, Origin(0)), AuthMode::Open);
+    let mut client = server.connect_as(ClientProtocol::Web(conversation.into()), from);
     let body = " ".repeat(3 * limits::BYTES_PER_QUERY);
     let token = crate::talk::KeySecret([1; 32]).token();
     let request =
         format!("POST / HTTP/1.1\r\nAuthorization: Bearer {token}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
     client.stream.write_all(request.as_bytes()).unwrap();
-    let Side { clients: Clients { table, pacing, proxied, .. }, node, now, .. } = &mut side;
+    let TestServer { clients: Clients { table, rate_limiter, proxied, .. }, node, now, .. } = &mut server;
     let conn = table.get_mut(&client.id).unwrap();
     while conn.input.len() < request.len() {
-        assert!(matches!(conn.read(&mut [0; 4096]), Ok(Got::Bytes(_) | Got::Drained)));
+        assert!(matches!(conn.read(&mut [0; 4096]), Ok(ReadStatus::Bytes(_) | ReadStatus::Drained)));
     }
-    let mut hear = |has_budget| {
-        next(conn, RequestGate { conn: client.id, node, proxied }, *now, has_budget, &Allowance::of(0), pacing)
+    let mut dispatch = |has_budget| {
+        dispatch_next(
+            conn,
+            RequestGate { conn: client.id, node, proxied },
+            *now,
+            has_budget,
+            &ClientQuota::for_backlog(0),
+            rate_limiter,
+        )
     };
-    assert!(matches!(hear(false), Next::Later));
-    assert!(matches!(hear(true), Next::Taken { cost: 4 }));
-    assert!(matches!(hear(true), Next::Taken { cost: 4 }), "the body is parsed after authentication");
+    assert!(matches!(dispatch(false), Dispatch::OverBudget));
+    assert!(matches!(dispatch(true), Dispatch::Consumed { cost: 4 }));
+    assert!(matches!(dispatch(true), Dispatch::Consumed { cost: 4 }), "the body is parsed after authentication");
 }

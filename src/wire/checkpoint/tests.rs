@@ -1,20 +1,20 @@
 //! The checkpoint encoding is stable, and only complete checkpoints are accepted.
 
 use super::*;
-use crate::chat::command::{Command, KeyId, LeaderCommand, Open, SecretHash, Settings, Stamp};
-use crate::chat::dedup::Posted;
+use crate::chat::command::{Command, KeyId, LeaderCommand, OpenCommand, SecretHash, Settings, Stamp};
+use crate::chat::dedup::PostedMessage;
 use crate::chat::image::StoredOutcome;
 use crate::cluster::message::EntryKind;
 use crate::talk;
-use crate::talk::{Act, Code, DedupKey, Name, Numbered, Outcome};
+use crate::talk::{ErrorCode, IdempotencyKey, Name, Operation, Outcome, SequencedOperation};
 use crate::types::{Blob, ClientSeq, Lamport, LogIndex, Position, RoomId, Seq, SessionId, Term};
 
 fn name(text: &str) -> Name {
     Name::new(text, &text.to_lowercase())
 }
 
-fn head(state: &State) -> Head {
-    Head {
+fn head(state: &State) -> TransferHeader {
+    TransferHeader {
         group: GroupId(0),
         at: LogPosition { term: Term(2), index: state.applied() },
         chain: 0x0102_0304,
@@ -32,19 +32,24 @@ fn state() -> State {
         let stamp = Stamp { lamport: Lamport(index.0), time_ms: 1_000, age_ms: index.0 };
         state.apply(index, &stamp, &command);
     };
-    apply(Command::Open(Open {
+    apply(Command::Open(OpenCommand {
         name: name("Ann"),
         key: KeyId([1; 16]),
         secret: SecretHash([2; 16]),
         lamport: Lamport(0),
-        ..Open::default()
+        ..OpenCommand::default()
     }));
-    let command_head = |seq| talk::Head { session: SessionId(2), seq: ClientSeq(seq), ..talk::Head::default() };
-    apply(Command::Act(Numbered { head: command_head(1), user: "Ann".into(), act: Act::Join { room: name("lobby") } }));
-    apply(Command::Act(Numbered {
+    let command_head =
+        |seq| talk::OperationHeader { session: SessionId(2), seq: ClientSeq(seq), ..talk::OperationHeader::default() };
+    apply(Command::Act(SequencedOperation {
+        head: command_head(1),
+        user: "Ann".into(),
+        act: Operation::Join { room: name("lobby") },
+    }));
+    apply(Command::Act(SequencedOperation {
         head: command_head(2),
         user: "Ann".into(),
-        act: Act::Post { room: RoomId(1), text: "hi".into(), dedup: Some(DedupKey([9; 16])) },
+        act: Operation::Post { room: RoomId(1), text: "hi".into(), dedup: Some(IdempotencyKey([9; 16])) },
     }));
     apply(Command::Leader(LeaderCommand::Trim { index: LogIndex(3) }));
     state
@@ -60,10 +65,10 @@ fn bytes(state: &State) -> Vec<u8> {
     out
 }
 
-fn assemble(bytes: &[u8]) -> Result<(Head, State), Error> {
-    let mut assembly = Assembly::new();
-    assembly.take(bytes)?;
-    assembly.finish()
+fn assemble(bytes: &[u8]) -> Result<(TransferHeader, State), Error> {
+    let mut assembler = CheckpointAssembler::new();
+    assembler.take(bytes)?;
+    assembler.finish()
 }
 
 #[test]
@@ -71,14 +76,14 @@ fn round_trips_with_any_chunk_size() {
     let state = state();
     let bytes = bytes(&state);
     for size in [1, 7, 100, bytes.len()] {
-        let mut assembly = Assembly::new();
-        let (mut taken, mut there) = (0, 0);
-        while there < bytes.len() {
-            there = (there + size).min(bytes.len());
-            taken += assembly.take(&bytes[taken..there]).unwrap();
+        let mut assembler = CheckpointAssembler::new();
+        let (mut taken, mut available) = (0, 0);
+        while available < bytes.len() {
+            available = (available + size).min(bytes.len());
+            taken += assembler.take(&bytes[taken..available]).unwrap();
         }
-        assert_eq!(assembly.head(), Some(&head(&state)));
-        assert_eq!(assembly.finish(), Ok((head(&state), state.clone())));
+        assert_eq!(assembler.head(), Some(&head(&state)));
+        assert_eq!(assembler.finish(), Ok((head(&state), state.clone())));
     }
 }
 
@@ -105,9 +110,11 @@ fn bit_flips_never_panic() {
 #[test]
 fn rejects_a_header_that_does_not_match_the_rows() {
     let state = state();
-    for spoil in [|head: &mut Head| head.at.index = LogIndex(9), |head: &mut Head| head.digest ^= 1] {
+    for corrupt in
+        [|head: &mut TransferHeader| head.at.index = LogIndex(9), |head: &mut TransferHeader| head.digest ^= 1]
+    {
         let mut wrong = head(&state);
-        spoil(&mut wrong);
+        corrupt(&mut wrong);
         let mut out = Vec::new();
         let _: Result<(), ()> = write(&wrong, &state, |part| {
             out.extend_from_slice(part);
@@ -136,7 +143,7 @@ fn length_prefixes_are_checked_before_the_body_arrives() {
     let mut out = Vec::new();
     encode_head(&head(&state()), &mut out);
     assert!(matches!(decoder.next(&out), Parsed::Complete { consumed, .. } if consumed == out.len()));
-    let long = (limits::IMAGE_ROW_BYTES_MAX as u32 + 1).to_le_bytes();
+    let long = (limits::SNAPSHOT_ROW_BYTES_MAX as u32 + 1).to_le_bytes();
     assert!(matches!(decoder.next(&long), Parsed::Invalid(_)));
     out.clear();
     encode_end(1, &mut out);
@@ -146,7 +153,7 @@ fn length_prefixes_are_checked_before_the_body_arrives() {
 #[test]
 fn largest_rows_fit_the_limit() {
     let long = |bytes| Name::new(&"x".repeat(bytes), &"x".repeat(bytes));
-    let posted = Posted {
+    let posted = PostedMessage {
         room: RoomId(u64::MAX),
         seq: Seq(u64::MAX),
         position: Position(u64::MAX),
@@ -161,7 +168,7 @@ fn largest_rows_fit_the_limit() {
         created: true,
     };
     let rows = [
-        Row::Session {
+        SnapshotRow::Session {
             id: SessionId(u64::MAX),
             name: long(limits::NAME_BYTES_MAX),
             key: KeyId([255; 16]),
@@ -171,18 +178,24 @@ fn largest_rows_fit_the_limit() {
             heard_ms: u64::MAX,
             rooms: vec![RoomId(u64::MAX); limits::ROOMS_PER_SESSION_MAX],
         },
-        Row::Outcomes(vec![StoredOutcome(outcome); limits::IMAGE_OUTCOMES_MAX]),
-        Row::Members { room: RoomId(u64::MAX), names: vec![long(limits::NAME_BYTES_MAX); limits::IMAGE_NAMES_MAX] },
-        Row::Names(vec![long(limits::NAME_BYTES_MAX); limits::IMAGE_NAMES_MAX]),
-        Row::Keys(vec![(u64::MAX, KeyId([255; 16]), DedupKey([255; 16]), posted); limits::IMAGE_KEYS_MAX]),
+        SnapshotRow::Outcomes(vec![StoredOutcome(outcome); limits::SNAPSHOT_OUTCOMES_MAX]),
+        SnapshotRow::Members {
+            room: RoomId(u64::MAX),
+            names: vec![long(limits::NAME_BYTES_MAX); limits::SNAPSHOT_NAMES_MAX],
+        },
+        SnapshotRow::Names(vec![long(limits::NAME_BYTES_MAX); limits::SNAPSHOT_NAMES_MAX]),
+        SnapshotRow::Keys(vec![
+            (u64::MAX, KeyId([255; 16]), IdempotencyKey([255; 16]), posted);
+            limits::SNAPSHOT_KEYS_MAX
+        ]),
     ];
     for row in rows {
         let mut out = Vec::new();
         encode_row(&row, &mut out);
-        let mut decoder = Decoder { stage: Stage::Rows(0) };
+        let mut decoder = Decoder { stage: DecoderStage::Rows(0) };
         let consumed = out.len();
-        assert!(consumed <= LENGTH_BYTES + limits::IMAGE_ROW_BYTES_MAX);
-        let part = Part::Row(row);
+        assert!(consumed <= LENGTH_BYTES + limits::SNAPSHOT_ROW_BYTES_MAX);
+        let part = CheckpointPart::Row(row);
         assert_eq!(decoder.next(&out), Parsed::Complete { part, consumed });
     }
 }
@@ -191,7 +204,7 @@ fn largest_rows_fit_the_limit() {
 fn golden_bytes() {
     // Changing these bytes makes all existing checkpoints unreadable and requires a new format version.
     let rows = [
-        Row::Head {
+        SnapshotRow::Head {
             applied: LogIndex(300),
             trimmed: LogIndex(5),
             clock: Stamp { lamport: Lamport(1), time_ms: 2, age_ms: 3 },
@@ -199,8 +212,8 @@ fn golden_bytes() {
             messages: 4,
             settings: Settings { session_expiry_ms: 6, name_release_ms: 7 },
         },
-        Row::Room { id: RoomId(1), name: name("Ops"), topic: "t".into(), position: Position(3), seq: Seq(2) },
-        Row::Session {
+        SnapshotRow::Room { id: RoomId(1), name: name("Ops"), topic: "t".into(), position: Position(3), seq: Seq(2) },
+        SnapshotRow::Session {
             id: SessionId(2),
             name: name("Ann"),
             key: KeyId([1; 16]),
@@ -210,7 +223,7 @@ fn golden_bytes() {
             heard_ms: 4,
             rooms: vec![RoomId(1), RoomId(5)],
         },
-        Row::Outcomes(
+        SnapshotRow::Outcomes(
             [
                 Outcome::Posted {
                     room: RoomId(1),
@@ -227,22 +240,22 @@ fn golden_bytes() {
                     created: true,
                 },
                 Outcome::Done,
-                Outcome::Refused(Code::NameTaken),
+                Outcome::Refused(ErrorCode::NameTaken),
             ]
             .map(StoredOutcome)
             .into(),
         ),
-        Row::Members { room: RoomId(1), names: vec![name("Ann")] },
-        Row::Names(vec![name("Ann")]),
-        Row::Keys(vec![(
+        SnapshotRow::Members { room: RoomId(1), names: vec![name("Ann")] },
+        SnapshotRow::Names(vec![name("Ann")]),
+        SnapshotRow::Keys(vec![(
             6,
             KeyId([1; 16]),
-            DedupKey([9; 16]),
-            Posted { room: RoomId(1), seq: Seq(2), position: Position(3), lamport: Lamport(4), time_ms: 5 },
+            IdempotencyKey([9; 16]),
+            PostedMessage { room: RoomId(1), seq: Seq(2), position: Position(3), lamport: Lamport(4), time_ms: 5 },
         )]),
     ];
     let mut written = vec![Vec::new()];
-    let fixed = Head { digest: 0x0102_0304_0506_0708, ..head(&State::new()) };
+    let fixed = TransferHeader { digest: 0x0102_0304_0506_0708, ..head(&State::new()) };
     encode_head(&fixed, &mut written[0]);
     for row in rows {
         let mut out = Vec::new();

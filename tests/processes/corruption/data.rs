@@ -16,14 +16,14 @@ const HEADER: usize = 64;
 
 /// The location of a record.
 #[derive(Clone, Debug)]
-pub struct Place {
+pub struct RecordLocation {
     pub segment: PathBuf,
     pub offset: usize,
     pub kind: u8,
     pub payload: usize,
 }
 
-impl Place {
+impl RecordLocation {
     /// Returns the record's length without padding.
     pub fn length(&self) -> usize {
         HEADER + self.payload
@@ -64,13 +64,13 @@ fn read(file: &Path) -> Vec<u8> {
 }
 
 /// Lists the files with an extension, sorted by name. A missing directory has none.
-pub fn files(folder: &Path, ending: &str) -> Vec<PathBuf> {
-    let Ok(entries) = fs::read_dir(folder) else {
+pub fn files(directory: &Path, extension: &str) -> Vec<PathBuf> {
+    let Ok(entries) = fs::read_dir(directory) else {
         return Vec::new();
     };
     let mut found: Vec<PathBuf> = entries
         .map(|entry| entry.expect("a readable directory").path())
-        .filter(|path| path.extension().is_some_and(|e| e == ending))
+        .filter(|path| path.extension().is_some_and(|e| e == extension))
         .collect();
     found.sort();
     found
@@ -82,7 +82,7 @@ pub fn segments(data: &Path) -> Vec<PathBuf> {
 }
 
 /// Lists the records of a segment, up to its zero-filled tail. A preallocated segment has none.
-pub fn records(segment: &Path) -> Vec<Place> {
+pub fn records(segment: &Path) -> Vec<RecordLocation> {
     let bytes = read(segment);
     let mut found = Vec::new();
     let mut offset = 0;
@@ -93,32 +93,32 @@ pub fn records(segment: &Path) -> Vec<Place> {
             break;
         }
         assert!((HEAD..=FILL).contains(&kind), "kind {kind} at {offset} of {}", segment.display());
-        found.push(Place { segment: segment.to_path_buf(), offset, kind, payload });
+        found.push(RecordLocation { segment: segment.to_path_buf(), offset, kind, payload });
         offset += HEADER + payload.next_multiple_of(8);
     }
     found
 }
 
 /// Lists all records of one kind in the log.
-pub fn all(data: &Path, kind: u8) -> Vec<Place> {
+pub fn all(data: &Path, kind: u8) -> Vec<RecordLocation> {
     let all = segments(data).into_iter().flat_map(|segment| records(&segment));
     all.filter(|record| record.kind == kind).collect()
 }
 
 /// Returns the last record of one kind.
-pub fn last(data: &Path, kind: u8) -> Place {
+pub fn last(data: &Path, kind: u8) -> RecordLocation {
     all(data, kind).pop().unwrap_or_else(|| panic!("no record of kind {kind}"))
 }
 
 /// Returns the entry record whose payload contains `text`.
-pub fn entry_with(data: &Path, text: &str) -> Place {
+pub fn entry_with(data: &Path, text: &str) -> RecordLocation {
     let text = text.as_bytes();
-    let holds = |place: &Place| {
-        let bytes = read(&place.segment);
-        let payload = &bytes[place.offset + HEADER..place.offset + HEADER + place.payload];
+    let contains_text = |location: &RecordLocation| {
+        let bytes = read(&location.segment);
+        let payload = &bytes[location.offset + HEADER..location.offset + HEADER + location.payload];
         payload.windows(text.len()).any(|window| window == text)
     };
-    all(data, ENTRY).into_iter().find(holds).expect("the message is in the log")
+    all(data, ENTRY).into_iter().find(contains_text).expect("the message is in the log")
 }
 
 /// Simulates a torn write by putting garbage after the last record.
@@ -126,14 +126,14 @@ pub fn tear(data: &Path) {
     let last = segments(data).iter().flat_map(|segment| records(segment)).next_back().expect("a record");
     let end = last.offset + HEADER + last.payload.next_multiple_of(8);
     let mut bytes = read(&last.segment);
-    let room = (bytes.len() - end).min(300);
-    bytes[end..end + room].fill(0xA5);
+    let garbage_len = (bytes.len() - end).min(300);
+    bytes[end..end + garbage_len].fill(0xA5);
     fs::write(&last.segment, bytes).expect("a writable file");
 }
 
 /// Removes all files in a directory, but not the directory itself.
-pub fn empty(folder: &Path) {
-    for entry in fs::read_dir(folder).expect("a directory") {
+pub fn empty(directory: &Path) {
+    for entry in fs::read_dir(directory).expect("a directory") {
         fs::remove_file(entry.expect("a readable directory").path()).expect("a writable file");
     }
 }

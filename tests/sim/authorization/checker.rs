@@ -5,9 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::command::{Command, KeyId, LeaderCommand, Stamp};
-use syncnet::chat::{ActFate, Reply, State};
+use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::cluster::message::{Entry, EntryKind};
-use syncnet::talk::{Act, Auth, Item, Numbered, Outcome};
+use syncnet::talk::{AuthMode, Operation, Outcome, RoomEvent, SequencedOperation};
 use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId, SessionId};
 use syncnet::wire::entry;
 
@@ -16,14 +16,14 @@ use super::operations::{self, Actor};
 use super::requests::{Requests, SentText, Target, key_number};
 use super::timeline::{Author, Message, Timeline};
 use super::{credentials, names};
-use crate::sim::counts::Counts;
+use crate::sim::counts::Coverage;
 
 pub struct Checker {
     pub requests: Requests,
     pub model: Model,
     pub timelines: BTreeMap<RoomId, Timeline>,
     /// Every event that carries a message text.
-    pub events: BTreeMap<Lamport, Item<'static>>,
+    pub events: BTreeMap<Lamport, RoomEvent<'static>>,
     /// The last entry that was checked.
     pub index: LogIndex,
     /// The model after each command that changed it.
@@ -58,20 +58,20 @@ impl Checker {
         self.history[end(from) - 1..end(to)].iter().rev().map(|(_, model)| model)
     }
 
-    pub fn apply(&mut self, entry: &Entry, counts: &mut Counts, trace: bool) -> Result<(), String> {
+    pub fn apply(&mut self, entry: &Entry, counts: &mut Coverage, trace: bool) -> Result<(), String> {
         self.index = entry.index;
         if entry.kind != EntryKind::Command {
             self.replica.skip(entry.index);
             return Ok(());
         }
         self.replica.begin(entry.index);
-        for opened in entry::open(&entry.payload).map_err(|error| error.to_string())? {
+        for opened in entry::parse_commands(&entry.payload).map_err(|error| error.to_string())? {
             let (stamp, command) = opened.map_err(|error| error.to_string())?;
             let kind = self.command(&stamp, &command);
             if trace {
                 println!("entry {} at {}: {kind:?}: {command:?}", entry.index, stamp.time_ms);
             }
-            counts.one(kind.map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?);
+            counts.increment(kind.map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?);
             names::pin_tokens(&mut self.model);
             if self.history.last().is_some_and(|(_, last)| *last != self.model) {
                 if trace {
@@ -85,23 +85,23 @@ impl Checker {
 
     fn command(&mut self, stamp: &Stamp, command: &Command<'_>) -> Result<&'static str, String> {
         let applied = self.replica.command(stamp, command);
-        let mut items = applied.items.iter().filter_map(|place| command.item(stamp, *place));
+        let mut items = applied.items.iter().filter_map(|place| command.event(stamp, *place));
         let item = items.find(|item| item.subject().0 > 0);
         self.events.extend(item.clone().map(|item| (item.lamport, item.into_owned())));
         match (command, &applied.result, &item) {
             (Command::Open(open), Reply::Opened { result: Ok(session), .. }, _) => {
-                let is_server = open.key == KeyId::AGENTS;
+                let is_server = open.key == KeyId::PROXY;
                 let credential =
                     if is_server { Credential::ClusterToken } else { Credential::Key(key_number(open.key)?) };
                 self.sessions.insert(*session, credential);
                 Ok("sessions opened")
             }
-            (_, Reply::Act { fate: ActFate::Outcome(Outcome::Refused(code)), .. }, None)
+            (_, Reply::Act { fate: OperationStatus::Outcome(Outcome::Refused(code)), .. }, None)
             | (_, Reply::Account { result: Err(code), .. }, None) => Ok(code.name()),
-            (Command::Act(act), Reply::Act { session, seq, fate: ActFate::Outcome(outcome) }, _)
+            (Command::Act(operation), Reply::Act { session, seq, fate: OperationStatus::Outcome(outcome) }, _)
                 if self.done_operations.insert((*session, *seq)) =>
             {
-                self.operation(act, outcome, item.as_ref(), stamp.time_ms)
+                self.operation(operation, outcome, item.as_ref(), stamp.time_ms)
             }
             (Command::Account(change), Reply::Account { ticket, result: Ok(()) }, _)
                 if self.done_tickets.insert(*ticket) =>
@@ -136,23 +136,24 @@ impl Checker {
 
     fn operation(
         &mut self,
-        Numbered { head, user, act }: &Numbered<'_>,
+        SequencedOperation { head, user, act: operation }: &SequencedOperation<'_>,
         outcome: &Outcome,
-        item: Option<&Item<'_>>,
+        item: Option<&RoomEvent<'_>>,
         time_ms: u64,
     ) -> Result<&'static str, String> {
         let credential = *self.sessions.get(&head.session).ok_or("the session was never opened")?;
-        let sent = act.what().text().map(|text| self.requests.texts.get(text).ok_or("no client sent this text"));
+        let sent =
+            operation.event_kind().text().map(|text| self.requests.texts.get(text).ok_or("no client sent this text"));
         let sent = sent.transpose()?;
-        let file_auth = sent.map_or(Auth::Open, |sent| sent.sender.file_auth);
+        let file_auth = sent.map_or(AuthMode::Open, |sent| sent.sender.file_auth);
         let actor = Actor::new(&self.model, credential, Context { file_auth, time_ms });
         if let Some(item) = item {
             let owner = self.model.account_named(user);
             ensure!(owner.is_none() || owner == actor.account, "{actor:?} wrote under the account name {user}");
             sent.map_or(Ok(()), |sent| self.check_intent(sent, actor, item.room))?;
         }
-        match (act, item, outcome) {
-            (Act::Post { .. } | Act::Notify { .. }, Some(item), _) => {
+        match (operation, item, outcome) {
+            (Operation::Post { .. } | Operation::Notify { .. }, Some(item), _) => {
                 actor.require(&self.model, Permission::Write(item.room))?;
                 if let Some(account) = actor.account {
                     names::confirm(&mut self.model, item.room, account);
@@ -167,13 +168,13 @@ impl Checker {
                 ensure!(first == Some(&credential), "the idempotency key of {credential:?} matched that of {first:?}");
                 Ok("messages deduplicated")
             }
-            (Act::Amend { room, amendment, .. }, Some(item), _) => {
+            (Operation::Amend { room, amendment, .. }, Some(item), _) => {
                 self.timelines.entry(*room).or_default().amend(&self.model, actor, (item, self.index), amendment)
             }
-            (Act::Amend { room, .. }, None, _) => {
+            (Operation::Amend { room, .. }, None, _) => {
                 actor.require(&self.model, Permission::Read(*room)).map(|()| "other commands")
             }
-            _ => operations::apply(&mut self.model, actor, act, outcome),
+            _ => operations::apply(&mut self.model, actor, operation, outcome),
         }
     }
 
@@ -184,7 +185,7 @@ impl Checker {
             (Credential::Bearer(number), _) => actor.credential == Credential::Key(number) && actor.account.is_some(),
             // The server posts for a local HTTP client that it admitted as a guest.
             (Credential::Anonymous, Target::Name(..)) => {
-                let was_open = since_sent().any(|model| model.effective_auth(actor.context) == Auth::Open);
+                let was_open = since_sent().any(|model| model.effective_auth(actor.context) == AuthMode::Open);
                 actor.credential == Credential::ClusterToken && was_open
             }
             (presented, _) => presented == actor.credential,

@@ -4,11 +4,11 @@
 
 use std::collections::BTreeMap;
 
-use syncnet::doors::native::encode_ask;
-use syncnet::talk::{AccountAsk, Act, Ask, Head, Item, Numbered};
+use syncnet::doors::native::encode_request;
+use syncnet::talk::{AccountRequest, Operation, OperationHeader, Request, RoomEvent, SequencedOperation};
 use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId};
 
-use super::codecs::{self, Response, Session};
+use super::codecs::{self, Decoded, Session};
 use super::model::{Context, Credential, KeyNumber};
 use super::reads::{Disclosure, Read};
 use super::requests::{Requests, Sender, SentText, Target};
@@ -23,7 +23,7 @@ pub enum Protocol {
 /// The requests that share an id. They are forgotten when all of them have a response.
 #[derive(Default)]
 struct Pending {
-    requests: Vec<(LogIndex, Ask)>,
+    requests: Vec<(LogIndex, Request)>,
     responses: usize,
 }
 
@@ -38,14 +38,14 @@ pub struct Client {
     /// Bytes that the server has not consumed yet.
     pub sent: Vec<u8>,
     pending: BTreeMap<u64, Pending>,
-    histories: BTreeMap<RoomId, Vec<Item<'static>>>,
+    histories: BTreeMap<RoomId, Vec<RoomEvent<'static>>>,
 }
 
 impl Client {
     pub fn new(protocol: Protocol, sender: Sender, key: KeyNumber, secret: [u8; 16]) -> Client {
         let mut sent = Vec::new();
         match protocol {
-            Protocol::Native => encode_ask(&Ask::Hello { agent: "simulator".to_string() }, &mut sent),
+            Protocol::Native => encode_request(&Request::Hello { agent: "simulator".to_string() }, &mut sent),
             Protocol::WebSocket => {
                 sent =
                     format!("GET /api/v1/chat HTTP/1.1\r\nHost: localhost\r\n{}\r\n", codecs::UPGRADE_HEADERS).into();
@@ -63,21 +63,21 @@ impl Client {
     }
 
     /// Sends a request. Returns false if the protocol does not have it.
-    pub fn send(&mut self, request: &Ask) -> bool {
+    pub fn send(&mut self, request: &Request) -> bool {
         if self.protocol == Protocol::Native {
-            encode_ask(request, &mut self.sent);
+            encode_request(request, &mut self.sent);
             return true;
         }
         codecs::encode_websocket(request).map(|frame| self.sent.extend(frame)).is_some()
     }
 
     /// Sends a request whose response repeats `id`.
-    pub fn query(&mut self, id: u64, request: Ask, requests: &mut Requests) {
+    pub fn query(&mut self, id: u64, request: Request, requests: &mut Requests) {
         if !self.send(&request) {
             return;
         }
-        if let Ask::Account { ask, .. } = &request {
-            if let AccountAsk::Login { key, .. } | AccountAsk::Register { key, .. } = &**ask {
+        if let Request::Account { ask, .. } = &request {
+            if let AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. } = &**ask {
                 self.present(Credential::Key(key.secret.0[0]));
             }
             requests.accounts.push((self.sender.clone(), (**ask).clone()));
@@ -86,20 +86,21 @@ impl Client {
     }
 
     /// Sends an operation if a session is open, under the session's name unless `user` gives another.
-    pub fn operate(&mut self, act: Act<'static>, user: Option<&str>, requests: &mut Requests) {
+    pub fn operate(&mut self, operation: Operation<'static>, user: Option<&str>, requests: &mut Requests) {
         let Some(session) = self.session.clone() else { return };
-        if let Act::Post { room, .. } | Act::Notify { room, .. } | Act::Amend { room, .. } = &act
-            && let Some(text) = act.what().text()
+        if let Operation::Post { room, .. } | Operation::Notify { room, .. } | Operation::Amend { room, .. } =
+            &operation
+            && let Some(text) = operation.event_kind().text()
         {
-            let key = if let Act::Notify { notice, .. } = &act { &*notice.key } else { "" };
+            let key = if let Operation::Notify { notice, .. } = &operation { &*notice.key } else { "" };
             let sent = SentText { sender: self.sender.clone(), target: Target::Id(*room), replacement_key: key.into() };
             requests.texts.insert(text.to_string(), sent);
         }
         let seq = session.last.next();
         let unacknowledged = ClientSeq(seq.0.saturating_sub(8).max(1));
-        let head = Head { session: session.id, seq, unacknowledged, lamport: Lamport(0) };
+        let head = OperationHeader { session: session.id, seq, unacknowledged, lamport: Lamport(0) };
         let user = user.unwrap_or(&session.name).to_string().into();
-        if self.send(&Ask::Act(Numbered { head, user, act })) {
+        if self.send(&Request::Act(SequencedOperation { head, user, act: operation })) {
             self.session = Some(Session { last: seq, ..session });
         }
     }
@@ -119,7 +120,7 @@ impl Client {
                 let (credentials, requests) = (self.sender.credentials.clone(), pending.requests.clone());
                 // A search collects its hits over several turns.
                 let is_hit = matches!(disclosure, Disclosure::Text { is_search_hit: true, .. });
-                let search = requests.iter().find(|(_, request)| is_hit && matches!(request, Ask::Search { .. }));
+                let search = requests.iter().find(|(_, request)| is_hit && matches!(request, Request::Search { .. }));
                 let applied = (search.map_or(applied.0, |(sent, _)| *sent), applied.1);
                 Read { disclosure, credentials, context, applied, requests }
             }));
@@ -131,12 +132,12 @@ impl Client {
         reads
     }
 
-    fn handle(&mut self, response: Response) -> (u64, Vec<Disclosure>) {
+    fn handle(&mut self, response: Decoded) -> (u64, Vec<Disclosure>) {
         match response {
-            Response::Opened(session) => self.session = Some(session),
-            Response::SessionFailed => self.has_session_failed = true,
-            Response::Data(id, disclosures) => return (id, disclosures),
-            Response::Event(item) => {
+            Decoded::Opened(session) => self.session = Some(session),
+            Decoded::SessionFailed => self.has_session_failed = true,
+            Decoded::Data(id, disclosures) => return (id, disclosures),
+            Decoded::Event(item) => {
                 let disclosure = codecs::event_disclosure(&item, false);
                 let history = self.histories.entry(item.room).or_default();
                 history.truncate(item.position.0 as usize - 1);
@@ -145,7 +146,7 @@ impl Client {
                 }
                 return (0, vec![disclosure]);
             }
-            Response::End(room) => {
+            Decoded::End(room) => {
                 return (0, self.histories.remove(&room).map(|it| Disclosure::History(room, it)).into_iter().collect());
             }
         }

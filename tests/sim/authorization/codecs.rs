@@ -1,9 +1,10 @@
 //! The client's side of the native, WebSocket and HTTP protocols.
 
 use serde_json::{Value, json};
-use syncnet::doors::native::{VERSIONS, decode_answer};
+use syncnet::doors::native::{VERSIONS, decode_response};
 use syncnet::talk::{
-    AccountAsk, AccountTold, Act, AdminAsk, Amendment, Answer, Ask, Item, Rank, RoomChange, Standing, What,
+    AccountRequest, AccountResponse, AccountRole, AdminRequest, Amendment, EventKind, Operation, Request, Response,
+    RoomChange, RoomEvent, RoomRole,
 };
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 use syncnet::wire::frame::{Split, split};
@@ -21,19 +22,19 @@ pub struct Session {
 }
 
 #[derive(Debug)]
-pub enum Response {
+pub enum Decoded {
     Opened(Session),
     /// The session was rejected or has lost operations.
     SessionFailed,
     /// A response to the request with this id, or to none if it is 0.
     Data(u64, Vec<Disclosure>),
     /// Native only: an event, and the end of a bounded subscription.
-    Event(Item<'static>),
+    Event(RoomEvent<'static>),
     End(RoomId),
 }
 
-pub fn text_of<'a>(item: &'a Item<'_>) -> Option<&'a str> {
-    if let What::Amended(_, amendment) = &item.what
+pub fn text_of<'a>(item: &'a RoomEvent<'_>) -> Option<&'a str> {
+    if let EventKind::Amended(_, amendment) = &item.what
         && let Amendment::Reminder { text, .. } = &**amendment
     {
         return Some(text);
@@ -41,49 +42,51 @@ pub fn text_of<'a>(item: &'a Item<'_>) -> Option<&'a str> {
     item.what.text()
 }
 
-pub fn event_disclosure(item: &Item<'_>, is_search_hit: bool) -> Disclosure {
+pub fn event_disclosure(item: &RoomEvent<'_>, is_search_hit: bool) -> Disclosure {
     match text_of(item) {
         Some(text) => Disclosure::Text { lamport: item.lamport, text: text.to_string(), is_search_hit },
         None => Disclosure::Room(item.room),
     }
 }
 
-pub fn decode_native(mut bytes: &[u8]) -> Vec<Response> {
+pub fn decode_native(mut bytes: &[u8]) -> Vec<Decoded> {
     let mut responses = Vec::new();
     while let Split::Complete { body, consumed } = split(bytes, usize::MAX) {
-        responses.extend(decode_answer(VERSIONS.1, body).expect("a valid frame").answer().map(native_response));
+        responses
+            .extend(decode_response(VERSIONS.1, body).expect("a valid frame").into_response().map(native_response));
         bytes = &bytes[consumed..];
     }
     assert!(bytes.is_empty(), "incomplete frame");
     responses
 }
 
-fn native_response(answer: Answer) -> Response {
-    let (id, disclosures) = match answer {
-        Answer::Opened { session, last, name } => return Response::Opened(Session { id: session, last, name }),
-        Answer::OpenRefused { .. } | Answer::Resend { .. } => return Response::SessionFailed,
-        Answer::Item(item) => return Response::Event(item),
-        Answer::End { room } => return Response::End(room),
-        Answer::Room { id: 0, room: Some(info), .. } => (0, vec![Disclosure::Room(info.room)]),
-        Answer::Room { id, room, .. } => (id, room.iter().map(|info| Disclosure::Lookup(info.room)).collect()),
-        Answer::Rooms { id, rooms, .. } => (id, rooms.iter().map(|info| Disclosure::Room(info.room)).collect()),
-        Answer::Subscribed { id, room, exists: true, .. } => (id, vec![Disclosure::Room(room)]),
-        Answer::Found { id, hits } => (id, hits.hits.iter().map(|hit| event_disclosure(&hit.item, true)).collect()),
-        Answer::Who { id, users, away } if users.len() + away.len() > 0 => (id, vec![Disclosure::Members]),
-        Answer::Account { id, told: AccountTold::Done } => (id, vec![Disclosure::Success]),
-        Answer::Account { id, told: AccountTold::Account(info) } => {
-            (id, vec![Disclosure::Identity { name: info.name, is_administrator: info.rank == Rank::Administrator }])
-        }
-        Answer::Account { id, told: AccountTold::Keys(_) } => (id, vec![Disclosure::Keys]),
-        Answer::Account { id, .. } => (id, vec![Disclosure::Directory]),
-        Answer::Who { id, .. } | Answer::Subscribed { id, .. } | Answer::Refused { id, .. } => (id, Vec::new()),
+fn native_response(response: Response) -> Decoded {
+    let (id, disclosures) = match response {
+        Response::Opened { session, last, name } => return Decoded::Opened(Session { id: session, last, name }),
+        Response::OpenRefused { .. } | Response::Resend { .. } => return Decoded::SessionFailed,
+        Response::Item(item) => return Decoded::Event(item),
+        Response::End { room } => return Decoded::End(room),
+        Response::Room { id: 0, room: Some(info), .. } => (0, vec![Disclosure::Room(info.room)]),
+        Response::Room { id, room, .. } => (id, room.iter().map(|info| Disclosure::Lookup(info.room)).collect()),
+        Response::Rooms { id, rooms, .. } => (id, rooms.iter().map(|info| Disclosure::Room(info.room)).collect()),
+        Response::Subscribed { id, room, exists: true, .. } => (id, vec![Disclosure::Room(room)]),
+        Response::Found { id, hits } => (id, hits.hits.iter().map(|hit| event_disclosure(&hit.item, true)).collect()),
+        Response::Who { id, users, away } if users.len() + away.len() > 0 => (id, vec![Disclosure::Members]),
+        Response::Account { id, told: AccountResponse::Done } => (id, vec![Disclosure::Success]),
+        Response::Account { id, told: AccountResponse::Account(info) } => (
+            id,
+            vec![Disclosure::Identity { name: info.name, is_administrator: info.rank == AccountRole::Administrator }],
+        ),
+        Response::Account { id, told: AccountResponse::Keys(_) } => (id, vec![Disclosure::Keys]),
+        Response::Account { id, .. } => (id, vec![Disclosure::Directory]),
+        Response::Who { id, .. } | Response::Subscribed { id, .. } | Response::Refused { id, .. } => (id, Vec::new()),
         _ => (0, Vec::new()),
     };
-    Response::Data(id, disclosures)
+    Decoded::Data(id, disclosures)
 }
 
 /// Encodes a request as a WebSocket frame. Returns `None` if the JSON protocol does not have it.
-pub fn encode_websocket(request: &Ask) -> Option<Vec<u8>> {
+pub fn encode_websocket(request: &Request) -> Option<Vec<u8>> {
     let text = request_json(request)?.to_string();
     let mut frame = vec![0x81];
     match text.len() {
@@ -96,38 +99,40 @@ pub fn encode_websocket(request: &Ask) -> Option<Vec<u8>> {
     Some(frame)
 }
 
-fn request_json(request: &Ask) -> Option<Value> {
+fn request_json(request: &Request) -> Option<Value> {
     let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
     Some(match request {
-        Ask::Open { name, key, secret, is_guess, .. } => {
+        Request::Open { name, key, secret, is_guess, .. } => {
             json!({"type": "open", "name": name, "key": hex(key), "secret": hex(secret), "guess": is_guess})
         }
-        Ask::Attach { session, secret } => json!({"type": "attach", "session": session, "secret": hex(secret)}),
-        Ask::Identify { key } => json!({"type": "identify", "key": hex(&key.0)}),
-        Ask::Act(it) => {
+        Request::Attach { session, secret } => json!({"type": "attach", "session": session, "secret": hex(secret)}),
+        Request::Identify { key } => json!({"type": "identify", "key": hex(&key.0)}),
+        Request::Act(it) => {
             json!({"type": "act", "n": it.head.seq, "oldest": it.head.unacknowledged, "act": operation_json(&it.act)?})
         }
-        Ask::Lookup { id, name, .. } => json!({"type": "lookup", "id": id, "name": name}),
-        Ask::Rooms { id, .. } => json!({"type": "rooms", "id": id}),
-        Ask::OwnRooms { id } => json!({"type": "own_rooms", "id": id}),
-        Ask::Who { id, room } => json!({"type": "who", "id": id, "room": room}),
-        Ask::Subscribe { id, room, .. } => json!({"type": "subscribe", "id": id, "room": room, "from": {"last": 20}}),
-        Ask::Search { id, search, .. } => {
+        Request::Lookup { id, name, .. } => json!({"type": "lookup", "id": id, "name": name}),
+        Request::Rooms { id, .. } => json!({"type": "rooms", "id": id}),
+        Request::OwnRooms { id } => json!({"type": "own_rooms", "id": id}),
+        Request::Who { id, room } => json!({"type": "who", "id": id, "room": room}),
+        Request::Subscribe { id, room, .. } => {
+            json!({"type": "subscribe", "id": id, "room": room, "from": {"last": 20}})
+        }
+        Request::Search { id, search, .. } => {
             json!({"type": "search", "id": id, "words": search.words, "room": search.room})
         }
-        Ask::Account { id, once, ask } => {
+        Request::Account { id, once, ask } => {
             let mut object = match &**ask {
-                AccountAsk::Whoami => json!({"type": "whoami"}),
-                AccountAsk::Logout => json!({"type": "logout"}),
-                AccountAsk::Password { old, new } => json!({"type": "password", "old": old, "new": new}),
-                AccountAsk::Login { name, password, key } => json!({
+                AccountRequest::Whoami => json!({"type": "whoami"}),
+                AccountRequest::Logout => json!({"type": "logout"}),
+                AccountRequest::Password { old, new } => json!({"type": "password", "old": old, "new": new}),
+                AccountRequest::Login { name, password, key } => json!({
                     "type": "login", "name": name, "password": password, "key": hex(&key.secret.0), "label": key.label,
                 }),
-                AccountAsk::Register { name, password, key, invitation } => json!({
+                AccountRequest::Register { name, password, key, invitation } => json!({
                     "type": "register", "name": name, "password": password, "key": hex(&key.secret.0),
                     "label": key.label, "invitation": invitation,
                 }),
-                AccountAsk::Administer(AdminAsk::Invite { code, uses, expires_ms }) => {
+                AccountRequest::Administer(AdminRequest::Invite { code, uses, expires_ms }) => {
                     json!({"type": "invite", "code": code, "uses": uses, "until": expires_ms})
                 }
                 _ => return None,
@@ -139,25 +144,27 @@ fn request_json(request: &Ask) -> Option<Value> {
     })
 }
 
-fn operation_json(act: &Act<'_>) -> Option<Value> {
-    Some(match act {
-        Act::Post { room, text, .. } => json!({"post": {"room": room, "text": text}}),
-        Act::Create { room, or_find } => json!({"create": {"room": room.shown, "reuse_name": !or_find}}),
-        Act::Join { room } => json!({"join": {"room": room.shown}}),
-        Act::Leave { room } => json!({"leave": {"room": room}}),
-        Act::Topic { room, text } => json!({"topic": {"room": room, "text": text}}),
-        Act::Close => json!("close"),
-        Act::Gather { name, people } => {
+fn operation_json(operation: &Operation<'_>) -> Option<Value> {
+    Some(match operation {
+        Operation::Post { room, text, .. } => json!({"post": {"room": room, "text": text}}),
+        Operation::Create { room, or_find } => json!({"create": {"room": room.shown, "reuse_name": !or_find}}),
+        Operation::Join { room } => json!({"join": {"room": room.shown}}),
+        Operation::Leave { room } => json!({"leave": {"room": room}}),
+        Operation::Topic { room, text } => json!({"topic": {"room": room, "text": text}}),
+        Operation::Close => json!("close"),
+        Operation::Gather { name, people } => {
             let people: Vec<_> = people.iter().map(|name| &name.shown).collect();
             json!({"gather": {"name": name.as_ref().map(|name| &name.shown), "people": people}})
         }
-        Act::Place { room, person, standing } => {
-            json!({"place": {"room": room, "person": person.shown, "standing": standing.map(Standing::name)}})
+        Operation::Place { room, person: principal, standing } => {
+            json!({"place": {"room": room, "person": principal.shown, "standing": standing.map(RoomRole::name)}})
         }
-        Act::Change { room, change: RoomChange::Name(name) } => json!({"title": {"room": room, "name": name.shown}}),
-        Act::Change { room, change: RoomChange::Archived(on) } => json!({"archive": {"room": room, "on": on}}),
-        Act::Change { room, change: RoomChange::Deleted } => json!({"remove": {"room": room}}),
-        Act::Amend { room, seq, amendment } => match amendment {
+        Operation::Change { room, change: RoomChange::Name(name) } => {
+            json!({"title": {"room": room, "name": name.shown}})
+        }
+        Operation::Change { room, change: RoomChange::Archived(on) } => json!({"archive": {"room": room, "on": on}}),
+        Operation::Change { room, change: RoomChange::Deleted } => json!({"remove": {"room": room}}),
+        Operation::Amend { room, seq, amendment } => match amendment {
             Amendment::Text(text) => json!({"edit": {"room": room, "seq": seq, "text": text}}),
             Amendment::Deleted => json!({"delete": {"room": room, "seq": seq}}),
             Amendment::Taken => json!({"take": {"room": room, "seq": seq}}),
@@ -183,11 +190,11 @@ fn websocket_objects(mut bytes: &[u8]) -> Vec<Value> {
     objects
 }
 
-pub fn decode_websocket(bytes: &[u8]) -> Vec<Response> {
+pub fn decode_websocket(bytes: &[u8]) -> Vec<Decoded> {
     if bytes.starts_with(b"HTTP/") { Vec::new() } else { websocket_objects(bytes).iter().map(json_response).collect() }
 }
 
-fn json_response(object: &Value) -> Response {
+fn json_response(object: &Value) -> Decoded {
     let number = |value: &Value| value.as_u64().expect("a number");
     let string = |value: &Value| value.as_str().expect("a string").to_string();
     let list = |name: &str| object[name].as_array().expect("a list").iter();
@@ -204,9 +211,9 @@ fn json_response(object: &Value) -> Response {
     let disclosures = match object["type"].as_str().expect("a type") {
         "opened" => {
             let (id, last) = (SessionId(number(&object["session"])), ClientSeq(number(&object["last"])));
-            return Response::Opened(Session { id, last, name: string(&object["name"]) });
+            return Decoded::Opened(Session { id, last, name: string(&object["name"]) });
         }
-        "open_refused" | "resend" => return Response::SessionFailed,
+        "open_refused" | "resend" => return Decoded::SessionFailed,
         "item" => vec![event(object, false)],
         "room" if object["room"].is_null() => Vec::new(),
         "room" if id == 0 => vec![Disclosure::Room(room(&object["room"]))],
@@ -225,11 +232,11 @@ fn json_response(object: &Value) -> Response {
         "refused" if object["code"] == "malformed" => panic!("the server cannot parse a request: {object}"),
         _ => Vec::new(),
     };
-    Response::Data(id, disclosures)
+    Decoded::Data(id, disclosures)
 }
 
 /// Decodes the messages of an HTTP stream in the `json`, `sse` or `ws` format.
-pub fn decode_http_stream(bytes: &[u8]) -> Vec<Response> {
+pub fn decode_http_stream(bytes: &[u8]) -> Vec<Decoded> {
     let objects = if bytes.starts_with(&[0x81]) {
         websocket_objects(bytes)
     } else {
@@ -242,5 +249,5 @@ pub fn decode_http_stream(bytes: &[u8]) -> Vec<Response> {
         text: object["message"].as_str().expect("a text").to_string(),
         is_search_hit: false,
     };
-    vec![Response::Data(0, objects.iter().map(message).collect())]
+    vec![Decoded::Data(0, objects.iter().map(message).collect())]
 }

@@ -4,18 +4,18 @@ use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
 use syncnet::config::Secret;
-use syncnet::doors::{Conversation, Next, Said, native, web};
+use syncnet::doors::{ClientMessage, ClientProtocol, DecodeResult, native, web};
 use syncnet::node::{Input, Node};
-use syncnet::talk::Answer;
+use syncnet::talk::Response;
 use syncnet::types::{ConnId, Origin};
 
 use super::client::{Client, Protocol};
 use super::workload::CLUSTER_TOKEN;
 use crate::sim::world::World;
 
-static ACCESS: LazyLock<Arc<web::Access>> = LazyLock::new(|| {
+static ACCESS: LazyLock<Arc<web::HttpAccess>> = LazyLock::new(|| {
     let tokens = web::Tokens(vec![Secret(CLUSTER_TOKEN.into())]);
-    Arc::new(web::Access { tokens, has_remote_page: true, ..web::Access::default() })
+    Arc::new(web::HttpAccess { tokens, has_remote_page: true, ..web::HttpAccess::default() })
 });
 
 pub struct Connection {
@@ -28,14 +28,14 @@ pub struct Connection {
     pub is_streaming: bool,
     /// Either side has ended it. The server still consumes what the client has sent.
     pub is_closing: bool,
-    pub conversation: Conversation,
+    pub conversation: ClientProtocol,
 }
 
-pub fn accept(node: &Node, protocol: Protocol, address: IpAddr) -> Conversation {
+pub fn accept(node: &Node, protocol: Protocol, address: IpAddr) -> ClientProtocol {
     if protocol == Protocol::Native {
-        return Conversation::Native(native::Conversation::default());
+        return ClientProtocol::Native(native::NativeProtocol::default());
     }
-    Conversation::Web(web::Conversation::new(Arc::clone(&ACCESS), (address, Origin::of(address)), node.auth()).into())
+    ClientProtocol::Web(web::HttpProtocol::new(Arc::clone(&ACCESS), (address, Origin::of(address)), node.auth()).into())
 }
 
 impl World {
@@ -45,7 +45,7 @@ impl World {
 
     fn connections_at(&self, at: usize) -> Vec<ConnId> {
         let all = self.authorization.iter().flat_map(|it| &it.connections);
-        all.filter(|(_, it)| it.server == at && it.life == self.servers[at].life).map(|(id, _)| *id).collect()
+        all.filter(|(_, it)| it.server == at && it.life == self.servers[at].incarnation).map(|(id, _)| *id).collect()
     }
 
     /// Passes the requests of the workload's connections to the node, and removes closed connections.
@@ -53,7 +53,7 @@ impl World {
         for id in self.connections_at(at) {
             self.update_http_auth(at, id);
             while self.read_request(at, id).is_some() {}
-            if self.connection(id).is_some_and(|it| it.is_closing || it.conversation.is_over()) {
+            if self.connection(id).is_some_and(|it| it.is_closing || it.conversation.is_finished()) {
                 self.authorization().connections.remove(&id);
                 self.step(at, Input::ClientGone(id));
             }
@@ -62,7 +62,7 @@ impl World {
 
     fn update_http_auth(&mut self, at: usize, id: ConnId) {
         if let Some(auth) = self.servers[at].node().map(Node::auth)
-            && let Some(Connection { conversation: Conversation::Web(http), .. }) = self.connection(id)
+            && let Some(Connection { conversation: ClientProtocol::Web(http), .. }) = self.connection(id)
             && http.reconfigure(Arc::clone(&ACCESS), auth).is_err()
         {
             self.close_workload(id);
@@ -71,24 +71,25 @@ impl World {
 
     fn read_request(&mut self, at: usize, id: ConnId) -> Option<()> {
         let now = self.servers[at].clock.now(self.now);
-        let connection = self.connection(id).filter(|it| !it.client.sent.is_empty() || it.conversation.has_wishes())?;
+        let connection =
+            self.connection(id).filter(|it| !it.client.sent.is_empty() || it.conversation.has_pending())?;
         let (input, origin) = (connection.client.sent.clone(), Origin::of(connection.address));
         let mut output = Vec::new();
         let (request, consumed) = match connection.conversation.next(&input, now.wall_ms, &mut output) {
-            Next::Complete(request, consumed) => (request, consumed),
-            Next::Incomplete | Next::Busy => return None,
-            Next::Invalid(text) => panic!("the server cannot parse a request: {text}"),
+            DecodeResult::Complete(request, consumed) => (request, consumed),
+            DecodeResult::Incomplete | DecodeResult::Busy => return None,
+            DecodeResult::Invalid(text) => panic!("the server cannot parse a request: {text}"),
         };
         connection.client.sent.drain(..consumed);
         self.send_to_client(id, &output, false);
         match request {
-            Some(Said::Hello(codec)) => self.step(at, Input::ClientCame(id, codec, origin)),
-            Some(Said::Ask(ask)) => self.step(at, Input::Client(id, ask)),
-            Some(Said::Act(_, bytes)) => self.take_act(at, id.0, &bytes),
-            Some(Said::Post(posting)) => {
+            Some(ClientMessage::Hello(codec)) => self.step(at, Input::ClientCame(id, codec, origin)),
+            Some(ClientMessage::Ask(ask)) => self.step(at, Input::Client(id, ask)),
+            Some(ClientMessage::Act(_, bytes)) => self.submit_encoded_operation(at, id.0, &bytes),
+            Some(ClientMessage::Post(posting)) => {
                 let process = self.servers[at].process.as_mut()?;
-                process.agents.forget_rooms_before(process.node.rooms_changed());
-                process.agents.post(now.tick, id, *posting);
+                process.proxy_sessions.forget_rooms_before(process.node.rooms_changed());
+                process.proxy_sessions.post(now.tick, id, *posting);
             }
             Some(other) => panic!("the workload did not request {other:?}"),
             None => {}
@@ -97,12 +98,12 @@ impl World {
     }
 
     /// Encodes a response, if the connection belongs to the workload.
-    pub fn answer_workload(&mut self, id: ConnId, answer: &Answer) {
+    pub fn answer_workload(&mut self, id: ConnId, response: &Response) {
         let Some(connection) = self.connection(id) else { return };
         let (at, mut output) = (connection.server, Vec::new());
-        connection.conversation.answer(answer, &mut output);
+        connection.conversation.write_response(response, &mut output);
         if connection.client.protocol == Protocol::Http {
-            self.counts.add("HTTP requests accepted", u64::from(output.starts_with(b"HTTP/1.1 200")));
+            self.coverage.add("HTTP requests accepted", u64::from(output.starts_with(b"HTTP/1.1 200")));
             self.wake_server(at);
         }
         self.send_to_client(id, &output, false);
@@ -119,11 +120,11 @@ impl World {
     /// Sends the events of subscribed rooms, if the connection belongs to the workload.
     pub fn stream_to_workload(&mut self, at: usize, id: ConnId) {
         self.update_http_auth(at, id);
-        while self.connection(id).is_some_and(|it| !it.is_closing && !it.conversation.is_over())
+        while self.connection(id).is_some_and(|it| !it.is_closing && !it.conversation.is_finished())
             && let Some(process) = &mut self.servers[at].process
-            && let Some(bytes) = process.node.pump(id).map(<[u8]>::to_vec)
+            && let Some(bytes) = process.node.next_delivery(id).map(<[u8]>::to_vec)
         {
-            process.node.taken(id, bytes.len());
+            process.node.consume_delivery(id, bytes.len());
             self.send_to_client(id, &bytes, true);
         }
     }
@@ -131,7 +132,7 @@ impl World {
     fn send_to_client(&mut self, id: ConnId, bytes: &[u8], is_streamed: bool) -> Option<()> {
         let at = self.connection(id)?.server;
         let (applied, time_ms) = (self.applied(at), self.servers[at].clock.now(self.now).wall_ms);
-        let since = if is_streamed { applied } else { self.servers[at].applied_before_turn.min(applied) };
+        let since = if is_streamed { applied } else { self.servers[at].applied_before_iteration.min(applied) };
         let client = &mut self.connection(id)?.client;
         let counter = match client.protocol {
             Protocol::Native => "reads over the native protocol",
@@ -141,7 +142,7 @@ impl World {
             Protocol::Http => return None,
         };
         let reads = client.receive(bytes, (since, applied), time_ms);
-        self.counts.add(counter, reads.len() as u64);
+        self.coverage.add(counter, reads.len() as u64);
         self.authorization().reads.extend(reads.into_iter().map(|read| (id, read)));
         Some(())
     }

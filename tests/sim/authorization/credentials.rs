@@ -1,7 +1,7 @@
 //! Checks successful account changes: a client must have requested each one, and the model must permit that request.
 
-use syncnet::chat::command::{AccountCommand, By, Change, KeyId, NewKey, PasswordHash};
-use syncnet::talk::{AccountAsk, AccountChange, AdminAsk, Auth, Hidden, KeyOffer, Rank};
+use syncnet::chat::command::{AccountCommand, Actor, Change, KeyId, NewKey, PasswordHash};
+use syncnet::talk::{AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, SecretString};
 use syncnet::types::{AccountId, LogIndex};
 use syncnet::wire::auth::{invitation_id, key_id};
 
@@ -17,9 +17,9 @@ pub fn apply(
     (index, time_ms): (LogIndex, u64),
 ) -> Result<&'static str, String> {
     let credential = match command.by {
-        By::Nobody | By::Network(_) => Credential::Anonymous,
-        By::Key(id) => Credential::Key(key_number(id)?),
-        By::Operator => Credential::Operator,
+        Actor::Anonymous | Actor::Network(_) => Credential::Anonymous,
+        Actor::Key(id) => Credential::Key(key_number(id)?),
+        Actor::Operator => Credential::Operator,
     };
     let mut error = None;
     for (sender, request) in requests.accounts.iter().rev() {
@@ -35,51 +35,55 @@ pub fn apply(
 }
 
 /// Returns whether the change in the log is what the request asks for.
-fn is_request_for(model: &Model, request: &AccountAsk, change: &Change) -> bool {
-    let is_key = |offer: &KeyOffer, key: &NewKey| *offer.label == *key.label && key_id(&offer.secret.0) == key.id;
-    let is_hash = |password: &Hidden, hash: &Option<PasswordHash>| {
+fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> bool {
+    let is_key = |offer: &KeySpec, key: &NewKey| *offer.label == *key.label && key_id(&offer.secret.0) == key.id;
+    let is_hash = |password: &SecretString, hash: &Option<PasswordHash>| {
         *hash == (!password.0.is_empty()).then(|| password_hash(password))
     };
     // A change of an account that was deleted in the meantime has no effect.
     let is_named = |name: &str, id| model.accounts.get(id).is_none_or(|account| account.name == name.to_lowercase());
     match (request, change) {
-        (AccountAsk::Login { name, key: offer, .. }, Change::AddKey { account, key, .. }) => {
+        (AccountRequest::Login { name, key: offer, .. }, Change::AddKey { account, key, .. }) => {
             is_key(offer, key) && is_named(name, account)
         }
         (
-            AccountAsk::Register { name, password, key: offer, invitation: code },
-            Change::Register { name: stored, password: hash, rank: Rank::Member, key: Some(key), invitation },
+            AccountRequest::Register { name, password, key: offer, invitation: code },
+            Change::Register { name: stored, password: hash, rank: AccountRole::Member, key: Some(key), invitation },
         ) => {
             let has_code = invitation.is_none_or(|id| id == invitation_id(&code.0));
             is_key(offer, key) && **name == *stored.shown && is_hash(password, hash) && has_code
         }
-        (AccountAsk::AddKey(offer), Change::AddKey { key, .. }) => is_key(offer, key),
-        (AccountAsk::Logout, Change::LogOut { .. }) => true,
-        (AccountAsk::RemoveKey { which, .. }, Change::RemoveKeys { keys, .. }) => {
+        (AccountRequest::AddKey(offer), Change::AddKey { key, .. }) => is_key(offer, key),
+        (AccountRequest::Logout, Change::LogOut { .. }) => true,
+        (AccountRequest::RemoveKey { which, .. }, Change::RemoveKeys { keys, .. }) => {
             keys.iter().all(|id| id.short() == *which)
         }
-        (AccountAsk::Password { new, .. }, Change::Password { hash, .. }) => is_hash(new, hash),
+        (AccountRequest::Password { new, .. }, Change::Password { hash, .. }) => is_hash(new, hash),
         (
-            AccountAsk::Administer(AdminAsk::Add { name, password, rank }),
+            AccountRequest::Administer(AdminRequest::Add { name, password, rank }),
             Change::Register { name: stored, password: hash, rank: granted, key: None, .. },
         ) => **name == *stored.shown && is_hash(password, hash) && rank == granted,
-        (AccountAsk::Administer(AdminAsk::Change { name, change: requested }), _) => match (requested, change) {
-            (AccountChange::Rank(new), Change::Rank { account, rank }) => new == rank && is_named(name, account),
-            (AccountChange::Suspended(new), Change::Suspend { account, is_suspended }) => {
-                new == is_suspended && is_named(name, account)
+        (AccountRequest::Administer(AdminRequest::Change { name, change: requested }), _) => {
+            match (requested, change) {
+                (AccountChange::Rank(new), Change::Rank { account, rank }) => new == rank && is_named(name, account),
+                (AccountChange::Suspended(new), Change::Suspend { account, is_suspended }) => {
+                    new == is_suspended && is_named(name, account)
+                }
+                (AccountChange::Password(new), Change::Password { account, hash, .. })
+                | (AccountChange::PasswordAndRevoke(new), Change::PasswordAndRevoke { account, hash }) => {
+                    is_hash(new, hash) && is_named(name, account)
+                }
+                (AccountChange::Deleted, Change::Delete { account }) => is_named(name, account),
+                _ => false,
             }
-            (AccountChange::Password(new), Change::Password { account, hash, .. })
-            | (AccountChange::PasswordAndRevoke(new), Change::PasswordAndRevoke { account, hash }) => {
-                is_hash(new, hash) && is_named(name, account)
-            }
-            (AccountChange::Deleted, Change::Delete { account }) => is_named(name, account),
-            _ => false,
-        },
+        }
         (
-            AccountAsk::Administer(AdminAsk::Invite { code, uses, expires_ms }),
+            AccountRequest::Administer(AdminRequest::Invite { code, uses, expires_ms }),
             Change::Invite { code: id, uses: granted, expires_ms: until },
         ) => (uses, expires_ms) == (granted, until) && invitation_id(&code.0) == *id,
-        (AccountAsk::Administer(AdminAsk::Uninvite { which }), Change::Uninvite { code }) => code.short() == *which,
+        (AccountRequest::Administer(AdminRequest::Uninvite { which }), Change::Uninvite { code }) => {
+            code.short() == *which
+        }
         _ => false,
     }
 }
@@ -90,7 +94,7 @@ fn is_only_key(keys: &[KeyId], credential: Credential) -> bool {
 
 fn authorize(
     model: &Model,
-    request: &AccountAsk,
+    request: &AccountRequest,
     (credential, context): (Credential, Context),
     change: &Change,
     sent_at: LogIndex,
@@ -103,10 +107,10 @@ fn authorize(
         model.account_named(name).is_none() && known.all(|(_, account)| !are_confusable(&account.name, name))
     };
     match (request, change) {
-        (AccountAsk::Login { name, password, .. }, _) => {
+        (AccountRequest::Login { name, password, .. }, _) => {
             ensure!(accepts_password(model, name, password), "login as {name} with a wrong password");
         }
-        (AccountAsk::Register { name, invitation, key, .. }, _) => {
+        (AccountRequest::Register { name, invitation, key, .. }, _) => {
             let holder = model.keys.get(&key.secret.0[0]).map(|key| key.account);
             if holder.is_some() && holder == model.account_named(name) {
                 // A retry by the account's own key, which changes nothing.
@@ -115,22 +119,22 @@ fn authorize(
             let invitation = model.invitations.get(&invitation.0);
             let is_invited = invitation.is_some_and(|it| context.time_ms < it.expires_ms);
             let auth = model.effective_auth(context);
-            ensure!(is_invited || auth == Auth::Open, "registration without an invitation while auth is {auth:?}");
+            ensure!(is_invited || auth == AuthMode::Open, "registration without an invitation while auth is {auth:?}");
             ensure!(is_free(name), "registration of the taken or confusable name {name}");
         }
-        (AccountAsk::AddKey(_), Change::AddKey { account, .. }) => require(Permission::ManageAccount(*account))?,
+        (AccountRequest::AddKey(_), Change::AddKey { account, .. }) => require(Permission::ManageAccount(*account))?,
         // Any key may remove itself.
         (_, Change::LogOut { .. }) => {}
         (_, Change::RemoveKeys { keys, .. }) if is_only_key(keys, credential) => {}
-        (AccountAsk::RemoveKey { .. }, Change::RemoveKeys { account, .. }) => {
+        (AccountRequest::RemoveKey { .. }, Change::RemoveKeys { account, .. }) => {
             require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
         }
-        (AccountAsk::Password { old, .. }, Change::Password { account, .. }) => {
+        (AccountRequest::Password { old, .. }, Change::Password { account, .. }) => {
             require(Permission::ManageAccount(*account))?;
             let current = &model.accounts[account].password;
             ensure!(current.is_empty() || *current == old.0, "password change with a wrong old password");
         }
-        (AccountAsk::Administer(AdminAsk::Add { name, password, rank }), _) => {
+        (AccountRequest::Administer(AdminRequest::Add { name, password, rank }), _) => {
             require(Permission::Administer)?;
             let existing = model.account_named(name).map(|id| &model.accounts[&id]);
             let is_repeat = existing.is_some_and(|account| account.password == password.0 && account.rank >= *rank);
@@ -141,19 +145,19 @@ fn authorize(
     Ok(())
 }
 
-pub fn accepts_password(model: &Model, name: &str, password: &Hidden) -> bool {
+pub fn accepts_password(model: &Model, name: &str, password: &SecretString) -> bool {
     let account = model.account_named(name).map(|id| &model.accounts[&id]);
     account.is_some_and(|account| !password.0.is_empty() && account.password == password.0)
 }
 
 fn execute(
     model: &mut Model,
-    request: &AccountAsk,
+    request: &AccountRequest,
     (credential, context): (Credential, Context),
     change: &Change,
     index: LogIndex,
 ) -> Result<&'static str, String> {
-    let new_account = |name: &str, password: &Hidden, rank| Account {
+    let new_account = |name: &str, password: &SecretString, rank| Account {
         name: name.to_lowercase(),
         password: password.0.clone(),
         rank,
@@ -161,21 +165,21 @@ fn execute(
     };
     Ok(match (request, change) {
         (_, Change::Register { name, .. }) if model.account_named(&name.shown).is_some() => "accounts added again",
-        (AccountAsk::Register { name, password, key, invitation }, Change::Register { invitation: spent, .. }) => {
-            model.accounts.insert(AccountId(index.0), new_account(name, password, Rank::Member));
+        (AccountRequest::Register { name, password, key, invitation }, Change::Register { invitation: spent, .. }) => {
+            model.accounts.insert(AccountId(index.0), new_account(name, password, AccountRole::Member));
             issue(model, AccountId(index.0), key, credential)?;
-            if model.effective_auth(context) == Auth::Open && spent.is_none() {
+            if model.effective_auth(context) == AuthMode::Open && spent.is_none() {
                 return Ok("open registrations");
             }
             model.invitations.entry(invitation.0.clone()).and_modify(|invitation| invitation.uses -= 1);
             model.invitations.retain(|_, invitation| invitation.uses > 0);
             "registrations by invitation"
         }
-        (AccountAsk::Administer(AdminAsk::Add { name, password, rank }), _) => {
+        (AccountRequest::Administer(AdminRequest::Add { name, password, rank }), _) => {
             model.accounts.insert(AccountId(index.0), new_account(name, password, *rank));
             "accounts added"
         }
-        (AccountAsk::Login { key, .. } | AccountAsk::AddKey(key), Change::AddKey { account, .. }) => {
+        (AccountRequest::Login { key, .. } | AccountRequest::AddKey(key), Change::AddKey { account, .. }) => {
             issue(model, *account, key, credential)?
         }
         (_, Change::RemoveKeys { account, keys }) => {
@@ -190,15 +194,15 @@ fn execute(
             "keys revoked"
         }
         (
-            AccountAsk::Password { new, .. }
-            | AccountAsk::Administer(AdminAsk::Change { change: AccountChange::Password(new), .. }),
+            AccountRequest::Password { new, .. }
+            | AccountRequest::Administer(AdminRequest::Change { change: AccountChange::Password(new), .. }),
             Change::Password { account, .. },
         ) => {
             model.accounts.entry(*account).and_modify(|account| account.password = new.0.clone());
             "passwords changed"
         }
         (
-            AccountAsk::Administer(AdminAsk::Change { change: AccountChange::PasswordAndRevoke(new), .. }),
+            AccountRequest::Administer(AdminRequest::Change { change: AccountChange::PasswordAndRevoke(new), .. }),
             Change::PasswordAndRevoke { account, .. },
         ) => {
             model.accounts.entry(*account).and_modify(|account| account.password = new.0.clone());
@@ -218,7 +222,7 @@ fn execute(
             model.last_account_deletion = index;
             "accounts deleted"
         }
-        (&AccountAsk::Administer(AdminAsk::Invite { ref code, uses, expires_ms }), _) => {
+        (&AccountRequest::Administer(AdminRequest::Invite { ref code, uses, expires_ms }), _) => {
             if model.invitations.get(&code.0).is_none_or(|existing| existing.expires_ms <= context.time_ms) {
                 model.invitations.insert(code.0.clone(), Invitation { uses, expires_ms });
             }
@@ -233,7 +237,7 @@ fn execute(
 }
 
 /// Adds a login key, or a token if `issuer` is a key.
-fn issue(model: &mut Model, account: AccountId, offer: &KeyOffer, issuer: Credential) -> Result<&'static str, String> {
+fn issue(model: &mut Model, account: AccountId, offer: &KeySpec, issuer: Credential) -> Result<&'static str, String> {
     let number = offer.secret.0[0];
     ensure!(!model.revoked.contains(&number), "the revoked key {number} belongs to an account again");
     if let Some(existing) = model.keys.get(&number) {

@@ -39,12 +39,12 @@ use std::sync::Arc;
 
 use syncnet::config::Config;
 use syncnet::rng::Rng;
-use syncnet::talk::{Act, Ask, Auth, KeySecret};
+use syncnet::talk::{AuthMode, KeySecret, Operation, Request};
 use syncnet::types::{ConnId, SessionId, Span};
 use syncnet::wire::auth::operator_key;
 
 use super::plan::Delay;
-use super::world::{Happening, World};
+use super::world::{SimEvent, World};
 use checker::Checker;
 use client::{Client, Protocol};
 use connections::Connection;
@@ -58,13 +58,13 @@ use workload::Workload;
 const PHASES: [(u64, u64); 3] = [(18_000, 18), (50_000, 2_000), (12_000, 60)];
 const CONNECTIONS: u64 = 12;
 const HASH_DELAY: Delay = Delay { low: 1_000, high: 80_000, slow: 10 };
-const AUTHS: [Auth; 5] = [Auth::Open, Auth::Open, Auth::Open, Auth::Accounts, Auth::Closed];
+const AUTHS: [AuthMode; 5] = [AuthMode::Open, AuthMode::Open, AuthMode::Open, AuthMode::Accounts, AuthMode::Closed];
 
 pub struct Authorization {
     rng: Rng,
     checker: Checker,
     /// The `auth` in each server's configuration file.
-    file_auths: Vec<Auth>,
+    file_auths: Vec<AuthMode>,
     connections: BTreeMap<ConnId, Connection>,
     /// Reads that wait until the checker has reached their position.
     reads: Vec<(ConnId, Read)>,
@@ -93,8 +93,8 @@ pub fn run(world: &mut World) {
         Some(Authorization { rng: rng.child(), checker: Checker::new(), file_auths, connections, reads });
     (0..world.servers.len()).for_each(|at| world.start(at));
     world.run_for(Span::from_ms(3_000));
-    world.storm = true;
-    world.later(Span::from_ms(2_000), Happening::Fault);
+    world.faults_active = true;
+    world.schedule_after(Span::from_ms(2_000), SimEvent::Fault);
     for (duration, pace) in PHASES {
         let end = world.now.after(Span::from_ms(duration));
         while world.now < end && world.run_for(Span(rng.below(2_000 * pace))) {
@@ -107,7 +107,7 @@ pub fn run(world: &mut World) {
                 world.kill(at);
                 world.authorization().file_auths[at] = *rng.pick(auths).expect("an auth");
                 world.start(at);
-                world.counts.one("restarts with another auth");
+                world.coverage.increment("restarts with another auth");
             }
         }
     }
@@ -118,19 +118,19 @@ pub fn run(world: &mut World) {
 fn finish(world: &mut World) -> Result<(), String> {
     world.heal_all();
     world.run_for(Span::from_ms(3_000));
-    world.settle(Span::from_ms(15_000)).map_err(|text| format!("the cluster did not recover: {text}"))?;
+    world.await_convergence(Span::from_ms(15_000)).map_err(|text| format!("the cluster did not recover: {text}"))?;
     let Authorization { checker, file_auths, reads, .. } = world.authorization();
     let auth = checker.model.auth;
     ensure!(file_auths.iter().max() == Some(&auth), "the replicated auth is {auth:?}, the files have {file_auths:?}");
     ensure!(reads.is_empty(), "{} reads were never checked", reads.len());
-    world.counts.one("worlds");
+    world.coverage.increment("worlds");
     Ok(())
 }
 
 /// Lets one client connect, send requests or disconnect.
 fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
     let Authorization { connections, checker, .. } = world.authorization.as_mut()?;
-    connections.retain(|_, it| it.life == world.servers[it.server].life);
+    connections.retain(|_, it| it.life == world.servers[it.server].incarnation);
     let Some(connection) = connections.values_mut().filter(|it| !it.is_closing).nth(rng.below(CONNECTIONS) as usize)
     else {
         return connect(world, rng, None);
@@ -151,10 +151,10 @@ fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
                 let resumed = (client.key, client.secret, session.id);
                 connect(world, rng, Some(resumed));
             }
-            None => client.operate(Act::Close, None, &mut checker.requests),
+            None => client.operate(Operation::Close, None, &mut checker.requests),
         }
     } else if connection.is_streaming {
-        connection.conversation.pulse(time_ms, &mut Vec::new());
+        connection.conversation.keepalive_tick(time_ms, &mut Vec::new());
     } else if client.protocol == Protocol::Http {
         let mut workload = Workload { rng, checker, client, time_ms };
         connection.is_streaming = (0..2).any(|_| workload.send_http_request(connection.address.is_loopback()));
@@ -177,10 +177,10 @@ fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16
     };
     // Only a value for the codec: nothing is sent to it. Many networks keep the rate limits out of the way.
     let address = IpAddr::from(if rng.chance(30) { [127, 0, 0, 1] } else { [192, 0, 2, rng.between(1, 30) as u8] });
-    world.conns_made += 1;
+    world.conn_count += 1;
     let sender =
         Sender { credentials: vec![Credential::Anonymous], file_auth: file_auths[at], applied: node.state().applied() };
-    let mut client = Client::new(protocol, sender, 0, u128::from(world.conns_made).to_le_bytes());
+    let mut client = Client::new(protocol, sender, 0, u128::from(world.conn_count).to_le_bytes());
     let (is_operator, has_account) =
         (rng.chance(if checker.model.accounts.len() < 2 { 30 } else { 6 }), rng.chance(75));
     let mut workload = Workload { rng, checker, client: &mut client, time_ms: server.clock.now(world.now).wall_ms };
@@ -189,20 +189,20 @@ fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16
         Some((key, secret, session)) => {
             (client.key, client.secret) = (key, secret);
             client.present(Credential::Key(key));
-            client.send(&Ask::Attach { session, secret });
+            client.send(&Request::Attach { session, secret });
         }
         None if protocol == Protocol::Http => {}
         None if is_operator => {
             let config = &world.plan.config;
             client.present(Credential::Operator);
-            client.send(&Ask::Identify { key: KeySecret(operator_key(&config.name, config.secrets.first())) });
+            client.send(&Request::Identify { key: KeySecret(operator_key(&config.name, config.secrets.first())) });
         }
         None => workload.open_session(),
     }
-    let (life, conversation) = (server.life, connections::accept(node, protocol, address));
+    let (life, conversation) = (server.incarnation, connections::accept(node, protocol, address));
     let connection =
         Connection { client, server: at, life, address, is_streaming: false, is_closing: false, conversation };
-    connections.insert(ConnId(world.conns_made), connection);
+    connections.insert(ConnId(world.conn_count), connection);
     world.wake_server(at);
     Some(())
 }
@@ -216,10 +216,10 @@ impl World {
     pub fn check_authorization(&mut self) -> Result<(), String> {
         let Some(Authorization { checker, reads, .. }) = &mut self.authorization else { return Ok(()) };
         for entry in &self.oracle.entries()[checker.index.0 as usize..] {
-            checker.apply(entry, &mut self.counts, self.trace)?;
+            checker.apply(entry, &mut self.coverage, self.trace)?;
         }
         for (id, read) in reads.extract_if(.., |(_, read)| read.applied.1 <= checker.index) {
-            self.counts.one(reads::check(checker, &read).map_err(|text| format!("{text}; {id:?}: {read:?}"))?);
+            self.coverage.increment(reads::check(checker, &read).map_err(|text| format!("{text}; {id:?}: {read:?}"))?);
         }
         Ok(())
     }

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::talk::{Auth, Rank, Scope, Standing};
+use syncnet::talk::{AccountRole, AuthMode, RoomRole, Scope};
 use syncnet::types::{AccountId, LogIndex, RoomId};
 
 /// A key of the workload's pool. Its secret is this byte, repeated.
@@ -46,7 +46,7 @@ pub enum Permission<'a> {
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
     /// The `auth` in the configuration file of the server that handles the request.
-    pub file_auth: Auth,
+    pub file_auth: AuthMode,
     pub time_ms: u64,
 }
 
@@ -55,7 +55,7 @@ pub struct Account {
     pub name: String,
     /// Empty if the account has none.
     pub password: String,
-    pub rank: Rank,
+    pub rank: AccountRole,
     pub is_suspended: bool,
 }
 
@@ -85,7 +85,7 @@ pub struct Room {
     pub name: String,
     pub kind: RoomKind,
     pub is_archived: bool,
-    pub roles: BTreeMap<AccountId, Standing>,
+    pub roles: BTreeMap<AccountId, RoomRole>,
     /// Members who got the room's current name from another user, and have not posted in it since.
     pub unconfirmed: BTreeSet<AccountId>,
     /// Accounts that have posted in the room.
@@ -107,7 +107,7 @@ impl Room {
     }
 
     pub fn has_member(&self, account: AccountId) -> bool {
-        self.roles.get(&account) > Some(&Standing::Banned)
+        self.roles.get(&account) > Some(&RoomRole::Banned)
     }
 }
 
@@ -121,7 +121,7 @@ pub struct Invitation {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Model {
     /// The replicated `auth`.
-    pub auth: Auth,
+    pub auth: AuthMode,
     pub accounts: BTreeMap<AccountId, Account>,
     pub last_account_deletion: LogIndex,
     pub keys: BTreeMap<KeyNumber, Key>,
@@ -151,15 +151,15 @@ impl Model {
         let writes = scope >= Scope::Write;
         match permission {
             Permission::UseSession => true,
-            Permission::Read(room) => has_role(room, Standing::Muted),
-            Permission::Write(room) => writes && has_role(room, Standing::Member) && !self.rooms[&room].is_archived,
-            Permission::Moderate(room) => scope == Scope::All && has_role(room, Standing::Moderator),
-            Permission::ManageRoom(room) => scope == Scope::All && has_role(room, Standing::Owner),
+            Permission::Read(room) => has_role(room, RoomRole::Muted),
+            Permission::Write(room) => writes && has_role(room, RoomRole::Member) && !self.rooms[&room].is_archived,
+            Permission::Moderate(room) => scope == Scope::All && has_role(room, RoomRole::Moderator),
+            Permission::ManageRoom(room) => scope == Scope::All && has_role(room, RoomRole::Owner),
             Permission::CreatePublicRoom(name) => writes && may_create(name),
             Permission::CreatePrivateRoom(name) => writes && key.is_some() && may_create(name),
             Permission::ManageAccount(account) => has_full_access && key.is_some_and(|key| key.account == account),
             Permission::Administer => match key {
-                Some(key) => has_full_access && self.accounts[&key.account].rank == Rank::Administrator,
+                Some(key) => has_full_access && self.accounts[&key.account].rank == AccountRole::Administrator,
                 None => credential == Credential::Operator,
             },
         }
@@ -171,7 +171,7 @@ impl Model {
         Ok(())
     }
 
-    pub fn effective_auth(&self, context: Context) -> Auth {
+    pub fn effective_auth(&self, context: Context) -> AuthMode {
         self.auth.max(context.file_auth)
     }
 
@@ -199,24 +199,24 @@ impl Model {
             }
             (Credential::Operator, _) => Some(Scope::All),
             (Credential::ClusterToken, _) => Some(Scope::Write),
-            (Credential::Bearer(_) | Credential::Invalid, _) | (_, Auth::Closed) => None,
-            (_, Auth::Accounts) => Some(Scope::Read),
-            (_, Auth::Open) => Some(Scope::Write),
+            (Credential::Bearer(_) | Credential::Invalid, _) | (_, AuthMode::Closed) => None,
+            (_, AuthMode::Accounts) => Some(Scope::Read),
+            (_, AuthMode::Open) => Some(Scope::Write),
         }
     }
 
-    fn role(&self, credential: Credential, id: RoomId, context: Context) -> Option<Standing> {
+    fn role(&self, credential: Credential, id: RoomId, context: Context) -> Option<RoomRole> {
         let (room, key) = (self.rooms.get(&id)?, self.key(credential, context));
         if key.is_some_and(|key| !key.rooms.is_empty() && !key.rooms.values().any(|pin| *pin == Some(id))) {
             return None;
         }
         let assigned = key.and_then(|key| room.roles.get(&key.account).copied());
-        let is_administrator = key.is_some_and(|key| self.accounts[&key.account].rank == Rank::Administrator);
+        let is_administrator = key.is_some_and(|key| self.accounts[&key.account].rank == AccountRole::Administrator);
         match room.kind {
-            RoomKind::Public if is_administrator => Some(Standing::Owner),
-            RoomKind::Public => assigned.or(Some(Standing::Member)),
+            RoomKind::Public if is_administrator => Some(RoomRole::Owner),
+            RoomKind::Public => assigned.or(Some(RoomRole::Member)),
             RoomKind::Private | RoomKind::Direct => assigned,
-            RoomKind::Audit => self.permits(credential, Permission::Administer, context).then_some(Standing::Muted),
+            RoomKind::Audit => self.permits(credential, Permission::Administer, context).then_some(RoomRole::Muted),
         }
     }
 
@@ -256,19 +256,19 @@ impl Model {
 
     /// Sets or removes a role. A private room is deleted with its last member. If it loses its last owner, the oldest
     /// account among those with the highest role becomes the owner.
-    pub fn assign(&mut self, id: RoomId, account: AccountId, role: Option<Standing>) {
+    pub fn assign(&mut self, id: RoomId, account: AccountId, role: Option<RoomRole>) {
         let Some(room) = self.rooms.get_mut(&id) else { return };
         match role {
             Some(role) => room.roles.insert(account, role),
             None => room.roles.remove(&account),
         };
         let is_private = matches!(room.kind, RoomKind::Private | RoomKind::Direct);
-        if is_private && room.roles.values().all(|role| *role == Standing::Banned) {
+        if is_private && room.roles.values().all(|role| *role == RoomRole::Banned) {
             self.rooms.remove(&id);
         } else if room.kind == RoomKind::Private
             && let Some(highest) = room.roles.values_mut().rev().max()
         {
-            *highest = Standing::Owner;
+            *highest = RoomRole::Owner;
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Checks successful room operations against the model, and applies them to it.
 
-use syncnet::talk::{Act, Name, Outcome, RoomChange, Standing};
+use syncnet::talk::{Name, Operation, Outcome, RoomChange, RoomRole};
 use syncnet::types::{AccountId, RoomId};
 
 use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
@@ -25,18 +25,23 @@ impl Actor {
 }
 
 /// Applies an operation other than a message or amendment, and returns the name under which it is counted.
-pub fn apply(model: &mut Model, actor: Actor, act: &Act<'_>, outcome: &Outcome) -> Result<&'static str, String> {
-    match (act, outcome) {
-        (Act::Create { room, or_find: true } | Act::Join { room }, _)
+pub fn apply(
+    model: &mut Model,
+    actor: Actor,
+    operation: &Operation<'_>,
+    outcome: &Outcome,
+) -> Result<&'static str, String> {
+    match (operation, outcome) {
+        (Operation::Create { room, or_find: true } | Operation::Join { room }, _)
             if names::meant_private_room(model, actor.credential, &room.shown) =>
         {
             Err(format!("the former key of {actor:?} found a public room by the name {}", room.shown))
         }
-        (Act::Create { room: name, or_find }, &Outcome::Room { room, created: true, .. }) => {
+        (Operation::Create { room: name, or_find }, &Outcome::Room { room, created: true, .. }) => {
             create_public(model, actor, room, &name.shown.to_lowercase(), *or_find)
         }
-        (Act::Create { room: name, .. } | Act::Join { room: name }, &Outcome::Room { room, .. }) => {
-            if let Act::Create { or_find: false, .. } = act {
+        (Operation::Create { room: name, .. } | Operation::Join { room: name }, &Outcome::Room { room, .. }) => {
+            if let Operation::Create { or_find: false, .. } = operation {
                 names::reclaim(model, actor.account, &name.shown.to_lowercase());
                 actor.account.into_iter().for_each(|account| names::introduce(model, room, account, actor.account));
             }
@@ -44,14 +49,16 @@ pub fn apply(model: &mut Model, actor: Actor, act: &Act<'_>, outcome: &Outcome) 
             ensure!(is_meant, "the name {} led {actor:?} to the wrong room {room}", name.shown);
             actor.require(model, Permission::Read(room)).map(|()| "rooms found by name")
         }
-        (Act::Gather { name, people }, &Outcome::Room { room, .. }) => {
+        (Operation::Gather { name, people }, &Outcome::Room { room, .. }) => {
             create_private(model, actor, room, name.as_ref(), people)
         }
-        (Act::Place { room, person, standing }, _) => assign_role(model, actor, *room, person, *standing),
-        (Act::Change { room, change }, _) => change_room(model, actor, *room, change),
-        (Act::Topic { room, .. }, _) => actor.require(model, Permission::Write(*room)).map(|()| "topics set"),
-        (Act::Rename { .. }, _) => actor.require(model, Permission::UseSession).map(|()| "session operations"),
-        (Act::Leave { .. } | Act::Close, _) => Ok("session operations"),
+        (Operation::Place { room, person: principal, standing }, _) => {
+            assign_role(model, actor, *room, principal, *standing)
+        }
+        (Operation::Change { room, change }, _) => change_room(model, actor, *room, change),
+        (Operation::Topic { room, .. }, _) => actor.require(model, Permission::Write(*room)).map(|()| "topics set"),
+        (Operation::Rename { .. }, _) => actor.require(model, Permission::UseSession).map(|()| "session operations"),
+        (Operation::Leave { .. } | Operation::Close, _) => Ok("session operations"),
         _ => Err(format!("the model has no rule for this operation with {outcome:?}")),
     }
 }
@@ -70,7 +77,7 @@ fn create_public(
     actor.require(model, Permission::CreatePublicRoom(name))?;
     names::reclaim(model, actor.account, name);
     let mut room = Room::new(name, RoomKind::Public);
-    room.roles.extend(actor.account.map(|account| (account, Standing::Owner)));
+    room.roles.extend(actor.account.map(|account| (account, RoomRole::Owner)));
     model.rooms.insert(id, room);
     model.naming_order.push(id);
     Ok("public rooms created")
@@ -90,11 +97,11 @@ fn create_private(
     if let Some(existing) = model.rooms.get_mut(&id) {
         let is_same = existing.kind == room.kind && existing.roles.keys().all(|account| members.contains(account));
         ensure!(is_same && name.is_none(), "a direct message to {members:?} led to the wrong room {id}");
-        existing.roles.values_mut().for_each(|role| *role = Standing::Member);
+        existing.roles.values_mut().for_each(|role| *role = RoomRole::Member);
         return actor.require(model, Permission::Read(id)).map(|()| "direct messages found");
     }
-    room.roles.extend(members.iter().map(|member| (*member, Standing::Member)));
-    room.roles.extend(name.and(actor.account).map(|account| (account, Standing::Owner)));
+    room.roles.extend(members.iter().map(|member| (*member, RoomRole::Member)));
+    room.roles.extend(name.and(actor.account).map(|account| (account, RoomRole::Owner)));
     names::reclaim(model, actor.account, &room.name);
     model.rooms.insert(id, room);
     model.naming_order.push(id);
@@ -109,25 +116,25 @@ fn assign_role(
     actor: Actor,
     id: RoomId,
     name: &Name,
-    role: Option<Standing>,
+    role: Option<RoomRole>,
 ) -> Result<&'static str, String> {
     actor.require(model, Permission::Read(id))?;
     let account = model.account_named(&name.shown).ok_or("a role was assigned to a missing account")?;
     let room = &model.rooms[&id];
     let (before, was_member) = (room.roles.get(&account).copied(), room.has_member(account));
     // Leaving a public room must not lift a mute.
-    let may_leave = room.kind != RoomKind::Public || before != Some(Standing::Muted);
+    let may_leave = room.kind != RoomKind::Public || before != Some(RoomRole::Muted);
     let permission = match (before, role) {
         _ if before == role => Permission::Read(id),
         (_, None) if actor.account == Some(account) && may_leave => Permission::Read(id),
         _ if actor.account == Some(account) && role < before => Permission::Moderate(id),
-        _ if before.max(role) < Some(Standing::Moderator) => Permission::Moderate(id),
+        _ if before.max(role) < Some(RoomRole::Moderator) => Permission::Moderate(id),
         _ => Permission::ManageRoom(id),
     };
     actor.require(model, permission)?;
     // A member who leaves a direct message returns with the next one.
-    model.assign(id, account, role.or((room.kind == RoomKind::Direct).then_some(Standing::Banned)));
-    if role <= Some(Standing::Banned) {
+    model.assign(id, account, role.or((room.kind == RoomKind::Direct).then_some(RoomRole::Banned)));
+    if role <= Some(RoomRole::Banned) {
         return Ok("members removed");
     }
     if !was_member {

@@ -1,6 +1,6 @@
 //! Checks what a server has disclosed to a client against the model at that server's applied position.
 
-use syncnet::talk::{AccountAsk, AdminAsk, Ask, Item, Rank};
+use syncnet::talk::{AccountRequest, AccountRole, AdminRequest, Request, RoomEvent};
 use syncnet::types::{Lamport, LogIndex, RoomId};
 
 use super::checker::Checker;
@@ -23,7 +23,7 @@ pub enum Disclosure {
         is_search_hit: bool,
     },
     /// A room's events from the first one on.
-    History(RoomId, Vec<Item<'static>>),
+    History(RoomId, Vec<RoomEvent<'static>>),
     /// A non-empty response to `who`.
     Members,
     Identity {
@@ -45,7 +45,7 @@ pub struct Read {
     /// The applied positions between which the server produced the response. Equal for streamed events.
     pub applied: (LogIndex, LogIndex),
     /// The pending requests that have the response's id, each with the applied position when it was sent.
-    pub requests: Vec<(LogIndex, Ask)>,
+    pub requests: Vec<(LogIndex, Request)>,
 }
 
 /// Checks a read and returns the name under which it is counted.
@@ -58,14 +58,14 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
     let permits = |permission| holds(&|model, credential| model.permits(credential, permission, context));
     let mut requests = read.requests.iter().map(|(_, request)| request);
     let mut account_requests = read.requests.iter().filter_map(|(sent, request)| match request {
-        Ask::Account { ask, .. } => Some((*sent, &**ask)),
+        Request::Account { ask, .. } => Some((*sent, &**ask)),
         _ => None,
     });
     let (kind, is_permitted) = match &read.disclosure {
         Disclosure::Room(room) => ("rooms and events read", permits(Permission::Read(*room))),
         Disclosure::Lookup(room) => {
             let means = |name| holds(&|model, credential| names::means(model, credential, name, *room, context));
-            let is_meant = requests.any(|request| matches!(request, Ask::Lookup { name, .. } if means(name)));
+            let is_meant = requests.any(|request| matches!(request, Request::Lookup { name, .. } if means(name)));
             ensure!(is_meant, "a lookup led to the wrong room");
             ("lookups read", permits(Permission::Read(*room)))
         }
@@ -79,13 +79,13 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
             ("histories folded", true)
         }
         Disclosure::Members => {
-            let may_read = |request| matches!(request, &Ask::Who { room, .. } if permits(Permission::Read(room)));
+            let may_read = |request| matches!(request, &Request::Who { room, .. } if permits(Permission::Read(room)));
             ("member lists read", requests.any(may_read))
         }
         Disclosure::Identity { name, is_administrator } => {
             let is_own = |model: &Model, credential| match model.key(credential, context) {
                 Some(key) => {
-                    let has_rank = model.accounts[&key.account].rank == Rank::Administrator;
+                    let has_rank = model.accounts[&key.account].rank == AccountRole::Administrator;
                     model.account_named(name) == Some(key.account) && has_rank == *is_administrator
                 }
                 None => credential == Credential::Operator && name.is_empty(),
@@ -100,20 +100,22 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
                 })
             };
             let is_own =
-                account_requests.any(|(_, request)| matches!(request, AccountAsk::Keys { name } if owns(name)));
+                account_requests.any(|(_, request)| matches!(request, AccountRequest::Keys { name } if owns(name)));
             ("key lists read", is_own || permits(Permission::Administer))
         }
         Disclosure::Directory => ("account lists read", permits(Permission::Administer)),
         // Effects are checked in the log. These two must fail for a wrong password even if they have no effect.
         Disclosure::Success => {
             let is_plausible = account_requests.any(|(sent, request)| match request {
-                AccountAsk::Login { name, password, .. } => {
+                AccountRequest::Login { name, password, .. } => {
                     holds_since(sent, &|model, _| accepts_password(model, name, password))
                 }
-                AccountAsk::Administer(AdminAsk::Add { name, password, rank }) => holds_since(sent, &|model, _| {
-                    let account = model.account_named(name).map(|id| &model.accounts[&id]);
-                    account.is_none_or(|account| account.password == password.0 && account.rank >= *rank)
-                }),
+                AccountRequest::Administer(AdminRequest::Add { name, password, rank }) => {
+                    holds_since(sent, &|model, _| {
+                        let account = model.account_named(name).map(|id| &model.accounts[&id]);
+                        account.is_none_or(|account| account.password == password.0 && account.rank >= *rank)
+                    })
+                }
                 _ => true,
             });
             ensure!(is_plausible, "a login or user add with a wrong password or rank was acknowledged");

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use syncnet::chat::command::KeyId;
-use syncnet::talk::{AccountAsk, Auth};
+use syncnet::talk::{AccountRequest, AuthMode};
 use syncnet::types::{LogIndex, RoomId};
 use syncnet::wire::auth::key_id;
 
@@ -17,7 +17,7 @@ pub const KEYS: KeyNumber = 16;
 pub struct Sender {
     /// Everything that the connection has presented. Over HTTP, the credential of this request only.
     pub credentials: Vec<Credential>,
-    pub file_auth: Auth,
+    pub file_auth: AuthMode,
     /// The server's applied position when the request was sent.
     pub applied: LogIndex,
 }
@@ -40,7 +40,7 @@ pub struct SentText {
 
 #[derive(Default)]
 pub struct Requests {
-    pub accounts: Vec<(Sender, AccountAsk)>,
+    pub accounts: Vec<(Sender, AccountRequest)>,
     /// By text, which is unique.
     pub texts: BTreeMap<String, SentText>,
 }

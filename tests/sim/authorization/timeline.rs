@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::programs::past::{Past, replaces};
-use syncnet::talk::{Amendment, Item};
+use syncnet::programs::past::{Backlog, replaces};
+use syncnet::talk::{Amendment, RoomEvent};
 use syncnet::types::{AccountId, LogIndex, Position, Seq};
 
 use super::model::{Context, Credential, Key, KeyNumber, Model, Permission};
@@ -26,7 +26,7 @@ impl From<Actor> for Author {
 
 #[derive(Clone, Debug)]
 pub struct Message {
-    pub item: Item<'static>,
+    pub item: RoomEvent<'static>,
     pub author: Author,
     /// The replacement key as the client sent it.
     key: String,
@@ -49,7 +49,7 @@ pub struct Message {
 }
 
 impl Message {
-    pub fn new(item: &Item<'_>, author: Author, key: &str, index: LogIndex) -> Message {
+    pub fn new(item: &RoomEvent<'_>, author: Author, key: &str, index: LogIndex) -> Message {
         let texts = [(item.position, item.what.text().unwrap_or_default().to_string())].into();
         let (item, key) = (item.clone().into_owned(), key.to_string());
         Message {
@@ -182,7 +182,7 @@ impl Timeline {
         &mut self,
         model: &Model,
         actor: Actor,
-        (item, index): (&Item<'_>, LogIndex),
+        (item, index): (&RoomEvent<'_>, LogIndex),
         amendment: &Amendment<'_>,
     ) -> Result<&'static str, String> {
         let seq = item.subject();
@@ -246,7 +246,7 @@ impl Timeline {
         &mut self,
         model: &Model,
         seq: Seq,
-        item: &Item<'_>,
+        item: &RoomEvent<'_>,
         index: LogIndex,
     ) -> Result<&'static str, String> {
         let Reminder { creator, key, texts, is_text_updated } =
@@ -271,11 +271,11 @@ impl Timeline {
     }
 
     /// Folds a history that starts at the room's first event with the real client, and compares the result.
-    pub fn check_folded(&self, history: &[Item<'static>]) -> Result<(), String> {
+    pub fn check_folded(&self, history: &[RoomEvent<'static>]) -> Result<(), String> {
         let end = history.last().map_or(Position(0), |item| item.position);
-        let mut past = Past::new(end);
+        let mut past = Backlog::new(end);
         let shown = history.iter().flat_map(|item| past.push(item.clone())).filter(|item| item.what.is_message());
-        let shown: BTreeMap<Seq, Item<'_>> = shown.map(|item| (item.seq, item)).collect();
+        let shown: BTreeMap<Seq, RoomEvent<'_>> = shown.map(|item| (item.seq, item)).collect();
         let messages = self.messages.iter().filter(|(_, message)| message.item.position <= end);
         // Deleted texts are checked event by event, at the position at which each was read.
         for (seq, message) in messages.filter(|(_, message)| message.maybe_deleted_at.is_none() && !message.is_trimmed)

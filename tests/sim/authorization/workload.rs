@@ -3,8 +3,8 @@
 
 use syncnet::rng::Rng;
 use syncnet::talk::{
-    AccountAsk, AccountChange, Act, AdminAsk, Amendment, Ask, Begin, DedupKey, Hidden, KeyOffer, KeySecret, Notice,
-    Rank, Reach, RoomChange, Scope, Search, Standing, Until,
+    AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, IdempotencyKey, KeySecret, KeySpec, Notice,
+    Operation, Request, RoomChange, RoomRole, Scope, Search, SecretString, StartAt, StopAt, TokenScope,
 };
 use syncnet::types::{Lamport, Position, RoomId, Seq};
 use syncnet::wire::auth::{invitation_id, key_id};
@@ -88,24 +88,24 @@ impl Workload<'_> {
         format!("{} {}.", self.pick(WORDS), self.checker.requests.texts.len())
     }
 
-    fn password(&mut self) -> Hidden {
-        Hidden(self.pick(PASSWORDS).to_string())
+    fn password(&mut self) -> SecretString {
+        SecretString(self.pick(PASSWORDS).to_string())
     }
 
     /// The label identifies the request in the log. Only retries share it.
-    fn offer(&self, key: KeyNumber) -> KeyOffer {
+    fn offer(&self, key: KeyNumber) -> KeySpec {
         let label = format!("label-{}", self.checker.requests.accounts.len());
-        KeyOffer { secret: KeySecret([key; 32]), label, ..KeyOffer::default() }
+        KeySpec { secret: KeySecret([key; 32]), label, ..KeySpec::default() }
     }
 
     pub fn open_session(&mut self) {
         let (key, secret) = ([self.client.key; 32], self.client.secret);
         self.client.present(Credential::Key(self.client.key));
         if self.rng.chance(50) {
-            self.client.send(&Ask::Identify { key: KeySecret(key) });
+            self.client.send(&Request::Identify { key: KeySecret(key) });
         }
         let (name, is_guess) = (self.prefer(GUESTS, USERS).to_string(), self.rng.chance(85));
-        self.client.send(&Ask::Open { name, key, secret, lamport: Lamport(0), is_guess });
+        self.client.send(&Request::Open { name, key, secret, lamport: Lamport(0), is_guess });
     }
 
     /// Sends a few native or WebSocket requests in one write.
@@ -114,7 +114,7 @@ impl Workload<'_> {
             // Subscriptions and the session stay while the connection changes its identity.
             let key = self.key(true);
             self.client.present(Credential::Key(key));
-            self.client.send(&Ask::Identify { key: KeySecret([key; 32]) });
+            self.client.send(&Request::Identify { key: KeySecret([key; 32]) });
         }
         let has_account = self.checker.model.keys.contains_key(&self.client.key);
         let is_operator = self.client.sender.credentials.contains(&Credential::Operator);
@@ -131,11 +131,11 @@ impl Workload<'_> {
                 };
                 // The pool moves on, or a remembered result would answer most requests.
                 let once = self.time_ms / 2_000 + self.rng.below(2);
-                self.client.query(id, Ask::Account { id, once, ask: ask.into() }, &mut self.checker.requests);
+                self.client.query(id, Request::Account { id, once, ask: ask.into() }, &mut self.checker.requests);
             } else if self.client.session.is_some() && self.rng.chance(78) {
-                let act = if self.rng.chance(65) { self.message_operation() } else { self.room_operation() };
+                let operation = if self.rng.chance(65) { self.message_operation() } else { self.room_operation() };
                 let user = self.rng.chance(2).then(|| self.pick(USERS));
-                self.client.operate(act, user, &mut self.checker.requests);
+                self.client.operate(operation, user, &mut self.checker.requests);
             } else {
                 let request = self.read_request(id);
                 self.client.query(id, request, &mut self.checker.requests);
@@ -144,126 +144,132 @@ impl Workload<'_> {
     }
 
     /// Repeats a recent account request of any client, possibly with another password.
-    fn retry(&mut self) -> AccountAsk {
+    fn retry(&mut self) -> AccountRequest {
         let recent = self.checker.requests.accounts.iter().rev().nth(self.rng.below(6) as usize);
-        let mut request = recent.map_or(AccountAsk::Whoami, |(_, request)| request.clone());
-        if let AccountAsk::Login { password, .. }
-        | AccountAsk::Register { password, .. }
-        | AccountAsk::Administer(AdminAsk::Add { password, .. }) = &mut request
+        let mut request = recent.map_or(AccountRequest::Whoami, |(_, request)| request.clone());
+        if let AccountRequest::Login { password, .. }
+        | AccountRequest::Register { password, .. }
+        | AccountRequest::Administer(AdminRequest::Add { password, .. }) = &mut request
         {
             *password = self.password();
         }
         request
     }
 
-    fn login_or_registration(&mut self) -> AccountAsk {
+    fn login_or_registration(&mut self) -> AccountRequest {
         let number = if self.rng.chance(85) { self.client.key } else { self.key(false) };
         let (name, password, key) = (self.pick(USERS).to_string(), self.password(), self.offer(number));
         if self.rng.chance(55) {
-            return AccountAsk::Login { name, password, key };
+            return AccountRequest::Login { name, password, key };
         }
-        let invitation = Hidden(if self.rng.chance(50) { self.pick(INVITATIONS) } else { "" }.to_string());
-        AccountAsk::Register { name, password, key, invitation }
+        let invitation = SecretString(if self.rng.chance(50) { self.pick(INVITATIONS) } else { "" }.to_string());
+        AccountRequest::Register { name, password, key, invitation }
     }
 
-    fn own_account_request(&mut self) -> AccountAsk {
+    fn own_account_request(&mut self) -> AccountRequest {
         match self.rng.below(14) {
-            0 => AccountAsk::Logout,
-            1 | 2 => AccountAsk::Whoami,
-            3 => AccountAsk::Password { old: self.password(), new: self.password() },
-            4 => AccountAsk::Keys { name: self.pick(USERS).to_string() },
+            0 => AccountRequest::Logout,
+            1 | 2 => AccountRequest::Whoami,
+            3 => AccountRequest::Password { old: self.password(), new: self.password() },
+            4 => AccountRequest::Keys { name: self.pick(USERS).to_string() },
             5..9 => {
                 let name = self.prefer(&[""], USERS).to_string();
-                AccountAsk::RemoveKey { name, which: key_id(&[self.key(true); 32]).short() }
+                AccountRequest::RemoveKey { name, which: key_id(&[self.key(true); 32]).short() }
             }
             _ => {
                 let scope = self.pick(&[Scope::Read, Scope::Write, Scope::Write, Scope::All, Scope::All]);
                 let rooms = self.rng.chance(45).then(|| self.room_name(1).into()).into_iter().collect();
                 let expires_ms = if self.rng.chance(30) { self.time_ms + self.rng.between(500, 8_000) } else { 0 };
                 let key = self.key(false);
-                AccountAsk::AddKey(KeyOffer { reach: Reach { scope, rooms }, expires_ms, ..self.offer(key) })
+                AccountRequest::AddKey(KeySpec { reach: TokenScope { scope, rooms }, expires_ms, ..self.offer(key) })
             }
         }
     }
 
-    fn admin_request(&mut self) -> AccountAsk {
+    fn admin_request(&mut self) -> AccountRequest {
         let name = self.pick(USERS).to_string();
-        let rank = self.pick(&[Rank::Member, Rank::Member, Rank::Administrator]);
-        let password = if self.rng.chance(90) { self.password() } else { Hidden::default() };
-        let code = Hidden(self.pick(INVITATIONS).to_string());
-        AccountAsk::Administer(match self.rng.below(32) {
-            0 => AdminAsk::Change { name, change: AccountChange::Deleted },
-            1..9 => AdminAsk::Change { name, change: AccountChange::Suspended(self.rng.chance(15)) },
-            9..12 => AdminAsk::Change { name, change: AccountChange::Rank(rank) },
-            12 if self.rng.chance(50) => AdminAsk::Change { name, change: AccountChange::PasswordAndRevoke(password) },
-            12..14 => AdminAsk::Change { name, change: AccountChange::Password(password) },
-            14..18 => AdminAsk::Invite { code, uses: 1, expires_ms: self.time_ms + self.rng.between(500, 8_000) },
-            18 => AdminAsk::Uninvite { which: invitation_id(&code.0).short() },
-            19 => AdminAsk::Invitations,
-            20 => AdminAsk::Accounts { after: String::new() },
-            21..26 => return AccountAsk::RemoveKey { name, which: key_id(&[self.key(true); 32]).short() },
-            _ => AdminAsk::Add { name, password, rank },
+        let rank = self.pick(&[AccountRole::Member, AccountRole::Member, AccountRole::Administrator]);
+        let password = if self.rng.chance(90) { self.password() } else { SecretString::default() };
+        let code = SecretString(self.pick(INVITATIONS).to_string());
+        AccountRequest::Administer(match self.rng.below(32) {
+            0 => AdminRequest::Change { name, change: AccountChange::Deleted },
+            1..9 => AdminRequest::Change { name, change: AccountChange::Suspended(self.rng.chance(15)) },
+            9..12 => AdminRequest::Change { name, change: AccountChange::Rank(rank) },
+            12 if self.rng.chance(50) => {
+                AdminRequest::Change { name, change: AccountChange::PasswordAndRevoke(password) }
+            }
+            12..14 => AdminRequest::Change { name, change: AccountChange::Password(password) },
+            14..18 => AdminRequest::Invite { code, uses: 1, expires_ms: self.time_ms + self.rng.between(500, 8_000) },
+            18 => AdminRequest::Uninvite { which: invitation_id(&code.0).short() },
+            19 => AdminRequest::Invitations,
+            20 => AdminRequest::Accounts { after: String::new() },
+            21..26 => return AccountRequest::RemoveKey { name, which: key_id(&[self.key(true); 32]).short() },
+            _ => AdminRequest::Add { name, password, rank },
         })
     }
 
-    fn message_operation(&mut self) -> Act<'static> {
+    fn message_operation(&mut self) -> Operation<'static> {
         let (room, text) = (self.room(Permission::Write), self.text().into());
         let room = self.prefer(&[room], &[RoomId::LOBBY]);
-        let dedup = self.rng.chance(5).then(|| DedupKey([self.rng.below(2) as u8; 16]));
+        let dedup = self.rng.chance(5).then(|| IdempotencyKey([self.rng.below(2) as u8; 16]));
         let earlier =
             self.message(room).map(|it| (it.item.seq, it.item.id(), it.text_at(Position(u64::MAX)).to_string()));
         let roll = self.rng.below(if earlier.is_some() { 20 } else { 8 });
         let (seq, id, quoted) = earlier.unwrap_or((Seq(0), String::new(), String::new()));
         let amendment = match roll {
-            ..4 => return Act::Post { room, text, dedup },
+            ..4 => return Operation::Post { room, text, dedup },
             4..10 => {
                 let key = if roll < 8 { self.pick(REPLACEMENT_KEYS).into() } else { id.into() };
-                return Act::Notify { room, notice: Notice { text, key, ..Notice::default() }.into(), dedup };
+                return Operation::Notify { room, notice: Notice { text, key, ..Notice::default() }.into(), dedup };
             }
             10..13 => Amendment::Text(text),
             13..15 => Amendment::Deleted,
             15 => self.pick(&[Amendment::Taken, Amendment::Settled, Amendment::Reaction("+1".into(), true)]),
             _ => Amendment::Reminder { text: quoted.into(), every_ms: 60_000 },
         };
-        Act::Amend { room, seq, amendment }
+        Operation::Amend { room, seq, amendment }
     }
 
-    fn room_operation(&mut self) -> Act<'static> {
-        let (name, new_name, person) =
+    fn room_operation(&mut self) -> Operation<'static> {
+        let (name, new_name, principal) =
             (self.room_name(0).as_str().into(), self.room_name(1).as_str().into(), self.pick(USERS).into());
         let room = if self.rng.chance(70) { self.room(Permission::Moderate) } else { self.room(Permission::Read) };
         match self.rng.below(32) {
-            ..4 => Act::Create { room: name, or_find: self.rng.chance(80) },
-            4..7 => Act::Join { room: name },
-            7..12 => Act::Gather { name: self.rng.chance(85).then_some(new_name), people: vec![person] },
-            12..15 => Act::Change { room, change: RoomChange::Name(self.pick(&[name, new_name])) },
-            15..17 => Act::Change { room, change: RoomChange::Archived(self.rng.chance(30)) },
-            17..19 => Act::Change { room, change: RoomChange::Deleted },
-            19 => Act::Topic { room, text: self.pick(WORDS).into() },
-            20 => Act::Leave { room },
-            _ => Act::Place { room, person, standing: self.rng.chance(70).then(|| self.pick(&Standing::ALL)) },
+            ..4 => Operation::Create { room: name, or_find: self.rng.chance(80) },
+            4..7 => Operation::Join { room: name },
+            7..12 => Operation::Gather { name: self.rng.chance(85).then_some(new_name), people: vec![principal] },
+            12..15 => Operation::Change { room, change: RoomChange::Name(self.pick(&[name, new_name])) },
+            15..17 => Operation::Change { room, change: RoomChange::Archived(self.rng.chance(30)) },
+            17..19 => Operation::Change { room, change: RoomChange::Deleted },
+            19 => Operation::Topic { room, text: self.pick(WORDS).into() },
+            20 => Operation::Leave { room },
+            _ => Operation::Place {
+                room,
+                person: principal,
+                standing: self.rng.chance(70).then(|| self.pick(&RoomRole::ALL)),
+            },
         }
     }
 
-    fn read_request(&mut self, id: u64) -> Ask {
+    fn read_request(&mut self, id: u64) -> Request {
         let room =
             if self.rng.chance(70) { self.room(Permission::Read) } else { self.room(|_| Permission::Administer) };
         let name = self.room_name(0);
         match self.rng.below(12) {
-            0 => Ask::Rooms { id, after: RoomId(0) },
-            1 => Ask::OwnRooms { id },
-            2 | 3 => Ask::Who { id, room },
-            4..7 => Ask::Lookup { id, name, fresh: self.rng.chance(50) },
+            0 => Request::Rooms { id, after: RoomId(0) },
+            1 => Request::OwnRooms { id },
+            2 | 3 => Request::Who { id, room },
+            4..7 => Request::Lookup { id, name, fresh: self.rng.chance(50) },
             7 => {
                 let (words, room) = (vec![self.pick(WORDS).to_string()], self.rng.chance(30).then_some(name));
-                Ask::Search { id, search: Search { words, room, ..Search::default() }, before: None }
+                Request::Search { id, search: Search { words, room, ..Search::default() }, before: None }
             }
-            8 | 9 => Ask::Subscribe { id, room, from: Begin::Last(5), until: Until::Forever },
-            _ => Ask::Subscribe {
+            8 | 9 => Request::Subscribe { id, room, from: StartAt::Last(5), until: StopAt::Forever },
+            _ => Request::Subscribe {
                 id,
                 room,
-                from: Begin::Position(Position(1)),
-                until: self.pick(&[Until::Now, Until::Here]),
+                from: StartAt::Position(Position(1)),
+                until: self.pick(&[StopAt::Now, StopAt::Here]),
             },
         }
     }

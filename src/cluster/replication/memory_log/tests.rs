@@ -33,7 +33,7 @@ fn truncated_log_equals_the_shorter_log() {
 #[test]
 fn the_hint_skips_whole_terms() {
     let log = log(&[1, 1, 4, 4, 7]);
-    let at = |index, term| log.agreeable(LogIndex(index), Term(term)).index.0;
+    let at = |index, term| log.last_possible_match(LogIndex(index), Term(term)).index.0;
     assert_eq!((at(9, 9), at(9, 6), at(3, 6), at(5, 3), at(1, 0)), (5, 4, 3, 2, 0));
 }
 
@@ -73,12 +73,12 @@ fn entries_before_the_start_are_unknown() {
     let mut log = recovered(&[1, 1, 4, 4, 7], 3, &[]);
     let terms: Vec<_> = (0..7).map(|at| log.term_at(LogIndex(at)).map(|term| term.0)).collect();
     assert_eq!(terms, [None, None, None, Some(4), Some(4), Some(7), None]);
-    let at = |log: &MemoryLog, index, term| log.agreeable(LogIndex(index), Term(term)).index.0;
+    let at = |log: &MemoryLog, index, term| log.last_possible_match(LogIndex(index), Term(term)).index.0;
     assert_eq!((at(&log, 9, 6), at(&log, 3, 6), at(&log, 9, 3)), (4, 3, 0));
-    assert!(log.kept_from(LogIndex(6)) && !log.kept_from(LogIndex(5)));
+    assert!(log.trim_before(LogIndex(6)) && !log.trim_before(LogIndex(5)));
     assert_eq!((log.start().index.0, log.last().index.0, log.first().0), (5, 5, 6));
     log.append(entry(6, 7));
-    assert!(log.kept_from(LogIndex(7)));
+    assert!(log.trim_before(LogIndex(7)));
     assert_eq!((log.start(), log.get(LogIndex(6))), (log.last(), None));
 }
 
@@ -87,7 +87,7 @@ fn term_of_a_hole_is_inferred_only_when_unambiguous() {
     let mut log = recovered(&[1, 1, 1, 4, 7, 7], 0, &[(2, None), (3, None), (4, None), (6, None)]);
     let terms = |log: &MemoryLog| (2..=6).map(|at| log.term_at(LogIndex(at)).map(|term| term.0)).collect::<Vec<_>>();
     assert_eq!(terms(&log), [None, None, None, Some(7), Some(7)]);
-    assert_eq!(log.certain_from(LogIndex(2)), (LogIndex(5), Term(7)));
+    assert_eq!(log.next_known_term(LogIndex(2)), (LogIndex(5), Term(7)));
     log.fill(&entry(4, 4));
     log.fill(&entry(3, 4));
     assert_eq!(log.missing(LogIndex(9)), Some((LogIndex(2), LogIndex(2))));
@@ -105,7 +105,7 @@ fn log_continues_the_chain_checksum_of_a_checkpoint() {
     let mut whole = log(&[1, 1, 4]);
     let at = whole.last();
     let mut other = log(&[1, 1, 2, 2, 2]);
-    other.begin_at(at, whole.chain_at(at.index).unwrap());
+    other.reset_to(at, whole.chain_at(at.index).unwrap());
     assert_eq!((other.start(), other.last(), other.first().0), (at, at, 4));
     whole.append(entry(4, 4));
     other.append(entry(4, 4));

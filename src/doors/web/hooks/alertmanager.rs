@@ -3,19 +3,19 @@
 
 use std::collections::BTreeMap;
 
-use super::payload::{first, list, text, word};
-use super::text::{SAYING_BYTES_MAX, duration, key, line, link, priority, seconds_between};
+use super::payload::{first, list, scalar, text};
+use super::text::{SUMMARY_BYTES_MAX, duration, key, line, link, priority, seconds_between};
 use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
 /// Maximum alerts listed individually. More would push other messages out of view.
-const ALERTS_TOLD: usize = 5;
+const ALERTS_SHOWN: usize = 5;
 /// Maximum labels shown per alert, followed by the maximum length of each in bytes.
-const LABELS_TOLD: usize = 5;
+const LABELS_SHOWN: usize = 5;
 const LABEL_BYTES_MAX: usize = 80;
 
 /// Human-readable annotations, shortest first.
-const SAYINGS: [&str; 4] = ["summary", "title", "description", "message"];
+const TEXT_ANNOTATIONS: [&str; 4] = ["summary", "title", "description", "message"];
 /// Labels that are shown elsewhere in the notice or say nothing about the problem.
 const HIDDEN: [&str; 3] = ["severity", "grafana_folder", "prometheus"];
 
@@ -65,7 +65,7 @@ struct Group<'a> {
     count: usize,
     firing: usize,
     /// The number of alerts that the sender truncated.
-    left_out: usize,
+    truncated: usize,
 }
 
 impl<'a> Group<'a> {
@@ -74,10 +74,10 @@ impl<'a> Group<'a> {
             json,
             labels: common(json, "commonLabels", "labels"),
             annotations: common(json, "commonAnnotations", "annotations"),
-            listed: alerts(json, false).chain(alerts(json, true)).take(ALERTS_TOLD).collect(),
+            listed: alerts(json, false).chain(alerts(json, true)).take(ALERTS_SHOWN).collect(),
             count: list(json, "alerts").count(),
             firing: alerts(json, false).count(),
-            left_out: usize::try_from(json.get("truncatedAlerts").as_u64().unwrap_or(0)).unwrap_or(usize::MAX),
+            truncated: usize::try_from(json.get("truncatedAlerts").as_u64().unwrap_or(0)).unwrap_or(usize::MAX),
         }
     }
 
@@ -91,13 +91,13 @@ impl<'a> Group<'a> {
             alerts(self.json, !is_firing).map(|alert| alert.get("labels").get("severity").as_str().unwrap_or_default());
         let severity = severities.max_by_key(|severity| priority(severity)).unwrap_or_default();
         let state = if is_firing { "firing" } else { "resolved" };
-        let priority = if is_firing { priority(severity) } else { priority(severity).min(Notice::ORDINARY) };
+        let priority = if is_firing { priority(severity) } else { priority(severity).min(Notice::DEFAULT_PRIORITY) };
         let tags =
             if severity.is_empty() { state.to_string() } else { format!("{state},{}", severity.replace(',', " ")) };
         // Without a group key, later requests cannot be matched to this group. The organization is included because
         // Grafana groups in different organizations can have the same key.
         let group = text(self.json, "groupKey");
-        let key = if group.is_empty() { String::new() } else { key(&["alerts", group, &word(self.json, "orgId")]) };
+        let key = if group.is_empty() { String::new() } else { key(&["alerts", group, &scalar(self.json, "orgId")]) };
         Notice {
             title: self.title().into(),
             text: self.text().into(),
@@ -113,7 +113,7 @@ impl<'a> Group<'a> {
         let name = self.name();
         let resolved = self.count - self.firing;
         // The state of truncated alerts is unknown.
-        let more = if self.left_out > 0 { "+" } else { "" };
+        let more = if self.truncated > 0 { "+" } else { "" };
         let count = match (self.firing, resolved) {
             (1, 0) | (0, 1) if more.is_empty() => String::new(),
             (firing, 0) => format!(" ({firing}{more})"),
@@ -135,7 +135,8 @@ impl<'a> Group<'a> {
             return line(common, LABEL_BYTES_MAX);
         }
         // The alerts have different names and are grouped by other labels.
-        let place: Vec<&str> = labels(self.json.get("groupLabels")).map(|(_, value)| value).take(LABELS_TOLD).collect();
+        let place: Vec<&str> =
+            labels(self.json.get("groupLabels")).map(|(_, value)| value).take(LABELS_SHOWN).collect();
         match (place.join(" "), self.listed.first().copied().map(|alert| text(alert, "labels.alertname"))) {
             (place, _) if !place.is_empty() => line(&place, LABEL_BYTES_MAX),
             (_, Some(name)) if !name.is_empty() => line(name, LABEL_BYTES_MAX),
@@ -154,14 +155,14 @@ impl<'a> Group<'a> {
     /// Returns the body: what the alerts have in common, then how they differ.
     fn text(&self) -> String {
         let mut lines: Vec<String> = Vec::new();
-        for saying in SAYINGS.map(|name| self.annotation(name)) {
-            let saying = line(saying, SAYING_BYTES_MAX);
-            if !saying.is_empty() && !lines.iter().any(|said| said.contains(&saying)) {
-                lines.push(saying);
+        for annotation in TEXT_ANNOTATIONS.map(|name| self.annotation(name)) {
+            let annotation = line(annotation, SUMMARY_BYTES_MAX);
+            if !annotation.is_empty() && !lines.iter().any(|existing| existing.contains(&annotation)) {
+                lines.push(annotation);
             }
         }
-        let is_single = self.count == 1 && self.left_out == 0;
-        let mut details = self.common_place(&format!("{} {}", self.name(), lines.join(" ")));
+        let is_single = self.count == 1 && self.truncated == 0;
+        let mut details = self.common_labels(&format!("{} {}", self.name(), lines.join(" ")));
         details.extend(self.listed.first().copied().filter(|_| is_single).and_then(values));
         let details = details.join(", ");
         match lines.last_mut() {
@@ -169,7 +170,7 @@ impl<'a> Group<'a> {
             None => lines.push(details),
             _ => {}
         }
-        lines.extend((!is_single).then(|| self.apart()));
+        lines.extend((!is_single).then(|| self.differences()));
         let runbook = ["runbook_url", "runbook"].map(|name| self.annotation(name));
         let runbook = link(runbook.into_iter().find(|runbook| !runbook.trim().is_empty()));
         lines.extend((self.firing > 0 && !runbook.is_empty()).then(|| format!("runbook: {runbook}")));
@@ -179,35 +180,36 @@ impl<'a> Group<'a> {
 
     /// Returns the common labels that locate the problem: the grouping labels and the instance. If no alert has a
     /// description, returns all common labels.
-    fn common_place(&self, said: &str) -> Vec<String> {
+    fn common_labels(&self, existing: &str) -> Vec<String> {
         let common = self.labels.iter().map(|(name, value)| (*name, *value)).filter(is_shown);
         let mut annotations = list(self.json, "alerts").flat_map(|alert| alert.get("annotations").members());
-        let is_untold =
-            annotations.all(|(name, value)| !SAYINGS.contains(&name) || value.as_str().is_none_or(str::is_empty));
-        let tells = |name: &str| name == "instance" || is_untold || !self.json.get("groupLabels").get(name).is_null();
-        place(common.filter(|(name, _)| *name != "alertname" && tells(name)), said)
+        let lacks_description = annotations
+            .all(|(name, value)| !TEXT_ANNOTATIONS.contains(&name) || value.as_str().is_none_or(str::is_empty));
+        let is_relevant =
+            |name: &str| name == "instance" || lacks_description || !self.json.get("groupLabels").get(name).is_null();
+        format_labels(common.filter(|(name, _)| *name != "alertname" && is_relevant(name)), existing)
     }
 
     /// Describes how the alerts differ: one line each if any has its own description, otherwise a single line.
-    fn apart(&self) -> String {
-        let mut is_told = false;
+    fn differences(&self) -> String {
+        let mut has_description = false;
         let mut alerts: Vec<String> = Vec::new();
         for (n, alert) in self.listed.iter().copied().enumerate() {
-            let mut own = SAYINGS.iter().filter(|name| !self.annotations.contains_key(*name));
+            let mut own = TEXT_ANNOTATIONS.iter().filter(|name| !self.annotations.contains_key(*name));
             let own = own.find_map(|name| Some(text(alert.get("annotations"), name)).filter(|own| !own.is_empty()));
-            let own = line(own.unwrap_or_default(), SAYING_BYTES_MAX);
+            let own = line(own.unwrap_or_default(), SUMMARY_BYTES_MAX);
             let mut words =
-                place(labels(alert.get("labels")).filter(|(name, _)| !self.labels.contains_key(name)), &own);
+                format_labels(labels(alert.get("labels")).filter(|(name, _)| !self.labels.contains_key(name)), &own);
             words.extend(values(alert));
-            is_told |= !own.is_empty();
+            has_description |= !own.is_empty();
             let colon = if own.is_empty() || words.is_empty() { "" } else { ": " };
             let state = if n >= self.firing && self.firing > 0 { "resolved: " } else { "" };
             alerts.push(format!("{state}{}{colon}{own}", words.join(", ")));
         }
-        let more = (self.count - alerts.len()).saturating_add(self.left_out);
+        let more = (self.count - alerts.len()).saturating_add(self.truncated);
         alerts.retain(|alert| !alert.is_empty());
         alerts.extend((more > 0).then(|| format!("and {more} more")));
-        alerts.join(if is_told { "\n" } else { "; " })
+        alerts.join(if has_description { "\n" } else { "; " })
     }
 
     /// Returns the best link: the panel or dashboard, the generating query, or the sender's UI.
@@ -227,28 +229,30 @@ fn is_shown((name, value): &(&str, &str)) -> bool {
     !value.is_empty() && !name.starts_with("__") && !HIDDEN.contains(name)
 }
 
-/// Formats labels, such as `db1` or `mountpoint=/var`. Omits values that already occur in `said`.
-fn place<'a>(labels: impl Iterator<Item = (&'a str, &'a str)>, said: &str) -> Vec<String> {
+/// Formats labels, such as `db1` or `mountpoint=/var`. Omits values that already occur in `existing`.
+fn format_labels<'a>(labels: impl Iterator<Item = (&'a str, &'a str)>, existing: &str) -> Vec<String> {
     let is_name = |name: &str| matches!(name, "alertname" | "instance");
     // A value of one or two characters would match almost any text.
-    let mut labels: Vec<(&str, &str)> = labels.filter(|(_, value)| value.len() < 3 || !said.contains(value)).collect();
+    let mut labels: Vec<(&str, &str)> =
+        labels.filter(|(_, value)| value.len() < 3 || !existing.contains(value)).collect();
     labels.sort_by_key(|(name, _)| !is_name(name));
-    let told = labels.into_iter().take(LABELS_TOLD);
-    told.map(|(name, value)| {
-        line(&if is_name(name) { value.to_string() } else { format!("{name}={value}") }, LABEL_BYTES_MAX)
-    })
-    .collect()
+    let shown = labels.into_iter().take(LABELS_SHOWN);
+    shown
+        .map(|(name, value)| {
+            line(&if is_name(name) { value.to_string() } else { format!("{name}={value}") }, LABEL_BYTES_MAX)
+        })
+        .collect()
 }
 
 /// Formats Grafana's measured values, such as `B=93.25`. Omits boolean expressions (0 or 1), which add nothing.
 fn values(alert: Json<'_>) -> Option<String> {
     let values = alert.get("values").members().filter_map(|(name, value)| Some((name, value.as_f64()?)));
-    let told: Vec<String> = values
+    let shown: Vec<String> = values
         .filter(|(_, value)| *value != 0.0 && *value != 1.0)
-        .take(LABELS_TOLD)
+        .take(LABELS_SHOWN)
         .map(|(name, value)| format!("{}={}", line(name, LABEL_BYTES_MAX), rounded(value)))
         .collect();
-    (!told.is_empty()).then(|| told.join(", "))
+    (!shown.is_empty()).then(|| shown.join(", "))
 }
 
 /// Rounds to four significant digits, keeping the integer part: 0.004123, 93.25, 14151.

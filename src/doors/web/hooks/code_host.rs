@@ -1,13 +1,13 @@
 //! Notices shared by GitHub and GitLab: user activity, pushes and builds.
 
-use super::text::{SAYING_BYTES_MAX, duration, line};
+use super::text::{SUMMARY_BYTES_MAX, duration, line};
 use crate::talk::Notice;
 
 /// Maximum commits of a push whose subject lines are shown.
-const COMMITS_TOLD: usize = 3;
+const COMMITS_SHOWN: usize = 3;
 
 /// Builds a notice about a user's action, such as `acme/shop: ann merged #12 Fix the login`.
-pub fn deed(place: &str, who: &str, what: &str, text: String, link: &str) -> Notice<'static> {
+pub fn activity(place: &str, who: &str, what: &str, text: String, link: &str) -> Notice<'static> {
     let who = if who.is_empty() { "somebody" } else { who };
     let colon = if place.is_empty() { "" } else { ": " };
     Notice {
@@ -28,23 +28,23 @@ pub fn subject(sign: &str, number: &str, title: &str) -> String {
 pub fn excerpt(markdown: &str) -> String {
     let mut pieces = markdown.split("<!--");
     let mut text = pieces.next().unwrap_or_default().to_string();
-    text.extend(pieces.filter_map(|piece| piece.split_once("-->")).map(|(_, behind)| behind));
-    let is_frame = |line: &&str| line.is_empty() || line.starts_with(['#', '>']);
+    text.extend(pieces.filter_map(|piece| piece.split_once("-->")).map(|(_, after_comment)| after_comment));
+    let is_skipped = |line: &&str| line.is_empty() || line.starts_with(['#', '>']);
     let paragraph: Vec<&str> = text
         .lines()
         .map(str::trim)
-        .skip_while(is_frame)
-        .take_while(|line| !is_frame(line))
-        .take(SAYING_BYTES_MAX)
+        .skip_while(is_skipped)
+        .take_while(|line| !is_skipped(line))
+        .take(SUMMARY_BYTES_MAX)
         .collect();
-    line(&paragraph.join(" "), SAYING_BYTES_MAX)
+    line(&paragraph.join(" "), SUMMARY_BYTES_MAX)
 }
 
 /// Returns the commit messages that a push shows, the newest first.
 pub fn newest<'a>(messages: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     let mut newest = Vec::new();
     for message in messages {
-        newest.truncate(COMMITS_TOLD - 1);
+        newest.truncate(COMMITS_SHOWN - 1);
         newest.insert(0, message);
     }
     newest
@@ -70,7 +70,7 @@ impl Push<'_> {
         let Push { place, who, reference, commits, link, .. } = self;
         if let Some(tag) = reference.strip_prefix("refs/tags/") {
             let what = if self.is_deleted { "deleted tag" } else { "pushed tag" };
-            return Some(deed(place, who, &format!("{what} {tag}"), String::new(), link));
+            return Some(activity(place, who, &format!("{what} {tag}"), String::new(), link));
         }
         if self.is_deleted || *commits == 0 {
             return None;
@@ -78,11 +78,11 @@ impl Push<'_> {
         let branch = reference.strip_prefix("refs/heads/").unwrap_or(reference);
         let verb = if self.is_forced { "force-pushed" } else { "pushed" };
         let plural = if *commits == 1 { "" } else { "s" };
-        let first_line = |message: &&str| line(message.trim().lines().next().unwrap_or_default(), SAYING_BYTES_MAX);
-        let mut text: Vec<String> = self.messages.iter().take(COMMITS_TOLD).map(first_line).collect();
+        let first_line = |message: &&str| line(message.trim().lines().next().unwrap_or_default(), SUMMARY_BYTES_MAX);
+        let mut text: Vec<String> = self.messages.iter().take(COMMITS_SHOWN).map(first_line).collect();
         let more = commits.saturating_sub(text.len());
         text.extend((more > 0 && !text.is_empty()).then(|| format!("and {more} more")));
-        Some(deed(place, who, &format!("{verb} {commits} commit{plural} to {branch}"), text.join("\n"), link))
+        Some(activity(place, who, &format!("{verb} {commits} commit{plural} to {branch}"), text.join("\n"), link))
     }
 }
 
@@ -101,7 +101,7 @@ pub struct Build<'a> {
     pub link: &'a str,
     pub key: String,
     /// Whether a failure affects the whole team, as on the default branch. A failure on a personal branch does not.
-    pub is_everybodys: bool,
+    pub is_shared: bool,
 }
 
 impl Build<'_> {
@@ -111,7 +111,7 @@ impl Build<'_> {
             "in_progress" | "running" => ("is running", "running", 2),
             "success" | "neutral" => ("succeeded", "succeeded", 2),
             "failure" | "failed" | "error" | "timed_out" | "startup_failure" => {
-                ("failed", "failed", if self.is_everybodys { 4 } else { 3 })
+                ("failed", "failed", if self.is_shared { 4 } else { 3 })
             }
             "cancelled" | "canceled" | "stale" => ("was cancelled", "cancelled", 2),
             "action_required" | "manual" => ("waits for somebody", "waiting", 3),

@@ -1,9 +1,9 @@
 //! GitHub webhooks, which Gitea and Forgejo also send. The simplest setting is "send me everything", so events that a
 //! team would consider noise are filtered out here.
 
-use super::code_host::{Build, Push, deed, excerpt, newest, subject};
-use super::payload::{at, first, list, text, word};
-use super::text::{SAYING_BYTES_MAX, key, line, priority, seconds_between};
+use super::code_host::{Build, Push, activity, excerpt, newest, subject};
+use super::payload::{at, first, list, scalar, text};
+use super::text::{SUMMARY_BYTES_MAX, key, line, priority, seconds_between};
 use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
@@ -21,17 +21,17 @@ pub fn read(event: &str, json: Json<'_>) -> Result<Option<Notice<'static>>, Stri
         return Err(format!("missing `repository` field: expected a GitHub `{}` event", line(event, 40)));
     }
     let place = first(json, &["repository.full_name", "organization.login"]);
-    Ok(Event { json, place, who: text(json, "sender.login"), action: text(json, "action") }.notice(event))
+    Ok(GithubEvent { json, place, who: text(json, "sender.login"), action: text(json, "action") }.notice(event))
 }
 
-struct Event<'a> {
+struct GithubEvent<'a> {
     json: Json<'a>,
     place: &'a str,
     who: &'a str,
     action: &'a str,
 }
 
-impl Event<'_> {
+impl GithubEvent<'_> {
     fn notice(&self, event: &str) -> Option<Notice<'static>> {
         match event {
             "push" => self.push(),
@@ -42,7 +42,7 @@ impl Event<'_> {
             "commit_comment" => self.comment("comment", ""),
             "pull_request_review" => self.review(),
             "discussion" if self.action == "created" => {
-                Some(self.deed("opened discussion", "discussion", &excerpt(text(self.json, "discussion.body"))))
+                Some(self.activity_on("opened discussion", "discussion", &excerpt(text(self.json, "discussion.body"))))
             }
             "release" => self.release(),
             "workflow_run" => self.workflow_run(),
@@ -50,7 +50,7 @@ impl Event<'_> {
             "check_suite" => self.check("check_suite"),
             "status" => self.status(),
             "deployment_status" => self.deployment(),
-            "dependabot_alert" | "code_scanning_alert" | "secret_scanning_alert" => self.weakness(event),
+            "dependabot_alert" | "code_scanning_alert" | "secret_scanning_alert" => self.security_alert(event),
             // `create` and `delete` are covered by the push, `workflow_job` by its run, and
             // `pull_request_review_comment` by its review. Stars, forks, labels, milestones and settings only interest
             // maintainers. Unknown events are ignored too.
@@ -58,11 +58,11 @@ impl Event<'_> {
         }
     }
 
-    /// Builds a notice about an action on the payload member named `thing`.
-    fn deed(&self, verb: &str, thing: &str, said: &str) -> Notice<'static> {
-        let thing = self.json.get(thing);
-        let subject = subject("#", &word(thing, "number"), text(thing, "title"));
-        deed(self.place, self.who, &format!("{verb} {subject}"), said.to_string(), text(thing, "html_url"))
+    /// Builds a notice about an action on the payload member named `object`.
+    fn activity_on(&self, verb: &str, object: &str, body: &str) -> Notice<'static> {
+        let object = self.json.get(object);
+        let subject = subject("#", &scalar(object, "number"), text(object, "title"));
+        activity(self.place, self.who, &format!("{verb} {subject}"), body.to_string(), text(object, "html_url"))
     }
 
     fn push(&self) -> Option<Notice<'static>> {
@@ -72,7 +72,7 @@ impl Event<'_> {
             place: self.place,
             who: first(self.json, &["sender.login", "pusher.name"]),
             reference: text(self.json, "ref"),
-            is_deleted: is("deleted") || is_nothing(text(self.json, "after")),
+            is_deleted: is("deleted") || is_null_hash(text(self.json, "after")),
             is_forced: is("forced"),
             commits: commits.clone().count(),
             messages: newest(commits.map(|commit| text(commit, "message"))),
@@ -83,56 +83,56 @@ impl Event<'_> {
 
     fn pull_request(&self) -> Option<Notice<'static>> {
         let is = |name: &str| self.json.get("pull_request").get(name) == true;
-        let said = excerpt(text(self.json, "pull_request.body"));
-        let (verb, said) = match self.action {
-            "opened" if is("draft") => ("opened draft", said),
-            "opened" => ("opened", said),
-            "ready_for_review" => ("asks for a review of", said),
+        let body = excerpt(text(self.json, "pull_request.body"));
+        let (verb, body) = match self.action {
+            "opened" if is("draft") => ("opened draft", body),
+            "opened" => ("opened", body),
+            "ready_for_review" => ("asks for a review of", body),
             "reopened" => ("reopened", String::new()),
             "closed" if is("merged") => ("merged", String::new()),
             "closed" => ("closed", String::new()),
             // Commits, labels, assignments and review requests: GitHub notifies the affected users itself.
             _ => return None,
         };
-        Some(self.deed(verb, "pull_request", &said))
+        Some(self.activity_on(verb, "pull_request", &body))
     }
 
     fn issue(&self) -> Option<Notice<'static>> {
-        let said = excerpt(text(self.json, "issue.body"));
+        let body = excerpt(text(self.json, "issue.body"));
         match self.action {
-            "opened" => Some(self.deed("opened", "issue", &said)),
-            "closed" | "reopened" => Some(self.deed(self.action, "issue", "")),
+            "opened" => Some(self.activity_on("opened", "issue", &body)),
+            "closed" | "reopened" => Some(self.activity_on(self.action, "issue", "")),
             _ => None,
         }
     }
 
-    /// Builds a notice about a new comment on the payload member named `thing`. Bot comments are skipped, because they
+    /// Builds a notice about a new comment on the payload member named `object`. Bot comments are skipped, because they
     /// repeat build results.
-    fn comment(&self, thing: &str, sign: &str) -> Option<Notice<'static>> {
+    fn comment(&self, object: &str, sign: &str) -> Option<Notice<'static>> {
         if self.action != "created" || text(self.json, "sender.type") == "Bot" {
             return None;
         }
-        let thing = self.json.get(thing);
-        let commit: String = text(thing, "commit_id").chars().take(8).collect();
-        let number = if sign.is_empty() { commit } else { word(thing, "number") };
-        let subject = subject(sign, &number, text(thing, "title"));
+        let object = self.json.get(object);
+        let commit: String = text(object, "commit_id").chars().take(8).collect();
+        let number = if sign.is_empty() { commit } else { scalar(object, "number") };
+        let subject = subject(sign, &number, text(object, "title"));
         let comment = self.json.get("comment");
-        let said = excerpt(text(comment, "body"));
-        Some(deed(self.place, self.who, &format!("commented on {subject}"), said, text(comment, "html_url")))
+        let body = excerpt(text(comment, "body"));
+        Some(activity(self.place, self.who, &format!("commented on {subject}"), body, text(comment, "html_url")))
     }
 
     fn review(&self) -> Option<Notice<'static>> {
-        let said = excerpt(text(self.json, "review.body"));
+        let body = excerpt(text(self.json, "review.body"));
         let verb = match text(self.json, "review.state") {
             _ if self.action != "submitted" => return None,
             "approved" => "approved",
             "changes_requested" => "asks for changes to",
             // A review without a body has only line comments, which concern just the author and the reviewer.
-            "commented" if !said.is_empty() => "reviewed",
+            "commented" if !body.is_empty() => "reviewed",
             _ => return None,
         };
         let link = text(self.json, "review.html_url").to_string();
-        Some(Notice { link: link.into(), ..self.deed(verb, "pull_request", &said) })
+        Some(Notice { link: link.into(), ..self.activity_on(verb, "pull_request", &body) })
     }
 
     /// Reports only `published`, because `created`, `released` and `edited` accompany or follow it.
@@ -142,24 +142,24 @@ impl Event<'_> {
         let kind = if release.get("prerelease") == true { "pre-release" } else { "release" };
         let name = if name.contains(tag) { name.to_string() } else { format!("{tag} {name}") };
         let what = format!("published {kind} {}", name.trim());
-        let said = excerpt(text(release, "body"));
-        (self.action == "published").then(|| deed(self.place, self.who, &what, said, text(release, "html_url")))
+        let body = excerpt(text(release, "body"));
+        (self.action == "published").then(|| activity(self.place, self.who, &what, body, text(release, "html_url")))
     }
 
     fn workflow_run(&self) -> Option<Notice<'static>> {
         let run = self.json.get("workflow_run");
-        let is_over = self.action == "completed";
+        let is_completed = self.action == "completed";
         let branch = text(run, "head_branch");
         let build = Build {
             place: self.place,
             name: first(self.json, &["workflow_run.name", "workflow.name", "workflow_run.path"]),
             branch,
             state: state(run),
-            seconds: seconds_between(text(run, "run_started_at"), text(run, "updated_at")).filter(|_| is_over),
-            text: line(first(run, &["display_title", "head_commit.message"]), SAYING_BYTES_MAX),
+            seconds: seconds_between(text(run, "run_started_at"), text(run, "updated_at")).filter(|_| is_completed),
+            text: line(first(run, &["display_title", "head_commit.message"]), SUMMARY_BYTES_MAX),
             link: text(run, "html_url"),
-            key: self.key("run", &word(run, "id")),
-            is_everybodys: self.is_main(branch),
+            key: self.key("run", &scalar(run, "id")),
+            is_shared: self.is_main(branch),
         };
         build.notice()
     }
@@ -177,10 +177,10 @@ impl Event<'_> {
             branch,
             state: state(check),
             seconds: seconds_between(text(check, "started_at"), text(check, "completed_at")),
-            text: line(first(check, &["output.title", "head_commit.message"]), SAYING_BYTES_MAX),
+            text: line(first(check, &["output.title", "head_commit.message"]), SUMMARY_BYTES_MAX),
             link: first(check, &["details_url", "html_url"]),
-            key: self.key(kind, &word(check, "id")),
-            is_everybodys: self.is_main(branch),
+            key: self.key(kind, &scalar(check, "id")),
+            is_shared: self.is_main(branch),
         };
         build.notice()
     }
@@ -197,10 +197,10 @@ impl Event<'_> {
                 "pending" => "running",
                 state => state,
             },
-            text: line(text(self.json, "description"), SAYING_BYTES_MAX),
+            text: line(text(self.json, "description"), SUMMARY_BYTES_MAX),
             link: first(self.json, &["target_url", "commit.html_url"]),
             key: self.key(context, text(self.json, "sha")),
-            is_everybodys: self.is_main(branch),
+            is_shared: self.is_main(branch),
             ..Build::default()
         };
         build.notice()
@@ -215,18 +215,18 @@ impl Event<'_> {
             state: text(status, "state"),
             text: line(
                 first(self.json, &["deployment_status.description", "deployment.description"]),
-                SAYING_BYTES_MAX,
+                SUMMARY_BYTES_MAX,
             ),
             link: first(status, &["environment_url", "target_url", "log_url"]),
-            key: self.key("deployment", &word(self.json, "deployment.id")),
-            is_everybodys: environment.to_ascii_lowercase().starts_with("prod"),
+            key: self.key("deployment", &scalar(self.json, "deployment.id")),
+            is_shared: environment.to_ascii_lowercase().starts_with("prod"),
             ..Build::default()
         };
         build.notice()
     }
 
     /// Reports a security alert about the code or its dependencies.
-    fn weakness(&self, event: &str) -> Option<Notice<'static>> {
+    fn security_alert(&self, event: &str) -> Option<Notice<'static>> {
         if !matches!(self.action, "created" | "reopened") {
             return None;
         }
@@ -238,7 +238,7 @@ impl Event<'_> {
             title: format!("{}: {}: {what}", self.place, event.replace('_', " ")).into(),
             text: line(
                 first(alert, &["dependency.package.name", "most_recent_instance.location.path"]),
-                SAYING_BYTES_MAX,
+                SUMMARY_BYTES_MAX,
             )
             .into(),
             link: first(self.json, &["alert.html_url", "repository.html_url"]).to_string().into(),
@@ -265,6 +265,6 @@ fn state(run: Json<'_>) -> &str {
 }
 
 /// Returns true for the all-zero hash, which means no commit.
-pub fn is_nothing(hash: &str) -> bool {
+pub fn is_null_hash(hash: &str) -> bool {
     !hash.is_empty() && hash.bytes().all(|digit| digit == b'0')
 }

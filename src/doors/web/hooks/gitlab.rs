@@ -1,15 +1,15 @@
 //! GitLab webhooks. Each event type is enabled explicitly in GitLab, so almost all are posted, if only as one short
 //! line.
 
-use super::code_host::{Build, Push, deed, excerpt, newest, subject};
-use super::github::is_nothing;
-use super::payload::{first, list, text, word};
-use super::text::{SAYING_BYTES_MAX, key, line};
+use super::code_host::{Build, Push, activity, excerpt, newest, subject};
+use super::github::is_null_hash;
+use super::payload::{first, list, scalar, text};
+use super::text::{SUMMARY_BYTES_MAX, key, line};
 use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
 /// Maximum failed jobs listed for a pipeline.
-const JOBS_TOLD: usize = 5;
+const JOBS_SHOWN: usize = 5;
 
 /// Converts an event into a notice. Returns `None` if it is filtered out.
 ///
@@ -22,10 +22,10 @@ pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     }
     let place = first(json, &["project.path_with_namespace", "project_name", "group.full_path", "group_path"]);
     let who = first(json, &["user.username", "user_username", "user.name", "user_name"]);
-    Ok(Event { json, kind, place, who, action: first(json, &["object_attributes.action", "action"]) }.notice())
+    Ok(GitlabEvent { json, kind, place, who, action: first(json, &["object_attributes.action", "action"]) }.notice())
 }
 
-struct Event<'a> {
+struct GitlabEvent<'a> {
     json: Json<'a>,
     kind: &'a str,
     place: &'a str,
@@ -33,7 +33,7 @@ struct Event<'a> {
     action: &'a str,
 }
 
-impl Event<'_> {
+impl GitlabEvent<'_> {
     fn notice(&self) -> Option<Notice<'static>> {
         match self.kind {
             "push" | "tag_push" => self.push(),
@@ -51,10 +51,10 @@ impl Event<'_> {
     }
 
     /// Builds a notice about an action on the event's merge request or issue.
-    fn deed(&self, verb: &str, sign: &str, said: &str) -> Notice<'static> {
-        let thing = self.json.get("object_attributes");
-        let subject = subject(sign, &word(thing, "iid"), text(thing, "title"));
-        deed(self.place, self.who, &format!("{verb} {subject}"), said.to_string(), text(thing, "url"))
+    fn activity_on(&self, verb: &str, sign: &str, body: &str) -> Notice<'static> {
+        let object = self.json.get("object_attributes");
+        let subject = subject(sign, &scalar(object, "iid"), text(object, "title"));
+        activity(self.place, self.who, &format!("{verb} {subject}"), body.to_string(), text(object, "url"))
     }
 
     fn push(&self) -> Option<Notice<'static>> {
@@ -62,7 +62,7 @@ impl Event<'_> {
         let project = text(self.json, "project.web_url");
         let reference = text(self.json, "ref");
         let name = reference.splitn(3, '/').last().unwrap_or_default();
-        let link = if is_nothing(before) || is_nothing(after) || before.is_empty() {
+        let link = if is_null_hash(before) || is_null_hash(after) || before.is_empty() {
             format!("{project}/-/commits/{name}")
         } else {
             format!("{project}/-/compare/{before}...{after}")
@@ -74,24 +74,24 @@ impl Event<'_> {
             place: self.place,
             who: self.who,
             reference,
-            is_deleted: is_nothing(after),
+            is_deleted: is_null_hash(after),
             // GitLab does not report this.
             is_forced: false,
             commits: count.unwrap_or(commits.clone().count()),
             messages: newest(commits.map(|commit| text(commit, "message"))),
-            link: if is_nothing(after) { project } else { &link },
+            link: if is_null_hash(after) { project } else { &link },
         };
         push.notice()
     }
 
     fn merge_request(&self) -> Option<Notice<'static>> {
-        let said = excerpt(text(self.json, "object_attributes.description"));
+        let body = excerpt(text(self.json, "object_attributes.description"));
         let is_ready = self.json.get("changes").get("draft").get("previous") == true
             && self.json.get("changes").get("draft").get("current") == false;
-        let (verb, said) = match self.action {
-            "open" if self.json.get("object_attributes").get("draft") == true => ("opened draft", said),
-            "open" => ("opened", said),
-            "update" if is_ready => ("asks for a review of", said),
+        let (verb, body) = match self.action {
+            "open" if self.json.get("object_attributes").get("draft") == true => ("opened draft", body),
+            "open" => ("opened", body),
+            "update" if is_ready => ("asks for a review of", body),
             "reopen" => ("reopened", String::new()),
             "merge" => ("merged", String::new()),
             "close" => ("closed", String::new()),
@@ -101,15 +101,15 @@ impl Event<'_> {
             // Commits, labels and assignments.
             _ => return None,
         };
-        Some(self.deed(verb, "!", &said))
+        Some(self.activity_on(verb, "!", &body))
     }
 
     fn issue(&self) -> Option<Notice<'static>> {
-        let said = excerpt(text(self.json, "object_attributes.description"));
+        let body = excerpt(text(self.json, "object_attributes.description"));
         match self.action {
-            "open" => Some(self.deed("opened", "#", &said)),
-            "close" => Some(self.deed("closed", "#", "")),
-            "reopen" => Some(self.deed("reopened", "#", "")),
+            "open" => Some(self.activity_on("opened", "#", &body)),
+            "close" => Some(self.activity_on("closed", "#", "")),
+            "reopen" => Some(self.activity_on("reopened", "#", "")),
             _ => None,
         }
     }
@@ -121,9 +121,9 @@ impl Event<'_> {
             return None;
         }
         let commit: String = text(self.json, "commit.id").chars().take(8).collect();
-        let titled = |sign: &str, thing: &str| {
-            let thing = self.json.get(thing);
-            subject(sign, &first_word(thing, &["iid", "id"]), text(thing, "title"))
+        let titled = |sign: &str, object: &str| {
+            let object = self.json.get(object);
+            subject(sign, &first_scalar(object, &["iid", "id"]), text(object, "title"))
         };
         let subject = match text(note, "noteable_type") {
             "MergeRequest" => titled("!", "merge_request"),
@@ -131,20 +131,20 @@ impl Event<'_> {
             "Snippet" => titled("$", "snippet"),
             _ => commit,
         };
-        let said = excerpt(text(note, "note"));
-        Some(deed(self.place, self.who, &format!("commented on {subject}"), said, text(note, "url")))
+        let body = excerpt(text(note, "note"));
+        Some(activity(self.place, self.who, &format!("commented on {subject}"), body, text(note, "url")))
     }
 
     fn pipeline(&self) -> Option<Notice<'static>> {
         let pipeline = self.json.get("object_attributes");
-        let (id, branch) = (word(pipeline, "id"), text(pipeline, "ref"));
+        let (id, branch) = (scalar(pipeline, "id"), text(pipeline, "ref"));
         let has_failed = |job: &Json<'_>| text(*job, "status") == "failed" && job.get("allow_failure") != true;
-        let failed = list(self.json, "builds").filter(has_failed).take(JOBS_TOLD);
+        let failed = list(self.json, "builds").filter(has_failed).take(JOBS_SHOWN);
         let failed: Vec<String> = failed.map(|job| line(text(job, "name"), 80)).collect();
         let commit = text(self.json, "commit.message").trim().lines().next().unwrap_or_default();
-        let mut said = vec![line(commit, SAYING_BYTES_MAX)];
-        said.extend((!failed.is_empty()).then(|| format!("failed: {}", failed.join(", "))));
-        said.retain(|said| !said.is_empty());
+        let mut body = vec![line(commit, SUMMARY_BYTES_MAX)];
+        body.extend((!failed.is_empty()).then(|| format!("failed: {}", failed.join(", "))));
+        body.retain(|body| !body.is_empty());
         let page = format!("{}/-/pipelines/{id}", text(self.json, "project.web_url"));
         let build = Build {
             place: self.place,
@@ -152,10 +152,10 @@ impl Event<'_> {
             branch,
             state: text(pipeline, "status"),
             seconds: seconds(pipeline.get("duration")),
-            text: said.join("\n"),
+            text: body.join("\n"),
             link: Some(text(pipeline, "url")).filter(|url| !url.is_empty()).unwrap_or(&page),
             key: self.key("pipeline", &id),
-            is_everybodys: pipeline.get("tag") == true || self.is_main(branch),
+            is_shared: pipeline.get("tag") == true || self.is_main(branch),
         };
         build.notice()
     }
@@ -164,17 +164,17 @@ impl Event<'_> {
     fn job(&self) -> Option<Notice<'static>> {
         let (name, branch) = (text(self.json, "build_name"), text(self.json, "ref"));
         let is_needed = self.json.get("build_allow_failure") != true;
-        let page = format!("{}/-/jobs/{}", text(self.json, "project.web_url"), word(self.json, "build_id"));
+        let page = format!("{}/-/jobs/{}", text(self.json, "project.web_url"), scalar(self.json, "build_id"));
         let build = Build {
             place: self.place,
             name: &format!("job {}", line(name, 80)),
             branch,
             state: text(self.json, "build_status"),
             seconds: seconds(self.json.get("build_duration")),
-            text: line(text(self.json, "commit.message"), SAYING_BYTES_MAX),
+            text: line(text(self.json, "commit.message"), SUMMARY_BYTES_MAX),
             link: &page,
-            key: self.key(name, &word(self.json, "pipeline_id")),
-            is_everybodys: is_needed && self.is_main(branch),
+            key: self.key(name, &scalar(self.json, "pipeline_id")),
+            is_shared: is_needed && self.is_main(branch),
         };
         build.notice()
     }
@@ -185,10 +185,10 @@ impl Event<'_> {
             place: self.place,
             name: &format!("deployment to {}", line(environment, 80)),
             state: text(self.json, "status"),
-            text: line(text(self.json, "commit_title"), SAYING_BYTES_MAX),
+            text: line(text(self.json, "commit_title"), SUMMARY_BYTES_MAX),
             link: first(self.json, &["deployable_url", "environment_external_url", "commit_url"]),
-            key: self.key("deployment", &word(self.json, "deployment_id")),
-            is_everybodys: text(self.json, "environment_tier") == "production",
+            key: self.key("deployment", &scalar(self.json, "deployment_id")),
+            is_shared: text(self.json, "environment_tier") == "production",
             ..Build::default()
         };
         build.notice()
@@ -197,22 +197,23 @@ impl Event<'_> {
     fn release(&self) -> Option<Notice<'static>> {
         let who = first(self.json, &["commit.author.name"]);
         let what = format!("published release {}", first(self.json, &["name", "tag"]));
-        let said = excerpt(text(self.json, "description"));
-        (self.action == "create").then(|| deed(self.place, who, &what, said, text(self.json, "url")))
+        let body = excerpt(text(self.json, "description"));
+        (self.action == "create").then(|| activity(self.place, who, &what, body, text(self.json, "url")))
     }
 
     /// Reports events without a dedicated format: wiki pages, milestones, feature flags, expiring tokens,
     /// vulnerabilities and members.
     fn other(&self) -> Notice<'static> {
-        let thing = match self.json.get("object_attributes") {
-            thing if thing.is_null() => self.json,
-            thing => thing,
+        let object = match self.json.get("object_attributes") {
+            object if object.is_null() => self.json,
+            object => object,
         };
         let details = ["action", "state", "active", "severity", "expires_at", "group_access"];
-        let details = details.map(|name| (name, word(thing, name))).into_iter().filter(|(_, value)| !value.is_empty());
+        let details =
+            details.map(|name| (name, scalar(object, name))).into_iter().filter(|(_, value)| !value.is_empty());
         let details: Vec<String> = details.map(|(name, value)| format!("{name}={}", line(&value, 80))).collect();
         let place = if self.place.is_empty() { "GitLab" } else { self.place };
-        let name = first(thing, &["title", "name", "user_username", "username", "full_path", "path_with_namespace"]);
+        let name = first(object, &["title", "name", "user_username", "username", "full_path", "path_with_namespace"]);
         Notice {
             title: format!("{place}: {} {name}", self.kind.replace('_', " ")).into(),
             text: details.join(", ").into(),
@@ -233,8 +234,8 @@ impl Event<'_> {
 }
 
 /// Returns the first of these members that is a number or a nonempty string.
-fn first_word(json: Json<'_>, names: &[&str]) -> String {
-    names.iter().map(|name| word(json, name)).find(|word| !word.is_empty()).unwrap_or_default()
+fn first_scalar(json: Json<'_>, names: &[&str]) -> String {
+    names.iter().map(|name| scalar(json, name)).find(|word| !word.is_empty()).unwrap_or_default()
 }
 
 /// Truncates a duration to whole seconds.

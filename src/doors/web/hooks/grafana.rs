@@ -2,13 +2,13 @@
 //! one rule per request.
 
 use super::alertmanager;
-use super::payload::{list, text, word};
-use super::text::{SAYING_BYTES_MAX, key, line, priority};
+use super::payload::{list, scalar, text};
+use super::text::{SUMMARY_BYTES_MAX, key, line, priority};
 use crate::doors::web::json::Json;
 use crate::talk::Notice;
 
 /// Maximum series shown for a legacy alert.
-const SERIES_TOLD: usize = 5;
+const SERIES_SHOWN: usize = 5;
 
 /// Converts a notification into a notice.
 ///
@@ -20,7 +20,7 @@ pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
         if rule.is_empty() {
             return Err("missing `alerts` or `ruleName` field: expected a Grafana webhook payload".to_string());
         }
-        return Ok(Some(of_rule(json, rule)));
+        return Ok(Some(legacy_notice(json, rule)));
     }
     let Some(mut notice) = alertmanager::read(json)? else { return Ok(None) };
     // Use the title and message only if they are customized. Grafana's default template repeats every label on its own
@@ -36,26 +36,26 @@ pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
 }
 
 /// Converts a legacy notification (before version 9).
-fn of_rule(json: Json<'_>, rule: &str) -> Notice<'static> {
+fn legacy_notice(json: Json<'_>, rule: &str) -> Notice<'static> {
     let (state, tag) = match text(json, "state") {
         "ok" => ("RESOLVED".to_string(), "resolved"),
         "alerting" | "" => ("FIRING".to_string(), "firing"),
         // `no_data`, `pending`, `paused`.
         other => (line(other, 20).replace('_', " ").to_uppercase(), ""),
     };
-    let series = list(json, "evalMatches").take(SERIES_TOLD).filter(|series| !series.get("metric").is_null());
+    let series = list(json, "evalMatches").take(SERIES_SHOWN).filter(|series| !series.get("metric").is_null());
     let series: Vec<String> = series
-        .map(|series| line(&format!("{}={}", word(series, "metric"), word(series, "value")), SAYING_BYTES_MAX))
+        .map(|series| line(&format!("{}={}", scalar(series, "metric"), scalar(series, "value")), SUMMARY_BYTES_MAX))
         .collect();
-    let said = [text(json, "message").trim().to_string(), series.join(", ")];
-    let said: Vec<String> = said.into_iter().filter(|said| !said.is_empty()).collect();
+    let parts = [text(json, "message").trim().to_string(), series.join(", ")];
+    let parts: Vec<String> = parts.into_iter().filter(|parts| !parts.is_empty()).collect();
     let severity = priority(text(json, "tags.severity"));
     Notice {
         title: format!("{state}: {rule}").into(),
-        text: said.join("\n").into(),
+        text: parts.join("\n").into(),
         link: text(json, "ruleUrl").to_string().into(),
         tags: tag.into(),
-        key: key(&["rule", &word(json, "orgId"), &word(json, "ruleId")]).into(),
-        priority: if tag == "resolved" { severity.min(Notice::ORDINARY) } else { severity },
+        key: key(&["rule", &scalar(json, "orgId"), &scalar(json, "ruleId")]).into(),
+        priority: if tag == "resolved" { severity.min(Notice::DEFAULT_PRIORITY) } else { severity },
     }
 }

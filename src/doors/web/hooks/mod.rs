@@ -20,7 +20,7 @@ use crate::talk::Notice;
 
 /// The service that sends a webhook. Its name is the path segment after `/hooks/` and the author of its notices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Sender {
+pub enum WebhookSender {
     Alertmanager,
     Grafana,
     Github,
@@ -29,24 +29,30 @@ pub enum Sender {
     Slack,
 }
 
-impl Sender {
-    pub const ALL: [Sender; 5] = [Sender::Alertmanager, Sender::Grafana, Sender::Github, Sender::Gitlab, Sender::Slack];
+impl WebhookSender {
+    pub const ALL: [WebhookSender; 5] = [
+        WebhookSender::Alertmanager,
+        WebhookSender::Grafana,
+        WebhookSender::Github,
+        WebhookSender::Gitlab,
+        WebhookSender::Slack,
+    ];
 
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
-            Sender::Alertmanager => "alertmanager",
-            Sender::Grafana => "grafana",
-            Sender::Github => "github",
-            Sender::Gitlab => "gitlab",
-            Sender::Slack => "slack",
+            WebhookSender::Alertmanager => "alertmanager",
+            WebhookSender::Grafana => "grafana",
+            WebhookSender::Github => "github",
+            WebhookSender::Gitlab => "gitlab",
+            WebhookSender::Slack => "slack",
         }
     }
 }
 
 /// A parsed webhook request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Hooked {
+pub struct WebhookDelivery {
     /// `None` if there is nothing to post, as for a ping.
     pub notice: Option<Notice<'static>>,
     /// The idempotency key, which is identical for retries of this delivery and for nothing else.
@@ -58,39 +64,39 @@ pub struct Hooked {
 /// # Errors
 /// An error message for the person who configured the webhook.
 pub fn read(
-    sender: Sender,
+    sender: WebhookSender,
     header: &dyn Fn(&str) -> Option<String>,
     body: &[u8],
     bytes_max: usize,
-) -> Result<Hooked, String> {
+) -> Result<WebhookDelivery, String> {
     let document = payload::parse(body)?;
     let json = document.root();
     let notice = match sender {
-        Sender::Alertmanager => alertmanager::read(json)?,
-        Sender::Grafana => grafana::read(json)?,
-        Sender::Github => github::read(&header("X-GitHub-Event").unwrap_or_default(), json)?,
-        Sender::Gitlab => gitlab::read(json)?,
-        Sender::Slack => Some(slack::read(json)?),
+        WebhookSender::Alertmanager => alertmanager::read(json)?,
+        WebhookSender::Grafana => grafana::read(json)?,
+        WebhookSender::Github => github::read(&header("X-GitHub-Event").unwrap_or_default(), json)?,
+        WebhookSender::Gitlab => gitlab::read(json)?,
+        WebhookSender::Slack => Some(slack::read(json)?),
     };
     let notice = notice.map(|notice| text::fit(&notice, bytes_max));
     if notice.as_ref().is_some_and(Notice::is_empty) {
         return Err("the payload has no displayable content: check the sender's template".to_string());
     }
-    Ok(Hooked { notice, once: once(sender, header, body) })
+    Ok(WebhookDelivery { notice, once: delivery_id(sender, header, body) })
 }
 
 /// Returns the unique ID of a delivery, if the sender provides one.
-fn once(sender: Sender, header: &dyn Fn(&str) -> Option<String>, body: &[u8]) -> Option<String> {
+fn delivery_id(sender: WebhookSender, header: &dyn Fn(&str) -> Option<String>, body: &[u8]) -> Option<String> {
     let named = |name: &str| header(name).filter(|value| !value.is_empty());
     match sender {
-        Sender::Github => named("X-GitHub-Delivery"),
+        WebhookSender::Github => named("X-GitHub-Delivery"),
         // Before GitLab 17.4, the only ID is shared by all events caused by one request, so combine it with the body.
-        Sender::Gitlab => named("Idempotency-Key").or_else(|| {
+        WebhookSender::Gitlab => named("Idempotency-Key").or_else(|| {
             let event = named("X-Gitlab-Event-UUID")?;
             Some(text::key(&[&event, &String::from_utf8_lossy(body)]))
         }),
         // These resend identical payloads as reminders, which are not retries. The replacement key keeps them to one
         // line.
-        Sender::Alertmanager | Sender::Grafana | Sender::Slack => None,
+        WebhookSender::Alertmanager | WebhookSender::Grafana | WebhookSender::Slack => None,
     }
 }

@@ -45,7 +45,7 @@ fn json(text: &str) -> Result<Document, String> {
         Err(error) if error.is_data() => {
             return Err(format!("the JSON body is too large ({error}): send a smaller payload"));
         }
-        Err(error) if text.contains("\\u") => parse(&without_halves(text)).map_err(|_| error),
+        Err(error) if text.contains("\\u") => parse(&replace_lone_surrogates(text)).map_err(|_| error),
         read => read,
     };
     let hint = "if it comes from a script or template, check for unescaped quotes";
@@ -54,13 +54,13 @@ fn json(text: &str) -> Result<Document, String> {
 
 /// Replaces unpaired surrogates with U+FFFD. Scripts produce them by truncating text inside an emoji, and a strict
 /// parser then rejects the whole document.
-fn without_halves(text: &str) -> String {
+fn replace_lone_surrogates(text: &str) -> String {
     let unit = |escape: &str| u16::from_str_radix(escape.strip_prefix("\\u")?.get(..4)?, 16).ok();
-    let mut whole = String::with_capacity(text.len());
+    let mut repaired = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find('\\') {
         let (before, escape) = rest.split_at(at);
-        whole.push_str(before);
+        repaired.push_str(before);
         let is_pair = || matches!(escape.get(6..).and_then(unit), Some(0xDC00..=0xDFFF));
         let (kept, taken) = match unit(escape) {
             Some(0xD800..=0xDBFF) if is_pair() => (&escape[..12], 12),
@@ -68,10 +68,10 @@ fn without_halves(text: &str) -> String {
             // A backslash and the escaped character, which may be another backslash.
             _ => escape.char_indices().nth(2).map_or((escape, escape.len()), |(end, _)| (&escape[..end], end)),
         };
-        whole.push_str(kept);
+        repaired.push_str(kept);
         rest = &escape[taken..];
     }
-    whole + rest
+    repaired + rest
 }
 
 /// Returns the value at a dot-separated path.
@@ -95,7 +95,7 @@ pub fn list<'a>(json: Json<'a>, path: &str) -> impl Iterator<Item = Json<'a>> + 
 }
 
 /// Formats the scalar at a path as text. Returns an empty string for anything else.
-pub fn word(json: Json<'_>, path: &str) -> String {
+pub fn scalar(json: Json<'_>, path: &str) -> String {
     let value = at(json, path);
     match value.as_str() {
         Some(text) => text.to_string(),
@@ -155,7 +155,10 @@ mod tests {
             (text(json, "a.c"), text(json, "a.b"), text(json, "x.y.z"), text(json, "a.c.d")),
             ("text", "", "", "")
         );
-        assert_eq!((word(json, "a.c"), word(json, "a.d"), word(json, "a.e")), ("text".into(), "7".into(), "".into()));
+        assert_eq!(
+            (scalar(json, "a.c"), scalar(json, "a.d"), scalar(json, "a.e")),
+            ("text".into(), "7".into(), "".into())
+        );
         assert_eq!((list(json, "a.e").count(), list(json, "a.d").count()), (2, 0));
         assert_eq!(first(json, &["a.b", "a.c"]), "text");
     }

@@ -18,78 +18,80 @@ const PARTS_MAX: usize = 100;
 /// Fails if the message has no text.
 pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
     let attachments = list(json, "attachments").take(limits::SLACK_ATTACHMENTS_MAX);
-    let mut page =
-        Page { link: link(attachments.clone().map(|part| text(part, "title_link"))).to_string(), ..Page::default() };
+    let mut builder = NoticeBuilder {
+        link: link(attachments.clone().map(|part| text(part, "title_link"))).to_string(),
+        ..NoticeBuilder::default()
+    };
     for block in list(json, "blocks") {
-        page.block(block);
+        builder.block(block);
     }
     // If there are blocks, `text` is only a fallback for notifications and repeats their content.
-    if page.said.is_empty() && page.title.is_empty() {
-        page.say(text(json, "text"));
+    if builder.paragraphs.is_empty() && builder.title.is_empty() {
+        builder.add_text(text(json, "text"));
     }
     for attachment in attachments {
-        page.attachment(attachment);
+        builder.attachment(attachment);
     }
-    if page.said.is_empty() && page.title.is_empty() {
+    if builder.paragraphs.is_empty() && builder.title.is_empty() {
         return Err("no text in `text`, `blocks` or `attachments`: expected a Slack webhook payload".to_string());
     }
-    Ok(page.notice(text(json, "username")))
+    Ok(builder.notice(text(json, "username")))
 }
 
 #[derive(Default)]
-struct Page {
+struct NoticeBuilder {
     title: String,
     /// The parts of the body, each no longer than the largest message.
-    said: Vec<String>,
+    paragraphs: Vec<String>,
     parts: usize,
     link: String,
     is_alarm: bool,
 }
 
-impl Page {
+impl NoticeBuilder {
     /// Appends a text in Slack's markup, unless it is a duplicate. Some senders repeat the text for each kind of
     /// client.
-    fn say(&mut self, markup: &str) {
+    fn add_text(&mut self, markup: &str) {
         if markup.trim().is_empty() || self.parts == PARTS_MAX {
             return;
         }
         self.parts += 1;
         let plain = lines(&markup::plain(markup, &mut self.link), limits::MESSAGE_BYTES_CEILING);
         // Anything beyond this would be truncated anyway.
-        let is_full = self.said.iter().map(String::len).sum::<usize>() >= limits::MESSAGE_BYTES_CEILING;
+        let is_full = self.paragraphs.iter().map(String::len).sum::<usize>() >= limits::MESSAGE_BYTES_CEILING;
         let framed = format!("\n{plain}\n");
         let (first, last) = (&framed[1..], &framed[..framed.len() - 1]);
-        let is_said =
-            |said: &String| *said == plain || said.starts_with(first) || said.ends_with(last) || said.contains(&framed);
-        if !is_full && !plain.is_empty() && plain != self.title && !self.said.iter().any(is_said) {
-            self.said.push(plain);
+        let is_duplicate =
+            |body: &String| *body == plain || body.starts_with(first) || body.ends_with(last) || body.contains(&framed);
+        if !is_full && !plain.is_empty() && plain != self.title && !self.paragraphs.iter().any(is_duplicate) {
+            self.paragraphs.push(plain);
         }
     }
 
     /// Uses the first title as the notice's title, and appends later ones to the body.
-    fn head(&mut self, markup: &str) {
+    fn add_title(&mut self, markup: &str) {
         if self.title.is_empty() {
             self.title = line(&markup::plain(markup, &mut self.link), 1024);
         } else {
-            self.say(markup);
+            self.add_text(markup);
         }
     }
 
     /// Appends a name-value field.
     fn field(&mut self, name: &str, value: &str) {
-        let parts = self.said.len();
-        self.say(value);
+        let parts = self.paragraphs.len();
+        self.add_text(value);
         // Add the name only if the value was not dropped.
-        if self.said.len() > parts && !name.trim().is_empty() {
+        if self.paragraphs.len() > parts && !name.trim().is_empty() {
             let name = line(name, 80);
-            let value = &mut self.said[parts];
+            let value = &mut self.paragraphs[parts];
             *value = format!("{}: {value}", name.trim_matches(['*', ':', ' ']));
         }
     }
 
     fn block(&mut self, block: Json<'_>) {
         match text(block, "type") {
-            "header" => self.head(text(block, "text.text")),
+            "header" => self.add_title(text(block, "text.text")),
             "section" => {
                 self.section(text(block, "text.text"));
                 for field in list(block, "fields") {
@@ -99,15 +101,15 @@ impl Page {
             }
             "context" => {
                 for element in list(block, "elements") {
-                    self.say(text(element, "text"));
+                    self.add_text(text(element, "text"));
                 }
             }
             "rich_text" => {
                 let mut markup = String::new();
                 markup::rich(block, &mut markup);
-                self.say(&markup);
+                self.add_text(&markup);
             }
-            "markdown" => self.say(text(block, "text")),
+            "markdown" => self.add_text(text(block, "text")),
             "actions" => list(block, "elements").for_each(|element| self.button(element)),
             // Images and dividers.
             _ => {}
@@ -120,7 +122,7 @@ impl Page {
             Some((name, value)) if name.len() > 2 && name.starts_with('*') && name.trim_end().ends_with('*') => {
                 self.field(name, value);
             }
-            _ => self.say(markup),
+            _ => self.add_text(markup),
         }
     }
 
@@ -132,35 +134,34 @@ impl Page {
 
     fn attachment(&mut self, attachment: Json<'_>) {
         self.is_alarm |= is_red(text(attachment, "color"));
-        let before = (self.title.len(), self.said.len());
+        let before = (self.title.len(), self.paragraphs.len());
         for block in list(attachment, "blocks") {
             self.block(block);
         }
-        self.say(text(attachment, "pretext"));
-        self.head(text(attachment, "title"));
-        self.say(text(attachment, "text"));
+        self.add_text(text(attachment, "pretext"));
+        self.add_title(text(attachment, "title"));
+        self.add_text(text(attachment, "text"));
         for field in list(attachment, "fields") {
             self.field(text(field, "title"), text(field, "value"));
         }
-        if before == (self.title.len(), self.said.len()) {
-            self.say(text(attachment, "fallback"));
+        if before == (self.title.len(), self.paragraphs.len()) {
+            self.add_text(text(attachment, "fallback"));
         }
     }
 
     fn notice(self, username: &str) -> Notice<'static> {
-        let said = self.said.join("\n");
+        let body = self.paragraphs.join("\n");
         // All these notices have the same author, so the sender's username distinguishes them.
         let title = if self.title.is_empty() { line(username, 80) } else { self.title };
-        let said = said.strip_prefix(&title).filter(|rest| rest.starts_with('\n')).unwrap_or(&said).to_string();
-        let priority = if self.is_alarm { 4 } else { Notice::ORDINARY };
-        Notice { title: title.into(), text: said.into(), link: self.link.into(), priority, ..Notice::default() }
+        let body = body.strip_prefix(&title).filter(|rest| rest.starts_with('\n')).unwrap_or(&body).to_string();
+        let priority = if self.is_alarm { 4 } else { Notice::DEFAULT_PRIORITY };
+        Notice { title: title.into(), text: body.into(), link: self.link.into(), priority, ..Notice::default() }
     }
 }
 
 /// Returns true if a color indicates a problem: `danger`, or any shade of red.
-fn is_red(colour: &str) -> bool {
-    let part =
-        |at: usize| colour.strip_prefix('#')?.get(at..at + 2).and_then(|part| u16::from_str_radix(part, 16).ok());
+fn is_red(color: &str) -> bool {
+    let part = |at: usize| color.strip_prefix('#')?.get(at..at + 2).and_then(|part| u16::from_str_radix(part, 16).ok());
     let is_red = |red: u16, green: u16, blue: u16| red > 2 * green && red > 2 * blue;
-    colour == "danger" || matches!((part(0), part(2), part(4)), (Some(r), Some(g), Some(b)) if is_red(r, g, b))
+    color == "danger" || matches!((part(0), part(2), part(4)), (Some(r), Some(g), Some(b)) if is_red(r, g, b))
 }

@@ -12,7 +12,7 @@ const TITLE_BYTES_MAX: usize = 256;
 const LINK_BYTES_MAX: usize = 2048;
 const TAGS_BYTES_MAX: usize = 128;
 /// Maximum length of the text of one alert, comment or description, in bytes.
-pub const SAYING_BYTES_MAX: usize = 320;
+pub const SUMMARY_BYTES_MAX: usize = 320;
 
 const _: () =
     assert!(TITLE_BYTES_MAX <= limits::NOTICE_LINE_BYTES_MAX && LINK_BYTES_MAX <= limits::NOTICE_LINK_BYTES_MAX);
@@ -94,7 +94,7 @@ pub fn priority(severity: &str) -> u8 {
         "info" | "information" | "informational" | "notice" | "low" => 2,
         "none" | "debug" => 1,
         // `warning` and custom severities.
-        _ => Notice::ORDINARY,
+        _ => Notice::DEFAULT_PRIORITY,
     }
 }
 

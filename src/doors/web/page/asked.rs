@@ -4,13 +4,13 @@ use std::borrow::Cow;
 
 use serde::Deserialize;
 
-use super::Speaker;
-use crate::doors::Said;
+use super::WebSocketState;
+use crate::doors::ClientMessage;
 use crate::doors::web::json::{Document, nodes_at_most};
 use crate::limits;
 use crate::talk::{
-    AccountAsk, Act, AdminAsk, Amendment, Ask, Begin, Head, Hidden, KeyOffer, KeySecret, Name, Numbered, RoomChange,
-    Search, Standing, Until,
+    AccountRequest, AdminRequest, Amendment, KeySecret, KeySpec, Name, Operation, OperationHeader, Request, RoomChange,
+    RoomRole, Search, SecretString, SequencedOperation, StartAt, StopAt,
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 use crate::wire::command;
@@ -18,7 +18,7 @@ use crate::wire::command;
 /// A client request, tagged by `type`.
 #[derive(Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
-enum Asked {
+enum WebSocketRequest {
     Open {
         name: String,
         key: String,
@@ -46,14 +46,14 @@ enum Asked {
     Password {
         id: u64,
         once: u64,
-        old: Hidden,
-        new: Hidden,
+        old: SecretString,
+        new: SecretString,
     },
     /// Creates an invitation. Anyone with the code can register.
     Invite {
         id: u64,
         once: u64,
-        code: Hidden,
+        code: SecretString,
         uses: u32,
         /// Expiry as Unix time in milliseconds.
         until: u64,
@@ -62,7 +62,7 @@ enum Asked {
         n: ClientSeq,
         /// The lowest sequence number whose outcome the client has not received.
         oldest: ClientSeq,
-        act: Deed,
+        act: WebSocketOperation,
     },
     Lookup {
         id: u64,
@@ -83,7 +83,7 @@ enum Asked {
     Subscribe {
         id: u64,
         room: RoomId,
-        from: From,
+        from: SubscribeFrom,
     },
     Unsubscribe {
         room: RoomId,
@@ -126,19 +126,19 @@ struct Credentials {
     /// A random idempotency key.
     once: u64,
     name: String,
-    password: Hidden,
+    password: SecretString,
     /// The login key that will authenticate as the account.
     key: String,
     #[serde(default)]
     label: String,
     #[serde(default)]
-    invitation: Hidden,
+    invitation: SecretString,
 }
 
 /// The start of a subscription.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum From {
+enum SubscribeFrom {
     Position(Position),
     After(Seq),
     Last(u32),
@@ -148,7 +148,7 @@ enum From {
 /// An operation within a session.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Deed {
+enum WebSocketOperation {
     Post { room: RoomId, text: String },
     Create { room: String, reuse_name: Option<bool> },
     Join { room: String },
@@ -168,33 +168,38 @@ enum Deed {
     Close,
 }
 
-impl Deed {
-    fn act(self) -> Result<Act<'static>, String> {
+impl WebSocketOperation {
+    fn into_operation(self) -> Result<Operation<'static>, String> {
         let name = |text: String| Name::from(text.as_str());
-        let amend = |room, seq, amendment| Act::Amend { room, seq, amendment };
+        let amend = |room, seq, amendment| Operation::Amend { room, seq, amendment };
         Ok(match self {
-            Deed::Post { room, text } => Act::Post { room, text: text.into(), dedup: None },
-            Deed::Create { room, reuse_name } => Act::Create { room: name(room), or_find: reuse_name != Some(true) },
-            Deed::Join { room } => Act::Join { room: name(room) },
-            Deed::Leave { room } => Act::Leave { room },
-            Deed::Topic { room, text } => Act::Topic { room, text: text.into() },
-            Deed::Rename { name: new } => Act::Rename { name: name(new) },
-            Deed::Gather { name: called, people } => {
-                Act::Gather { name: called.map(name), people: people.into_iter().map(name).collect() }
+            WebSocketOperation::Post { room, text } => Operation::Post { room, text: text.into(), dedup: None },
+            WebSocketOperation::Create { room, reuse_name } => {
+                Operation::Create { room: name(room), or_find: reuse_name != Some(true) }
             }
-            Deed::Place { room, person, standing } => {
-                let named = |text: String| Standing::named(&text).ok_or_else(|| format!("unknown room role {text:?}"));
-                Act::Place { room, person: name(person), standing: standing.map(named).transpose()? }
+            WebSocketOperation::Join { room } => Operation::Join { room: name(room) },
+            WebSocketOperation::Leave { room } => Operation::Leave { room },
+            WebSocketOperation::Topic { room, text } => Operation::Topic { room, text: text.into() },
+            WebSocketOperation::Rename { name: new } => Operation::Rename { name: name(new) },
+            WebSocketOperation::Gather { name: room_name, people } => {
+                Operation::Gather { name: room_name.map(name), people: people.into_iter().map(name).collect() }
             }
-            Deed::Title { room, name: title } => Act::Change { room, change: RoomChange::Name(name(title)) },
-            Deed::Archive { room, on } => Act::Change { room, change: RoomChange::Archived(on) },
-            Deed::Remove { room } => Act::Change { room, change: RoomChange::Deleted },
-            Deed::Edit { room, seq, text } => amend(room, seq, Amendment::Text(text.into())),
-            Deed::Delete { room, seq } => amend(room, seq, Amendment::Deleted),
-            Deed::React { room, seq, sign, on } => amend(room, seq, Amendment::Reaction(sign.into(), on)),
-            Deed::Take { room, seq } => amend(room, seq, Amendment::Taken),
-            Deed::Settle { room, seq } => amend(room, seq, Amendment::Settled),
-            Deed::Close => Act::Close,
+            WebSocketOperation::Place { room, person: principal, standing } => {
+                let named =
+                    |text: String| RoomRole::from_name(&text).ok_or_else(|| format!("unknown room role {text:?}"));
+                Operation::Place { room, person: name(principal), standing: standing.map(named).transpose()? }
+            }
+            WebSocketOperation::Title { room, name: title } => {
+                Operation::Change { room, change: RoomChange::Name(name(title)) }
+            }
+            WebSocketOperation::Archive { room, on } => Operation::Change { room, change: RoomChange::Archived(on) },
+            WebSocketOperation::Remove { room } => Operation::Change { room, change: RoomChange::Deleted },
+            WebSocketOperation::Edit { room, seq, text } => amend(room, seq, Amendment::Text(text.into())),
+            WebSocketOperation::Delete { room, seq } => amend(room, seq, Amendment::Deleted),
+            WebSocketOperation::React { room, seq, sign, on } => amend(room, seq, Amendment::Reaction(sign.into(), on)),
+            WebSocketOperation::Take { room, seq } => amend(room, seq, Amendment::Taken),
+            WebSocketOperation::Settle { room, seq } => amend(room, seq, Amendment::Settled),
+            WebSocketOperation::Close => Operation::Close,
         })
     }
 }
@@ -203,64 +208,68 @@ impl Deed {
 ///
 /// # Errors
 /// A description of why the request is invalid.
-pub fn read(bytes: &[u8], speaker: &Speaker) -> Result<Said<'static>, String> {
+pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'static>, String> {
     // To find the `type`, serde buffers all values, including those of unknown fields.
     if nodes_at_most(bytes) > limits::WEBSOCKET_VALUES_MAX {
         Document::parse(bytes, limits::WEBSOCKET_VALUES_MAX).map_err(|error| error.to_string())?;
     }
-    let asked: Asked = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
-    Ok(Said::Ask(match asked {
-        Asked::Open { name, key, secret, guess } => {
-            Ask::Open { name, key: digits(&key)?, secret: digits(&secret)?, lamport: Lamport(0), is_guess: guess }
+    let decoded: WebSocketRequest = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
+    Ok(ClientMessage::Ask(match decoded {
+        WebSocketRequest::Open { name, key, secret, guess } => {
+            Request::Open { name, key: digits(&key)?, secret: digits(&secret)?, lamport: Lamport(0), is_guess: guess }
         }
-        Asked::Attach { session, secret } => Ask::Attach { session, secret: digits(&secret)? },
-        Asked::Identify { key } => Ask::Identify { key: KeySecret(digits(&key)?) },
-        Asked::Login(Credentials { id, once, name, password, key, label, .. }) => {
-            let key = KeyOffer { secret: KeySecret(digits(&key)?), label, ..KeyOffer::default() };
-            Ask::Account { id, once, ask: AccountAsk::Login { name, password, key }.into() }
+        WebSocketRequest::Attach { session, secret } => Request::Attach { session, secret: digits(&secret)? },
+        WebSocketRequest::Identify { key } => Request::Identify { key: KeySecret(digits(&key)?) },
+        WebSocketRequest::Login(Credentials { id, once, name, password, key, label, .. }) => {
+            let key = KeySpec { secret: KeySecret(digits(&key)?), label, ..KeySpec::default() };
+            Request::Account { id, once, ask: AccountRequest::Login { name, password, key }.into() }
         }
-        Asked::Register(Credentials { id, once, name, password, key, label, invitation }) => {
-            let key = KeyOffer { secret: KeySecret(digits(&key)?), label, ..KeyOffer::default() };
-            Ask::Account { id, once, ask: AccountAsk::Register { name, password, key, invitation }.into() }
+        WebSocketRequest::Register(Credentials { id, once, name, password, key, label, invitation }) => {
+            let key = KeySpec { secret: KeySecret(digits(&key)?), label, ..KeySpec::default() };
+            Request::Account { id, once, ask: AccountRequest::Register { name, password, key, invitation }.into() }
         }
-        Asked::Whoami { id } => Ask::Account { id, once: 0, ask: AccountAsk::Whoami.into() },
-        Asked::Logout { id, once } => Ask::Account { id, once, ask: AccountAsk::Logout.into() },
-        Asked::Password { id, once, old, new } => {
-            Ask::Account { id, once, ask: AccountAsk::Password { old, new }.into() }
+        WebSocketRequest::Whoami { id } => Request::Account { id, once: 0, ask: AccountRequest::Whoami.into() },
+        WebSocketRequest::Logout { id, once } => Request::Account { id, once, ask: AccountRequest::Logout.into() },
+        WebSocketRequest::Password { id, once, old, new } => {
+            Request::Account { id, once, ask: AccountRequest::Password { old, new }.into() }
         }
-        Asked::Invite { id, once, code, uses, until } => {
-            let invite = AdminAsk::Invite { code, uses, expires_ms: until };
-            Ask::Account { id, once, ask: AccountAsk::Administer(invite).into() }
+        WebSocketRequest::Invite { id, once, code, uses, until } => {
+            let invite = AdminRequest::Invite { code, uses, expires_ms: until };
+            Request::Account { id, once, ask: AccountRequest::Administer(invite).into() }
         }
-        Asked::Act { n, oldest, act } => {
-            let head = Head { session: speaker.session, seq: n, unacknowledged: oldest, lamport: Lamport(0) };
-            let act = Numbered { head, user: speaker.name_at(n).to_string().into(), act: act.act()? };
-            let mut bytes = Vec::new();
-            command::encode_act(&act, &mut bytes);
-            return Ok(Said::Act(act, Cow::Owned(bytes)));
-        }
-        Asked::Lookup { id, name } => Ask::Lookup { id, name, fresh: true },
-        Asked::Rooms { id, after } => Ask::Rooms { id, after },
-        Asked::OwnRooms { id } => Ask::OwnRooms { id },
-        Asked::Who { id, room } => Ask::Who { id, room },
-        Asked::Subscribe { id, room, from } => {
-            let from = match from {
-                From::Position(at) => Begin::Position(at),
-                From::After(seq) => Begin::AfterSeq(seq),
-                From::Last(count) => Begin::Last(count),
-                From::Time(ms) => Begin::Time(ms),
+        WebSocketRequest::Act { n, oldest, act: operation } => {
+            let head = OperationHeader { session: state.session, seq: n, unacknowledged: oldest, lamport: Lamport(0) };
+            let operation = SequencedOperation {
+                head,
+                user: state.name_at(n).to_string().into(),
+                act: operation.into_operation()?,
             };
-            Ask::Subscribe { id, room, from, until: Until::Forever }
+            let mut bytes = Vec::new();
+            command::encode_operation(&operation, &mut bytes);
+            return Ok(ClientMessage::Act(operation, Cow::Owned(bytes)));
         }
-        Asked::Unsubscribe { room } => Ask::Unsubscribe { room },
-        Asked::Seen { room, seq } => Ask::Seen { room, seq },
-        Asked::Search { id, words, user, room, since, until, before } => {
-            Ask::Search { id, search: Search { words, user, room, since_ms: since, until_ms: until }, before }
+        WebSocketRequest::Lookup { id, name } => Request::Lookup { id, name, fresh: true },
+        WebSocketRequest::Rooms { id, after } => Request::Rooms { id, after },
+        WebSocketRequest::OwnRooms { id } => Request::OwnRooms { id },
+        WebSocketRequest::Who { id, room } => Request::Who { id, room },
+        WebSocketRequest::Subscribe { id, room, from } => {
+            let from = match from {
+                SubscribeFrom::Position(at) => StartAt::Position(at),
+                SubscribeFrom::After(seq) => StartAt::AfterSeq(seq),
+                SubscribeFrom::Last(count) => StartAt::Last(count),
+                SubscribeFrom::Time(ms) => StartAt::Time(ms),
+            };
+            Request::Subscribe { id, room, from, until: StopAt::Forever }
         }
-        Asked::Status { id } => Ask::Status { id },
-        Asked::Past { id, since } => Ask::Past { id, since_ms: since },
-        Asked::HandOver { id, to } => Ask::HandOver { id, to },
-        Asked::Ping { id } => Ask::Ping { id },
+        WebSocketRequest::Unsubscribe { room } => Request::Unsubscribe { room },
+        WebSocketRequest::Seen { room, seq } => Request::Seen { room, seq },
+        WebSocketRequest::Search { id, words, user, room, since, until, before } => {
+            Request::Search { id, search: Search { words, user, room, since_ms: since, until_ms: until }, before }
+        }
+        WebSocketRequest::Status { id } => Request::Status { id },
+        WebSocketRequest::Past { id, since } => Request::Past { id, since_ms: since },
+        WebSocketRequest::HandOver { id, to } => Request::HandOver { id, to },
+        WebSocketRequest::Ping { id } => Request::Ping { id },
     }))
 }
 
@@ -273,38 +282,46 @@ fn digits<const N: usize>(text: &str) -> Result<[u8; N], String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::talk::{Ack, Answer, Code, Outcome};
+    use crate::talk::{Ack, ErrorCode, Outcome, Response};
 
-    fn speaker() -> Speaker {
-        let mut speaker = Speaker::default();
-        speaker.hear(&Answer::Opened { session: SessionId(17), last: ClientSeq(0), name: "mara".into() });
-        speaker
+    fn opened_state() -> WebSocketState {
+        let mut state = WebSocketState::default();
+        state.on_response(&Response::Opened { session: SessionId(17), last: ClientSeq(0), name: "mara".into() });
+        state
     }
 
     #[test]
     fn an_operation_uses_the_session_and_name_of_its_connection() {
         let text = br#"{"type":"act","n":3,"oldest":2,"act":{"post":{"room":1,"text":"hi"}}}"#;
-        let Ok(Said::Act(act, bytes)) = read(text, &speaker()) else { panic!("expected an operation") };
-        assert_eq!((act.head.session, act.head.seq, &*act.user), (SessionId(17), ClientSeq(3), "mara"));
-        assert_eq!(command::decode_act(&bytes), Ok(act));
+        let Ok(ClientMessage::Act(operation, bytes)) = read(text, &opened_state()) else {
+            panic!("expected an operation")
+        };
+        assert_eq!(
+            (operation.head.session, operation.head.seq, &*operation.user),
+            (SessionId(17), ClientSeq(3), "mara")
+        );
+        assert_eq!(command::decode_operation(&bytes), Ok(operation));
     }
 
     #[test]
     fn a_rename_applies_to_later_operations_unless_rejected() {
-        let act = |n: u64, act: &str| format!(r#"{{"type":"act","n":{n},"oldest":1,"act":{act}}}"#);
-        for (outcome, after) in [(Outcome::Done, "eve"), (Outcome::Refused(Code::NameTaken), "mara")] {
-            let mut speaker = speaker();
-            let say = |speaker: &mut Speaker, text: String| {
-                let said = read(text.as_bytes(), speaker).unwrap();
-                speaker.say(&said);
-                let Said::Act(act, _) = said else { panic!("expected an operation") };
-                act.user.into_owned()
+        let operation = |n: u64, operation: &str| format!(r#"{{"type":"act","n":{n},"oldest":1,"act":{operation}}}"#);
+        for (outcome, after) in [(Outcome::Done, "eve"), (Outcome::Refused(ErrorCode::NameTaken), "mara")] {
+            let mut state = opened_state();
+            let submit = |state: &mut WebSocketState, text: String| {
+                let message = read(text.as_bytes(), state).unwrap();
+                state.on_request(&message);
+                let ClientMessage::Act(operation, _) = message else { panic!("expected an operation") };
+                operation.user.into_owned()
             };
-            assert_eq!(say(&mut speaker, act(3, r#"{"rename":{"name":"eve"}}"#)), "mara");
+            assert_eq!(submit(&mut state, operation(3, r#"{"rename":{"name":"eve"}}"#)), "mara");
             let post = r#"{"post":{"room":1,"text":"hi"}}"#;
-            assert_eq!([say(&mut speaker, act(4, post)), say(&mut speaker, act(2, post))], ["eve", "mara"]);
-            speaker.hear(&Answer::Acks(vec![Ack { seq: ClientSeq(3), outcome }]));
-            assert_eq!(say(&mut speaker, act(5, post)), after);
+            assert_eq!(
+                [submit(&mut state, operation(4, post)), submit(&mut state, operation(2, post))],
+                ["eve", "mara"]
+            );
+            state.on_response(&Response::Acks(vec![Ack { seq: ClientSeq(3), outcome }]));
+            assert_eq!(submit(&mut state, operation(5, post)), after);
         }
     }
 
@@ -316,7 +333,7 @@ mod tests {
             (r#"{"type":"open","name":"a","key":"00","secret":"00"}"#, "64 hexadecimal"),
             (r#"{"type":"act","n":1,"oldest":1,"act":{"place":{"room":1,"person":"a","standing":"king"}}}"#, "king"),
         ] {
-            let error = read(text.as_bytes(), &speaker()).unwrap_err();
+            let error = read(text.as_bytes(), &opened_state()).unwrap_err();
             assert!(error.contains(named), "{text}: {error}");
         }
     }

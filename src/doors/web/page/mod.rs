@@ -9,36 +9,36 @@ pub mod asked;
 pub mod files;
 pub mod told;
 
-use crate::doors::Said;
-use crate::talk::{Act, Answer, Outcome};
+use crate::doors::ClientMessage;
+use crate::talk::{Operation, Outcome, Response};
 use crate::types::{ClientSeq, SessionId};
 
 /// Timer ticks between keepalives. Proxies drop connections that are idle for a minute.
-const PULSES_QUIET: u8 = 9;
+const KEEPALIVE_TICKS: u8 = 9;
 
 /// The state of a WebSocket protocol connection.
 #[derive(Clone, Debug, Default)]
-pub struct Speaker {
+pub struct WebSocketState {
     /// The session, which is added to every operation together with `name`.
     session: SessionId,
     name: Box<str>,
     /// A pending rename: its sequence number and the name that applies to later operations.
-    wanted: Option<(ClientSeq, Box<str>)>,
-    pulses: u8,
+    pending_rename: Option<(ClientSeq, Box<str>)>,
+    ticks: u8,
 }
 
-impl Speaker {
+impl WebSocketState {
     /// Updates the session and name from a response.
-    pub fn hear(&mut self, answer: &Answer) {
-        match answer {
-            Answer::Opened { session, name, .. } => {
-                (self.session, self.name, self.wanted) = (*session, name.as_str().into(), None);
+    pub fn on_response(&mut self, response: &Response) {
+        match response {
+            Response::Opened { session, name, .. } => {
+                (self.session, self.name, self.pending_rename) = (*session, name.as_str().into(), None);
             }
-            Answer::Acks(acks) => {
-                let Some((number, _)) = &self.wanted else { return };
-                let Some(ack) = acks.iter().find(|ack| ack.seq == *number) else { return };
-                let is_refused = matches!(ack.outcome, Outcome::Refused(_));
-                if let Some((_, name)) = self.wanted.take().filter(|_| !is_refused) {
+            Response::Acks(acks) => {
+                let Some((seq, _)) = &self.pending_rename else { return };
+                let Some(ack) = acks.iter().find(|ack| ack.seq == *seq) else { return };
+                let is_rejected = matches!(ack.outcome, Outcome::Refused(_));
+                if let Some((_, name)) = self.pending_rename.take().filter(|_| !is_rejected) {
                     self.name = name;
                 }
             }
@@ -47,23 +47,23 @@ impl Speaker {
     }
 
     /// Records a pending rename.
-    pub fn say(&mut self, said: &Said<'_>) {
-        if let Said::Act(act, _) = said
-            && let Act::Rename { name } = &act.act
+    pub fn on_request(&mut self, message: &ClientMessage<'_>) {
+        if let ClientMessage::Act(operation, _) = message
+            && let Operation::Rename { name } = &operation.act
         {
-            self.wanted = Some((act.head.seq, (&*name.shown).into()));
+            self.pending_rename = Some((operation.head.seq, (&*name.shown).into()));
         }
     }
 
     /// Returns the username for the operation with this sequence number.
-    fn name_at(&self, number: ClientSeq) -> &str {
-        let wanted = self.wanted.as_ref().filter(|(renames, _)| number > *renames);
-        wanted.map_or(&self.name, |(_, name)| name)
+    fn name_at(&self, seq: ClientSeq) -> &str {
+        let pending_rename = self.pending_rename.as_ref().filter(|(rename_seq, _)| seq > *rename_seq);
+        pending_rename.map_or(&self.name, |(_, name)| name)
     }
 
     /// Counts a timer tick. Returns true if a keepalive is due.
-    pub fn pulse(&mut self) -> bool {
-        self.pulses = if self.pulses == PULSES_QUIET { 1 } else { self.pulses + 1 };
-        self.pulses == PULSES_QUIET
+    pub fn keepalive_tick(&mut self) -> bool {
+        self.ticks = if self.ticks == KEEPALIVE_TICKS { 1 } else { self.ticks + 1 };
+        self.ticks == KEEPALIVE_TICKS
     }
 }

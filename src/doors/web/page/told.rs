@@ -4,8 +4,8 @@ use serde::Serialize;
 
 use crate::doors::web::socket;
 use crate::talk::{
-    AccountInfo, AccountTold, Ack, Amendment, Answer, Hit, Item, Notice, Outcome, Past, Privacy, Rank, RoomInfo,
-    Standing, What,
+    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, EventKind, Hit, Notice, Outcome,
+    Privacy, Response, RoomEvent, RoomInfo, RoomRole,
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
@@ -14,13 +14,13 @@ const VERSION: u8 = 1;
 
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
-enum Told<'a> {
+enum WebSocketResponse<'a> {
     Welcome {
         version: u8,
         cluster: &'a str,
         server: ServerId,
         /// The HTTP addresses of the servers.
-        servers: Vec<Server<'a>>,
+        servers: Vec<ServerJson<'a>>,
         leader: Option<ServerId>,
         quorum: bool,
         text_bytes_max: u32,
@@ -36,7 +36,7 @@ enum Told<'a> {
         text: &'a str,
     },
     Acks {
-        acks: Vec<Outcomes<'a>>,
+        acks: Vec<AckJson<'a>>,
     },
     Resend {
         from: ClientSeq,
@@ -47,12 +47,12 @@ enum Told<'a> {
     },
     Room {
         id: u64,
-        room: Option<Room<'a>>,
+        room: Option<RoomJson<'a>>,
         fresh: bool,
     },
     Rooms {
         id: u64,
-        rooms: Vec<Room<'a>>,
+        rooms: Vec<RoomJson<'a>>,
         more: bool,
     },
     Who {
@@ -65,7 +65,7 @@ enum Told<'a> {
         room: RoomId,
         exists: bool,
     },
-    Item(Line<'a>),
+    Item(EventJson<'a>),
     Gap {
         room: RoomId,
         positions: (Position, Position),
@@ -73,7 +73,7 @@ enum Told<'a> {
     },
     Found {
         id: u64,
-        hits: Vec<Found<'a>>,
+        hits: Vec<HitJson<'a>>,
         more: Option<Lamport>,
     },
     /// The status of the connected server.
@@ -95,7 +95,7 @@ enum Told<'a> {
     Past {
         id: u64,
         #[serde(flatten)]
-        past: &'a Past,
+        past: &'a ClusterHistory,
     },
     Done {
         id: u64,
@@ -119,21 +119,21 @@ enum Told<'a> {
 }
 
 #[derive(Serialize)]
-struct Server<'a> {
+struct ServerJson<'a> {
     id: ServerId,
     address: &'a str,
 }
 
 #[derive(Serialize)]
-struct Outcomes<'a> {
+struct AckJson<'a> {
     n: ClientSeq,
     #[serde(flatten)]
-    outcome: Came<'a>,
+    outcome: OutcomeJson<'a>,
 }
 
 #[derive(Serialize)]
 #[serde(untagged)]
-enum Came<'a> {
+enum OutcomeJson<'a> {
     Posted { room: RoomId, seq: Seq, position: Position, lamport: Lamport, time: u64 },
     Room { room: RoomId, name: &'a str, topic: &'a str, position: Position, created: bool },
     Done {},
@@ -141,7 +141,7 @@ enum Came<'a> {
 }
 
 #[derive(Serialize)]
-struct Room<'a> {
+struct RoomJson<'a> {
     room: RoomId,
     name: &'a str,
     topic: &'a str,
@@ -157,15 +157,15 @@ struct Room<'a> {
 }
 
 #[derive(Serialize)]
-struct Found<'a> {
+struct HitJson<'a> {
     name: &'a str,
     #[serde(flatten)]
-    line: Line<'a>,
+    line: EventJson<'a>,
 }
 
 /// A room event. `event` is its kind and determines which optional fields are present.
 #[derive(Serialize)]
-struct Line<'a> {
+struct EventJson<'a> {
     room: RoomId,
     position: Position,
     seq: Seq,
@@ -188,11 +188,11 @@ struct Line<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     on: Option<bool>,
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
-    notice: Option<More<'a>>,
+    notice: Option<NoticeJson<'a>>,
 }
 
 #[derive(Serialize)]
-struct More<'a> {
+struct NoticeJson<'a> {
     title: &'a str,
     link: &'a str,
     tags: &'a str,
@@ -202,40 +202,49 @@ struct More<'a> {
 
 /// Appends a response frame. `servers` are the servers' HTTP addresses. Responses that this protocol has no use for are
 /// dropped.
-pub fn answer(answer: &Answer, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
-    let told = match answer {
-        Answer::Welcome { cluster, server, servers: known, leader, quorum, message_bytes_max, auth } => Told::Welcome {
-            version: VERSION,
-            cluster,
-            server: *server,
-            // Hidden from unauthenticated clients.
-            servers: servers
-                .iter()
-                .filter(|_| !known.is_empty())
-                .map(|(id, address)| Server { id: *id, address })
-                .collect(),
-            leader: *leader,
-            quorum: *quorum,
-            text_bytes_max: *message_bytes_max,
-            auth: auth.unwrap_or_default().name(),
-        },
-        Answer::Opened { session, last, name } => Told::Opened { session: *session, last: *last, name },
-        Answer::OpenRefused { code, text } => Told::OpenRefused { code: code.name(), text },
-        Answer::Acks(acks) => Told::Acks { acks: acks.iter().map(came).collect() },
-        Answer::Resend { from } => Told::Resend { from: *from },
-        Answer::Quorum { available, leader } => Told::Quorum { available: *available, leader: *leader },
-        Answer::Room { id, room: info, fresh } => Told::Room { id: *id, room: info.as_ref().map(room), fresh: *fresh },
-        Answer::Rooms { id, rooms, more } => {
-            Told::Rooms { id: *id, rooms: rooms.iter().map(room).collect(), more: *more }
+pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
+    let message = match response {
+        Response::Welcome { cluster, server, servers: known, leader, quorum, message_bytes_max, auth } => {
+            WebSocketResponse::Welcome {
+                version: VERSION,
+                cluster,
+                server: *server,
+                // Hidden from unauthenticated clients.
+                servers: servers
+                    .iter()
+                    .filter(|_| !known.is_empty())
+                    .map(|(id, address)| ServerJson { id: *id, address })
+                    .collect(),
+                leader: *leader,
+                quorum: *quorum,
+                text_bytes_max: *message_bytes_max,
+                auth: auth.unwrap_or_default().name(),
+            }
         }
-        Answer::Who { id, users, away } => Told::Who { id: *id, here: users, away },
-        Answer::Subscribed { id, room, exists, .. } => Told::Subscribed { id: *id, room: *room, exists: *exists },
-        Answer::Gap { room, positions, seqs } => Told::Gap { room: *room, positions: *positions, seqs: *seqs },
-        Answer::Found { id, hits } => {
-            let found = hits.hits.iter().map(|Hit { room, item }| Found { name: room, line: line(item) });
-            Told::Found { id: *id, hits: found.collect(), more: hits.more }
+        Response::Opened { session, last, name } => WebSocketResponse::Opened { session: *session, last: *last, name },
+        Response::OpenRefused { code, text } => WebSocketResponse::OpenRefused { code: code.name(), text },
+        Response::Acks(acks) => WebSocketResponse::Acks { acks: acks.iter().map(ack_json).collect() },
+        Response::Resend { from } => WebSocketResponse::Resend { from: *from },
+        Response::Quorum { available, leader } => WebSocketResponse::Quorum { available: *available, leader: *leader },
+        Response::Room { id, room: info, fresh } => {
+            WebSocketResponse::Room { id: *id, room: info.as_ref().map(room_json), fresh: *fresh }
         }
-        Answer::Status { id, row, .. } => Told::Status {
+        Response::Rooms { id, rooms, more } => {
+            WebSocketResponse::Rooms { id: *id, rooms: rooms.iter().map(room_json).collect(), more: *more }
+        }
+        Response::Who { id, users, away } => WebSocketResponse::Who { id: *id, here: users, away },
+        Response::Subscribed { id, room, exists, .. } => {
+            WebSocketResponse::Subscribed { id: *id, room: *room, exists: *exists }
+        }
+        Response::Gap { room, positions, seqs } => {
+            WebSocketResponse::Gap { room: *room, positions: *positions, seqs: *seqs }
+        }
+        Response::Found { id, hits } => {
+            let found =
+                hits.hits.iter().map(|Hit { room, item: event }| HitJson { name: room, line: event_json(event) });
+            WebSocketResponse::Found { id: *id, hits: found.collect(), more: hits.more }
+        }
+        Response::Status { id, row, .. } => WebSocketResponse::Status {
             id: *id,
             server: row.id,
             role: row.role.name(),
@@ -248,50 +257,52 @@ pub fn answer(answer: &Answer, servers: &[(ServerId, String)], out: &mut Vec<u8>
             commit: row.commit,
             uptime: row.uptime_ms,
         },
-        Answer::Past { id, past } => Told::Past { id: *id, past },
-        Answer::Done { id } => Told::Done { id: *id },
-        Answer::Pong { id } => Told::Pong { id: *id },
-        Answer::Account { id, told } => {
-            let (name, administrator) = match told {
-                AccountTold::Account(AccountInfo { name, rank, .. }) => (Some(&**name), *rank == Rank::Administrator),
+        Response::Past { id, past } => WebSocketResponse::Past { id: *id, past },
+        Response::Done { id } => WebSocketResponse::Done { id: *id },
+        Response::Pong { id } => WebSocketResponse::Pong { id: *id },
+        Response::Account { id, told: message } => {
+            let (name, administrator) = match message {
+                AccountResponse::Account(AccountInfo { name, rank, .. }) => {
+                    (Some(&**name), *rank == AccountRole::Administrator)
+                }
                 _ => (None, false),
             };
-            Told::Account { id: *id, name, administrator }
+            WebSocketResponse::Account { id: *id, name, administrator }
         }
-        Answer::Refused { id, code, text } => Told::Refused { id: *id, code: code.name(), text },
-        Answer::Fatal { text } => Told::Fatal { text },
-        Answer::Item(item) => Told::Item(line(item)),
-        Answer::End { .. } | Answer::Usage { .. } | Answer::Redirect { .. } => return,
+        Response::Refused { id, code, text } => WebSocketResponse::Refused { id: *id, code: code.name(), text },
+        Response::Fatal { text } => WebSocketResponse::Fatal { text },
+        Response::Item(event) => WebSocketResponse::Item(event_json(event)),
+        Response::End { .. } | Response::Usage { .. } | Response::Redirect { .. } => return,
     };
-    frame(&told, out);
+    frame(&message, out);
 }
 
 /// Appends an event frame.
-pub fn item(item: &Item<'_>, out: &mut Vec<u8>) {
-    frame(&Told::Item(line(item)), out);
+pub fn encode_event(event: &RoomEvent<'_>, out: &mut Vec<u8>) {
+    frame(&WebSocketResponse::Item(event_json(event)), out);
 }
 
-fn frame(told: &Told<'_>, out: &mut Vec<u8>) {
+fn frame(message: &WebSocketResponse<'_>, out: &mut Vec<u8>) {
     // Serializing these types cannot fail.
-    socket::text(&serde_json::to_vec(told).unwrap_or_default(), out);
+    socket::text(&serde_json::to_vec(message).unwrap_or_default(), out);
 }
 
-fn came(ack: &Ack) -> Outcomes<'_> {
+fn ack_json(ack: &Ack) -> AckJson<'_> {
     let outcome = match &ack.outcome {
         &Outcome::Posted { room, seq, position, lamport, time_ms } => {
-            Came::Posted { room, seq, position, lamport, time: time_ms }
+            OutcomeJson::Posted { room, seq, position, lamport, time: time_ms }
         }
         Outcome::Room { room, name, topic, position, created } => {
-            Came::Room { room: *room, name, topic, position: *position, created: *created }
+            OutcomeJson::Room { room: *room, name, topic, position: *position, created: *created }
         }
-        Outcome::Done => Came::Done {},
-        Outcome::Refused(code) => Came::Refused { code: code.name(), text: code.to_string() },
+        Outcome::Done => OutcomeJson::Done {},
+        Outcome::Refused(code) => OutcomeJson::Refused { code: code.name(), text: code.to_string() },
     };
-    Outcomes { n: ack.seq, outcome }
+    AckJson { n: ack.seq, outcome }
 }
 
-fn room(info: &RoomInfo) -> Room<'_> {
-    Room {
+fn room_json(info: &RoomInfo) -> RoomJson<'_> {
+    RoomJson {
         room: info.room,
         name: &info.name,
         topic: &info.topic,
@@ -304,15 +315,15 @@ fn room(info: &RoomInfo) -> Room<'_> {
             Privacy::Direct => "direct",
         },
         archived: info.is_archived,
-        standing: info.standing.map(Standing::name),
+        standing: info.standing.map(RoomRole::name),
         unread: info.unread.0,
         mentions: info.unread.1,
     }
 }
 
-fn line<'a>(item: &'a Item<'_>) -> Line<'a> {
-    let Item { room, position, seq, lamport, time_ms, session, client_seq, user, what } = item;
-    let blank = Line {
+fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
+    let RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what } = event;
+    let base = EventJson {
         room: *room,
         position: *position,
         seq: *seq,
@@ -330,31 +341,33 @@ fn line<'a>(item: &'a Item<'_>) -> Line<'a> {
         notice: None,
     };
     match what {
-        What::Message(text) => Line { event: "message", text: Some(text), ..blank },
-        What::Notice(notice) => {
+        EventKind::Message(text) => EventJson { event: "message", text: Some(text), ..base },
+        EventKind::Notice(notice) => {
             let Notice { title, text, link, tags, key, priority } = &**notice;
-            let more = More { title, link, tags, key, priority: *priority };
-            Line { event: "notice", text: Some(text), notice: Some(more), ..blank }
+            let more = NoticeJson { title, link, tags, key, priority: *priority };
+            EventJson { event: "notice", text: Some(text), notice: Some(more), ..base }
         }
-        What::Created => Line { event: "created", ..blank },
-        What::Joined => Line { event: "joined", ..blank },
-        What::Left => Line { event: "left", ..blank },
-        What::Topic(text) => Line { event: "topic", text: Some(text), ..blank },
-        What::Renamed(name) => Line { event: "renamed", person: Some(name), ..blank },
-        What::Placed(person, standing) => {
-            Line { event: "placed", person: Some(person), standing: standing.map(Standing::name), ..blank }
+        EventKind::Created => EventJson { event: "created", ..base },
+        EventKind::Joined => EventJson { event: "joined", ..base },
+        EventKind::Left => EventJson { event: "left", ..base },
+        EventKind::Topic(text) => EventJson { event: "topic", text: Some(text), ..base },
+        EventKind::Renamed(name) => EventJson { event: "renamed", person: Some(name), ..base },
+        EventKind::Placed(principal, standing) => {
+            EventJson { event: "placed", person: Some(principal), standing: standing.map(RoomRole::name), ..base }
         }
-        What::Titled(name) => Line { event: "titled", text: Some(name), ..blank },
-        What::Archived(on) => Line { event: "archived", on: Some(*on), ..blank },
-        What::Amended(of, amendment) => {
-            let blank = Line { of: Some(*of), ..blank };
+        EventKind::Titled(name) => EventJson { event: "titled", text: Some(name), ..base },
+        EventKind::Archived(on) => EventJson { event: "archived", on: Some(*on), ..base },
+        EventKind::Amended(of, amendment) => {
+            let base = EventJson { of: Some(*of), ..base };
             match &**amendment {
-                Amendment::Text(text) => Line { event: "edited", text: Some(text), ..blank },
-                Amendment::Deleted => Line { event: "deleted", ..blank },
-                Amendment::Reaction(sign, on) => Line { event: "reacted", text: Some(sign), on: Some(*on), ..blank },
-                Amendment::Taken => Line { event: "taken", ..blank },
-                Amendment::Settled => Line { event: "settled", ..blank },
-                Amendment::Reminder { text, .. } => Line { event: "reminder", text: Some(text), ..blank },
+                Amendment::Text(text) => EventJson { event: "edited", text: Some(text), ..base },
+                Amendment::Deleted => EventJson { event: "deleted", ..base },
+                Amendment::Reaction(emoji, on) => {
+                    EventJson { event: "reacted", text: Some(emoji), on: Some(*on), ..base }
+                }
+                Amendment::Taken => EventJson { event: "taken", ..base },
+                Amendment::Settled => EventJson { event: "settled", ..base },
+                Amendment::Reminder { text, .. } => EventJson { event: "reminder", text: Some(text), ..base },
             }
         }
     }

@@ -35,8 +35,8 @@ pub struct SimFile {
 #[derive(Clone, Debug, Default)]
 struct DiskState {
     inodes: BTreeMap<u64, Inode>,
-    inodes_made: u64,
-    folders: BTreeSet<String>,
+    next_inode: u64,
+    dirs: BTreeSet<String>,
     /// Directory entries as the running system sees them.
     names: BTreeMap<String, u64>,
     /// Directory entries after a worst-case power cut.
@@ -94,14 +94,14 @@ impl SimDisk {
 
     /// Simulates a process crash: written bytes stay in the cache but do not become durable. Clears scheduled faults.
     pub fn kill(&self) {
-        self.lock().disarm();
+        self.lock().clear_faults();
     }
 
     /// Simulates a power cut. Each non-durable page is lost, kept or torn, and each name or size change is lost or
     /// kept. Existing handles must not be used afterwards.
     pub fn power_cut(&self, rng: &mut Rng) {
         let mut state = self.lock();
-        state.disarm();
+        state.clear_faults();
         for change in std::mem::take(&mut state.name_changes) {
             if rng.chance(50) {
                 change.apply(&mut state.durable_names);
@@ -180,8 +180,8 @@ fn lock(state: &Mutex<DiskState>) -> MutexGuard<'_, DiskState> {
     state.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
-fn folder_of(name: &str) -> &str {
-    name.rsplit_once('/').map_or("", |(folder, _)| folder)
+fn parent_dir(name: &str) -> &str {
+    name.rsplit_once('/').map_or("", |(dir, _)| dir)
 }
 
 fn not_found(name: &str) -> io::Error {
@@ -189,7 +189,7 @@ fn not_found(name: &str) -> io::Error {
 }
 
 /// Expands a page to its full size for modification.
-fn whole(page: &mut Page) -> &mut Page {
+fn expand(page: &mut Page) -> &mut Page {
     if page.is_empty() {
         page.resize(PAGE, 0);
     }
@@ -197,10 +197,10 @@ fn whole(page: &mut Page) -> &mut Page {
 }
 
 impl NameChange {
-    fn folder(&self) -> &str {
+    fn dir(&self) -> &str {
         match self {
             NameChange::Created(name, _) | NameChange::Removed(name) | NameChange::Renamed(_, name, _) => {
-                folder_of(name)
+                parent_dir(name)
             }
         }
     }
@@ -222,7 +222,7 @@ impl NameChange {
 }
 
 impl DiskState {
-    fn disarm(&mut self) {
+    fn clear_faults(&mut self) {
         (self.syncs_to_fail, self.reads_to_fail) = (0, (0, 0));
         self.changes_left = None;
         self.stopped = false;
@@ -266,7 +266,7 @@ impl DiskState {
             None if name == from => to.to_owned(),
             None => name.clone(),
         };
-        self.folders = self.folders.iter().map(moved).collect();
+        self.dirs = self.dirs.iter().map(moved).collect();
         for names in [&mut self.names, &mut self.durable_names] {
             *names = names.iter().map(|(name, &inode)| (moved(name), inode)).collect();
         }
@@ -326,7 +326,7 @@ impl Inode {
         if zeros && (cached.bytes.is_empty() || bytes.len() == PAGE) {
             cached.bytes = Page::new();
         } else {
-            whole(&mut cached.bytes)[from..from + bytes.len()].copy_from_slice(bytes);
+            expand(&mut cached.bytes)[from..from + bytes.len()].copy_from_slice(bytes);
         }
     }
 
@@ -360,7 +360,7 @@ impl Inode {
                 _ => {
                     let kept = SECTOR * rng.between(1, (PAGE / SECTOR) as u64 - 1) as usize;
                     let mut bytes = self.durable.get(&page).cloned().unwrap_or_default();
-                    whole(&mut bytes)[..kept].copy_from_slice(&whole(&mut cached.bytes)[..kept]);
+                    expand(&mut bytes)[..kept].copy_from_slice(&expand(&mut cached.bytes)[..kept]);
                     self.make_durable(page, bytes);
                 }
             }
@@ -373,36 +373,36 @@ impl Inode {
 impl Disk for SimDisk {
     type File = SimFile;
 
-    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
+    fn list(&self, dir: &str) -> io::Result<Vec<String>> {
         let state = self.lock();
-        if !folder.is_empty() && !state.folders.contains(folder) {
-            return Err(not_found(folder));
+        if !dir.is_empty() && !state.dirs.contains(dir) {
+            return Err(not_found(dir));
         }
-        let names = state.names.keys().filter(|name| folder_of(name) == folder);
-        let bare = names.map(|name| name.rsplit('/').next().unwrap_or(name).to_owned());
-        Ok(bare.collect())
+        let names = state.names.keys().filter(|name| parent_dir(name) == dir);
+        let base_names = names.map(|name| name.rsplit('/').next().unwrap_or(name).to_owned());
+        Ok(base_names.collect())
     }
 
-    fn create_folder(&self, folder: &str) -> io::Result<()> {
+    fn create_folder(&self, dir: &str) -> io::Result<()> {
         let mut state = self.lock();
-        if !state.folders.contains(folder) {
+        if !state.dirs.contains(dir) {
             state.grow(PAGE as u64)?;
-            state.folders.insert(folder.to_owned());
+            state.dirs.insert(dir.to_owned());
         }
         Ok(())
     }
 
     fn create(&self, name: &str) -> io::Result<SimFile> {
         let mut state = self.lock();
-        let folder = folder_of(name);
-        if !folder.is_empty() && !state.folders.contains(folder) {
-            return Err(not_found(folder));
+        let dir = parent_dir(name);
+        if !dir.is_empty() && !state.dirs.contains(dir) {
+            return Err(not_found(dir));
         }
         if state.names.contains_key(name) {
             return Err(io::Error::new(io::ErrorKind::AlreadyExists, format!("{name}: exists")));
         }
-        let inode = state.inodes_made;
-        state.inodes_made += 1;
+        let inode = state.next_inode;
+        state.next_inode += 1;
         state.inodes.insert(inode, Inode::default());
         state.change(NameChange::Created(name.to_owned(), inode))?;
         Ok(self.file(inode))
@@ -434,7 +434,7 @@ impl Disk for SimDisk {
 
     fn rename_folder(&self, from: &str, to: &str) -> io::Result<()> {
         let mut state = self.lock();
-        if !state.folders.contains(from) {
+        if !state.dirs.contains(from) {
             return Err(not_found(from));
         }
         state.begin_change()?;
@@ -442,11 +442,11 @@ impl Disk for SimDisk {
         Ok(())
     }
 
-    fn sync_dir(&self, folder: &str) -> io::Result<()> {
+    fn sync_dir(&self, dir: &str) -> io::Result<()> {
         let mut state = self.lock();
         state.begin_sync()?;
         for change in std::mem::take(&mut state.name_changes) {
-            if change.folder() == folder {
+            if change.dir() == dir {
                 change.apply(&mut state.durable_names);
             } else {
                 state.name_changes.push(change);
@@ -463,10 +463,10 @@ impl Disk for SimDisk {
 }
 
 impl SimFile {
-    fn with<T>(&self, act: impl FnOnce(&mut Inode) -> T) -> io::Result<T> {
+    fn with<T>(&self, f: impl FnOnce(&mut Inode) -> T) -> io::Result<T> {
         let mut state = lock(&self.state);
         let inode = state.inodes.get_mut(&self.inode);
-        inode.map(act).ok_or_else(|| io::Error::other("file handle was opened before the power cut"))
+        inode.map(f).ok_or_else(|| io::Error::other("file handle was opened before the power cut"))
     }
 
     fn reserve(&self, size: u64) -> io::Result<()> {
@@ -507,19 +507,19 @@ impl DiskFile for SimFile {
 
     fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
         self.reserve(offset + bytes.len() as u64)?;
-        let (running, begun) = {
+        let (running, outcome) = {
             let mut state = lock(&self.state);
             let running = !state.stopped;
             (running, state.begin_change())
         };
-        let bytes = match (running, &begun) {
+        let bytes = match (running, &outcome) {
             (true, Ok(())) => bytes,
             // The crash happens here: write half of the data, not counting trailing padding.
             (true, Err(_)) => {
                 let end = bytes.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1);
                 &bytes[..end / 2]
             }
-            (false, _) => return begun,
+            (false, _) => return outcome,
         };
         lock(&self.state).bytes_written += bytes.len() as u64;
         self.with(|inode| {
@@ -537,12 +537,12 @@ impl DiskFile for SimFile {
             inode.size = inode.size.max(offset + bytes.len() as u64);
             Ok(())
         })??;
-        begun
+        outcome
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        let begun = lock(&self.state).begin_sync();
-        self.with(|inode| match begun {
+        let outcome = lock(&self.state).begin_sync();
+        self.with(|inode| match outcome {
             Ok(()) => {
                 inode.sync();
                 Ok(())

@@ -4,7 +4,7 @@ use std::io;
 
 use rustix::io::Errno;
 
-use super::{Cached, DiskState, Inode, PAGE, Page, SimDisk, ZEROS, whole};
+use super::{Cached, DiskState, Inode, PAGE, Page, SimDisk, ZEROS, expand};
 use crate::rng::Rng;
 
 impl SimDisk {
@@ -76,7 +76,7 @@ impl SimDisk {
         let (page, at) = (offset / PAGE as u64, offset as usize % PAGE);
         inode.durable.entry(page).or_insert_with(|| vec![0; PAGE])[at] ^= 1 << (bit % 8);
         if let Some(cached) = inode.cached.get_mut(&page) {
-            whole(&mut cached.bytes)[at] ^= 1 << (bit % 8);
+            expand(&mut cached.bytes)[at] ^= 1 << (bit % 8);
         }
         true
     }

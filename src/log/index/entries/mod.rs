@@ -19,11 +19,11 @@ pub struct EntryIndex {
     /// Segments whose index files are unreadable.
     lost: BTreeSet<Lsn>,
     /// The position at which all groups were restarted. Earlier segments are obsolete.
-    void_before: Lsn,
+    obsolete_before: Lsn,
     /// Incremented for each filled or lost entry.
     changes: u64,
     /// Incremented whenever a segment is indexed or removed.
-    shape: u64,
+    generation: u64,
 }
 
 /// The in-memory summary of a segment that has an index file.
@@ -63,11 +63,11 @@ pub enum Lookup {
 struct GroupEntries {
     /// The segments with index files, in ascending order. Their entry ranges are contiguous.
     indexed: Vec<IndexedSegment>,
-    /// The index of the first entry in `places`.
+    /// The index of the first entry in `positions`.
     first: LogIndex,
     /// Entry positions divided by the record alignment, in ascending order.
-    places: PackedNumbers,
-    /// Entries that were filled or lost after being added to `places` or an index file, with the change number.
+    positions: PackedNumbers,
+    /// Entries that were filled or lost after being added to `positions` or an index file, with the change number.
     changed: BTreeMap<LogIndex, (Option<Lsn>, u64)>,
     /// The first retained entry.
     floor: LogIndex,
@@ -114,22 +114,22 @@ impl EntryIndex {
     ///
     /// # Panics
     /// If the entry would leave a gap after the group's last entry.
-    pub fn lose(&mut self, group: GroupId, index: LogIndex) {
+    pub fn mark_lost(&mut self, group: GroupId, index: LogIndex) {
         let entries = self.entries(group, index);
         if index >= entries.next() {
             // Add a placeholder position, so that the next entry does not leave a gap.
-            let lsn = entries.places.last().map_or(Lsn(0), |place| Lsn(place * ALIGNMENT));
+            let lsn = entries.positions.last().map_or(Lsn(0), |position| Lsn(position * ALIGNMENT));
             entries.put(index, lsn);
         }
         self.change(group, index, None);
     }
 
     /// Removes all entries at or after `from`.
-    pub fn void(&mut self, group: GroupId, from: LogIndex) {
+    pub fn truncate(&mut self, group: GroupId, from: LogIndex) {
         if let Some(entries) = self.groups.get_mut(&group)
             && from < entries.next()
         {
-            entries.void(from);
+            entries.truncate(from);
         }
     }
 
@@ -179,22 +179,22 @@ impl EntryIndex {
     }
 
     /// Restarts a group's log after entry `last`, forgetting all its entries and index files.
-    pub fn begin(&mut self, group: GroupId, last: LogIndex) {
-        self.shape += 1;
-        let anew = GroupEntries { first: last.next(), floor: last.next(), ..GroupEntries::default() };
-        self.groups.insert(group, anew);
+    pub fn restart(&mut self, group: GroupId, last: LogIndex) {
+        self.generation += 1;
+        let fresh = GroupEntries { first: last.next(), floor: last.next(), ..GroupEntries::default() };
+        self.groups.insert(group, fresh);
     }
 
     /// Records that all groups were durably restarted in the segment at `base`, so earlier segments can be removed.
-    pub fn put_beginning(&mut self, base: Lsn) {
-        self.void_before = base;
+    pub fn set_log_start(&mut self, base: Lsn) {
+        self.obsolete_before = base;
     }
 
     /// Returns the position at which all groups were restarted, if earlier segments still exist.
     #[must_use]
-    pub fn void_before(&self) -> Option<Lsn> {
+    pub fn obsolete_before(&self) -> Option<Lsn> {
         let (&oldest, _) = self.segments.first_key_value()?;
-        (oldest < self.void_before).then_some(self.void_before)
+        (oldest < self.obsolete_before).then_some(self.obsolete_before)
     }
 
     /// Returns the number of fills and losses so far. Read it before reading the positions for an index file.
@@ -205,19 +205,19 @@ impl EntryIndex {
 
     /// Returns a counter that changes whenever a segment is indexed or removed.
     #[must_use]
-    pub fn shape(&self) -> u64 {
-        self.shape
+    pub fn generation(&self) -> u64 {
+        self.generation
     }
 
     /// Records that a segment has an index file covering the changes up to number `as_of`, and evicts the positions of
     /// its entries from memory. Segments are indexed in order, but an index file may be rewritten. Does nothing if a
     /// restart of the group has made all of the segment's entries obsolete.
     pub fn put_indexed(&mut self, indexed: IndexedSegment, as_of: u64) {
-        let held = self.groups.get(&indexed.group).map_or(LogIndex(0), |entries| entries.floor);
-        if indexed.has_entries() && indexed.last < held {
+        let floor = self.groups.get(&indexed.group).map_or(LogIndex(0), |entries| entries.floor);
+        if indexed.has_entries() && indexed.last < floor {
             return;
         }
-        self.shape += 1;
+        self.generation += 1;
         self.segments.insert(indexed.segment.base, indexed.segment.size);
         self.lost.remove(&indexed.segment.base);
         let entries = self.entries(indexed.group, indexed.first);
@@ -235,17 +235,17 @@ impl EntryIndex {
         if indexed.first <= entries.first {
             let after = indexed.last.next();
             let dropped = after.0.saturating_sub(entries.first.0);
-            if dropped >= entries.places.len() as u64 {
-                entries.places = PackedNumbers::new();
+            if dropped >= entries.positions.len() as u64 {
+                entries.positions = PackedNumbers::new();
                 entries.first = entries.first.max(after);
             } else {
-                entries.first.0 += entries.places.drop_front(dropped as usize) as u64;
+                entries.first.0 += entries.positions.drop_front(dropped as usize) as u64;
             }
         }
     }
 
     /// Marks a segment's index file as unreadable until it is rewritten.
-    pub fn lost_index(&mut self, segment: Segment) {
+    pub fn mark_index_lost(&mut self, segment: Segment) {
         if self.indexed_segment(segment).is_some() {
             self.lost.insert(segment.base);
         }
@@ -253,16 +253,16 @@ impl EntryIndex {
 
     /// Forgets the segments that start before `lsn`, and their entries.
     pub fn remove_before(&mut self, lsn: Lsn) {
-        self.shape += 1;
+        self.generation += 1;
         self.segments = self.segments.split_off(&lsn);
         self.lost = self.lost.split_off(&lsn);
         for entries in self.groups.values_mut() {
-            let gone = entries.indexed.partition_point(|indexed| indexed.segment.base < lsn);
-            let gone: Vec<IndexedSegment> = entries.indexed.drain(..gone).collect();
-            let indexed = gone.iter().filter(|indexed| indexed.has_entries());
+            let removed = entries.indexed.partition_point(|indexed| indexed.segment.base < lsn);
+            let removed: Vec<IndexedSegment> = entries.indexed.drain(..removed).collect();
+            let indexed = removed.iter().filter(|indexed| indexed.has_entries());
             let last = indexed.map(|indexed| indexed.last).max().unwrap_or(LogIndex(0));
             // Find the first in-memory entry at or after `lsn`.
-            let below = entries.places.lower_bound(lsn.0.div_ceil(ALIGNMENT));
+            let below = entries.positions.lower_bound(lsn.0.div_ceil(ALIGNMENT));
             let in_memory = LogIndex(entries.first.0 + below as u64);
             if entries.indexed.iter().all(|indexed| !indexed.has_entries()) {
                 entries.floor = entries.floor.max(in_memory);
@@ -270,7 +270,7 @@ impl EntryIndex {
             entries.floor = entries.floor.max(last.next().min(entries.next()));
             entries.changed = entries.changed.split_off(&entries.floor);
             let dropped = entries.floor.0.saturating_sub(entries.first.0) as usize;
-            entries.first.0 += entries.places.drop_front(dropped) as u64;
+            entries.first.0 += entries.positions.drop_front(dropped) as u64;
         }
     }
 
@@ -334,7 +334,7 @@ impl EntryIndex {
 
     /// Looks up the entries `from..=to`, at most `count` of them.
     #[must_use]
-    pub fn look(&self, group: GroupId, from: LogIndex, to: LogIndex, count: usize) -> Lookup {
+    pub fn lookup(&self, group: GroupId, from: LogIndex, to: LogIndex, count: usize) -> Lookup {
         let Some(entries) = self.groups.get(&group) else {
             return Lookup::Nothing;
         };
@@ -351,7 +351,7 @@ impl EntryIndex {
                 let changed = changed.map(|(&index, &(lsn, _))| (index, lsn)).collect();
                 Lookup::InFile(*indexed, changed)
             }
-            _ if from >= entries.first => entries.look(from, to),
+            _ if from >= entries.first => entries.lookup(from, to),
             _ => Lookup::Nothing,
         }
     }
@@ -364,18 +364,18 @@ impl EntryIndex {
 
     /// Returns the positions of up to `count` entries in `from..=to`, stopping at the first that is not in memory.
     fn range(&self, group: GroupId, from: LogIndex, to: LogIndex, count: usize) -> Vec<Lsn> {
-        match self.look(group, from, to, count) {
-            Lookup::Places(places) => places,
+        match self.lookup(group, from, to, count) {
+            Lookup::Places(positions) => positions,
             _ => Vec::new(),
         }
     }
 
     /// Returns the approximate memory usage in bytes.
     #[must_use]
-    pub fn memory(&self) -> usize {
+    pub fn memory_usage(&self) -> usize {
         let groups = self.groups.values().map(|entries| {
             let indexed = entries.indexed.capacity() * size_of::<IndexedSegment>();
-            entries.places.memory() + indexed + entries.changed.len() * 64
+            entries.positions.memory_usage() + indexed + entries.changed.len() * 64
         });
         groups.sum::<usize>() + self.segments.len() * 32
     }
@@ -383,29 +383,29 @@ impl EntryIndex {
 
 impl GroupEntries {
     fn next(&self) -> LogIndex {
-        LogIndex(self.first.0 + self.places.len() as u64)
+        LogIndex(self.first.0 + self.positions.len() as u64)
     }
 
     /// Returns the last in-memory entry before position `end`.
     fn last_until(&self, end: Lsn) -> LogIndex {
-        let within = self.places.lower_bound(end.0 / ALIGNMENT) as u64;
+        let within = self.positions.lower_bound(end.0 / ALIGNMENT) as u64;
         LogIndex((self.first.0 + within).saturating_sub(1))
     }
 
     fn put(&mut self, index: LogIndex, lsn: Lsn) {
-        self.void(index);
+        self.truncate(index);
         let at = (index.0 - self.first.0) as usize;
         assert!(
-            at <= self.places.len(),
+            at <= self.positions.len(),
             "entries of a group must be contiguous: got {index} after {} entries starting at {}",
-            self.places.len(),
+            self.positions.len(),
             self.first
         );
-        self.places.push(lsn.0 / ALIGNMENT);
+        self.positions.push(lsn.0 / ALIGNMENT);
     }
 
     /// Removes all entries at or after `index`.
-    fn void(&mut self, index: LogIndex) {
+    fn truncate(&mut self, index: LogIndex) {
         if index < self.first {
             // Applied entries are never overwritten. If the disk says otherwise, the caller reports it.
             self.indexed.retain(|indexed| indexed.first < index || !indexed.has_entries());
@@ -414,14 +414,14 @@ impl GroupEntries {
             }
             self.first = index;
             self.floor = self.floor.min(index);
-            self.places = PackedNumbers::new();
+            self.positions = PackedNumbers::new();
         }
-        self.places.truncate((index.0 - self.first.0) as usize);
+        self.positions.truncate((index.0 - self.first.0) as usize);
         self.changed.split_off(&index);
     }
 
     /// Looks up a run of entries in memory.
-    fn look(&self, from: LogIndex, to: LogIndex) -> Lookup {
+    fn lookup(&self, from: LogIndex, to: LogIndex) -> Lookup {
         let at = usize::try_from(from.0 - self.first.0).unwrap_or(usize::MAX);
         let mut changed = self.changed.range(from..=to).peekable();
         if let Some(&(&index, &(None, _))) = changed.peek()
@@ -429,20 +429,20 @@ impl GroupEntries {
         {
             let holes = changed.map_while(|(&index, &(lsn, _))| lsn.is_none().then_some(index));
             let holes = holes.zip(from.0..).take_while(|&(index, at)| index.0 == at);
-            let near = self.places.get(at).unwrap_or(0);
+            let near = self.positions.get(at).unwrap_or(0);
             return Lookup::Holes(holes.map(|(index, _)| index).collect(), Lsn(near * ALIGNMENT));
         }
         let wanted = to.0.saturating_add(1).saturating_sub(from.0) as usize;
-        let mut places = Vec::new();
-        for (place, index) in self.places.iter_from(at).take(wanted).zip(from.0..) {
+        let mut positions = Vec::new();
+        for (position, index) in self.positions.iter_from(at).take(wanted).zip(from.0..) {
             let change = changed.next_if(|&(&changed, _)| changed.0 == index);
             match change {
-                None => places.push(Lsn(place * ALIGNMENT)),
-                Some((_, &(Some(lsn), _))) => places.push(lsn),
+                None => positions.push(Lsn(position * ALIGNMENT)),
+                Some((_, &(Some(lsn), _))) => positions.push(lsn),
                 Some((_, (None, _))) => break,
             }
         }
-        Lookup::Places(places)
+        Lookup::Places(positions)
     }
 
     fn holes(&self) -> impl Iterator<Item = LogIndex> {
@@ -469,7 +469,7 @@ impl SharedIndex {
     }
 
     #[cfg(test)]
-    pub fn is_free(&self) -> bool {
+    pub fn is_unlocked(&self) -> bool {
         self.index.try_write().is_ok()
     }
 
@@ -477,14 +477,14 @@ impl SharedIndex {
         self.index.write().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// See [`EntryIndex::lost_index`].
-    pub fn lost_index(&self, segment: Segment) {
-        self.write().lost_index(segment);
+    /// See [`EntryIndex::mark_index_lost`].
+    pub fn mark_index_lost(&self, segment: Segment) {
+        self.write().mark_index_lost(segment);
     }
 
     /// Returns the segments whose index files must be rebuilt, in ascending order.
     #[must_use]
-    pub fn indexes_lost(&self) -> Vec<Segment> {
+    pub fn lost_indexes(&self) -> Vec<Segment> {
         let index = self.read();
         let lost = index.lost.iter().filter_map(|&base| index.segment_of(base));
         lost.collect()

@@ -55,7 +55,7 @@ fn segment_with(number: u64, first: u64, last: u64) -> IndexedSegment {
 }
 
 /// Returns an index of three segments with 100 entries each.
-fn three() -> EntryIndex {
+fn three_segments() -> EntryIndex {
     let mut index = EntryIndex::default();
     for number in 0..3 {
         index.put_segment(segment(number));
@@ -69,7 +69,7 @@ fn three() -> EntryIndex {
 #[test]
 fn next_unindexed_segment_follows_the_last_indexed() {
     // Positions are evicted in chunks, and no segment here ends on a chunk boundary.
-    let mut index = three();
+    let mut index = three_segments();
     assert_eq!(index.next_unindexed(ROOT), Some((segment(0), LogIndex(1), LogIndex(100))));
     index.put_indexed(segment_with(0, 1, 100), 0);
     assert_eq!(index.next_unindexed(ROOT), Some((segment(1), LogIndex(101), LogIndex(200))));
@@ -77,119 +77,119 @@ fn next_unindexed_segment_follows_the_last_indexed() {
     assert_eq!(index.next_unindexed(ROOT), None);
 }
 
-fn look(index: &EntryIndex, from: u64, count: usize) -> Lookup {
-    index.look(ROOT, LogIndex(from), LogIndex(u64::MAX), count)
+fn lookup(index: &EntryIndex, from: u64, count: usize) -> Lookup {
+    index.lookup(ROOT, LogIndex(from), LogIndex(u64::MAX), count)
 }
 
 #[test]
 fn indexed_segment_is_evicted_and_found_via_its_file() {
-    let mut index = three();
+    let mut index = three_segments();
     index.put_indexed(segment_with(0, 1, 100), 0);
     index.put_indexed(segment_with(1, 101, 200), 0);
-    assert_eq!(look(&index, 7, 9), Lookup::InFile(segment_with(0, 1, 100), BTreeMap::new()));
-    assert_eq!(look(&index, 101, 9), Lookup::InFile(segment_with(1, 101, 200), BTreeMap::new()));
-    assert_eq!(look(&index, 299, 9), Lookup::Places(vec![Lsn(27_920), Lsn(28_000)]));
-    assert_eq!(look(&index, 301, 9), Lookup::Nothing);
-    assert_eq!(look(&index, 0, 9), Lookup::Nothing);
+    assert_eq!(lookup(&index, 7, 9), Lookup::InFile(segment_with(0, 1, 100), BTreeMap::new()));
+    assert_eq!(lookup(&index, 101, 9), Lookup::InFile(segment_with(1, 101, 200), BTreeMap::new()));
+    assert_eq!(lookup(&index, 299, 9), Lookup::Places(vec![Lsn(27_920), Lsn(28_000)]));
+    assert_eq!(lookup(&index, 301, 9), Lookup::Nothing);
+    assert_eq!(lookup(&index, 0, 9), Lookup::Nothing);
     assert_eq!((index.first(ROOT), index.last_indexed(ROOT)), (LogIndex(1), Some(LogIndex(200))));
     // Use the same order as recovery: indexed segments first, then the walked entries.
-    let mut again = EntryIndex::default();
-    again.put_indexed(segment_with(0, 1, 100), 0);
-    again.put_indexed(segment_with(1, 101, 200), 0);
-    again.put(ROOT, LogIndex(201), Lsn(20_080));
-    assert_eq!(look(&again, 200, 9), Lookup::InFile(segment_with(1, 101, 200), BTreeMap::new()));
-    assert_eq!(look(&again, 201, 9), Lookup::Places(vec![Lsn(20_080)]));
-    assert_eq!(again.segments(), [segment(0), segment(1)]);
-    assert_eq!(again.indexed_after(ROOT, LogIndex(99)), [segment_with(0, 1, 100), segment_with(1, 101, 200)]);
-    assert_eq!(again.indexed_after(ROOT, LogIndex(100)), [segment_with(1, 101, 200)]);
+    let mut recovered = EntryIndex::default();
+    recovered.put_indexed(segment_with(0, 1, 100), 0);
+    recovered.put_indexed(segment_with(1, 101, 200), 0);
+    recovered.put(ROOT, LogIndex(201), Lsn(20_080));
+    assert_eq!(lookup(&recovered, 200, 9), Lookup::InFile(segment_with(1, 101, 200), BTreeMap::new()));
+    assert_eq!(lookup(&recovered, 201, 9), Lookup::Places(vec![Lsn(20_080)]));
+    assert_eq!(recovered.segments(), [segment(0), segment(1)]);
+    assert_eq!(recovered.indexed_after(ROOT, LogIndex(99)), [segment_with(0, 1, 100), segment_with(1, 101, 200)]);
+    assert_eq!(recovered.indexed_after(ROOT, LogIndex(100)), [segment_with(1, 101, 200)]);
 }
 
 #[test]
 fn fill_replaces_one_position_and_hole_ends_a_range() {
-    let mut index = three();
-    index.lose(ROOT, LogIndex(210));
-    index.lose(ROOT, LogIndex(211));
-    index.lose(ROOT, LogIndex(213));
-    assert_eq!(look(&index, 209, 9), Lookup::Places(vec![Lsn(20_720)]));
-    assert_eq!(look(&index, 210, 9), Lookup::Holes(vec![LogIndex(210), LogIndex(211)], Lsn(20_800)));
-    assert_eq!(look(&index, 210, 1), Lookup::Holes(vec![LogIndex(210)], Lsn(20_800)));
+    let mut index = three_segments();
+    index.mark_lost(ROOT, LogIndex(210));
+    index.mark_lost(ROOT, LogIndex(211));
+    index.mark_lost(ROOT, LogIndex(213));
+    assert_eq!(lookup(&index, 209, 9), Lookup::Places(vec![Lsn(20_720)]));
+    assert_eq!(lookup(&index, 210, 9), Lookup::Holes(vec![LogIndex(210), LogIndex(211)], Lsn(20_800)));
+    assert_eq!(lookup(&index, 210, 1), Lookup::Holes(vec![LogIndex(210)], Lsn(20_800)));
     index.fill(ROOT, LogIndex(211), Lsn(29_000));
-    assert_eq!(look(&index, 211, 9), Lookup::Places(vec![Lsn(29_000), Lsn(20_960)]));
+    assert_eq!(lookup(&index, 211, 9), Lookup::Places(vec![Lsn(29_000), Lsn(20_960)]));
     assert_eq!(SharedIndex::new(index.clone()).holes(ROOT), [LogIndex(210), LogIndex(213)]);
     // Overwriting an entry also discards its fills and losses.
     index.put(ROOT, LogIndex(210), Lsn(29_104));
-    assert_eq!(look(&index, 210, 9), Lookup::Places(vec![Lsn(29_104)]));
-    assert_eq!(look(&index, 213, 9), Lookup::Nothing);
+    assert_eq!(lookup(&index, 210, 9), Lookup::Places(vec![Lsn(29_104)]));
+    assert_eq!(lookup(&index, 213, 9), Lookup::Nothing);
     // A hole at the end, as recovery would find it.
-    index.lose(ROOT, LogIndex(211));
+    index.mark_lost(ROOT, LogIndex(211));
     index.put(ROOT, LogIndex(212), Lsn(29_200));
-    assert_eq!(look(&index, 211, 9), Lookup::Holes(vec![LogIndex(211)], Lsn(29_104)));
-    assert_eq!(look(&index, 212, 9), Lookup::Places(vec![Lsn(29_200)]));
+    assert_eq!(lookup(&index, 211, 9), Lookup::Holes(vec![LogIndex(211)], Lsn(29_104)));
+    assert_eq!(lookup(&index, 212, 9), Lookup::Places(vec![Lsn(29_200)]));
 }
 
 #[test]
 fn fill_stays_in_memory_until_the_index_file_has_it() {
-    let mut index = three();
+    let mut index = three_segments();
     index.put_indexed(segment_with(0, 1, 100), 0);
-    index.lose(ROOT, LogIndex(5));
+    index.mark_lost(ROOT, LogIndex(5));
     index.fill(ROOT, LogIndex(7), Lsn(29_000));
     let changed = BTreeMap::from([(LogIndex(5), None), (LogIndex(7), Some(Lsn(29_000)))]);
-    assert_eq!(look(&index, 1, 300), Lookup::InFile(segment_with(0, 1, 100), changed));
+    assert_eq!(lookup(&index, 1, 300), Lookup::InFile(segment_with(0, 1, 100), changed));
     assert_eq!(index.stale(), [segment_with(0, 1, 100)]);
     let as_of = index.changes();
     index.fill(ROOT, LogIndex(5), Lsn(29_104));
     index.put_indexed(segment_with(0, 1, 100), as_of);
     // This fill happened after the positions for the file were read.
     let changed = BTreeMap::from([(LogIndex(5), Some(Lsn(29_104)))]);
-    assert_eq!(look(&index, 1, 300), Lookup::InFile(segment_with(0, 1, 100), changed));
+    assert_eq!(lookup(&index, 1, 300), Lookup::InFile(segment_with(0, 1, 100), changed));
     index.put_indexed(segment_with(0, 1, 100), index.changes());
-    assert_eq!(look(&index, 1, 300), Lookup::InFile(segment_with(0, 1, 100), BTreeMap::new()));
+    assert_eq!(lookup(&index, 1, 300), Lookup::InFile(segment_with(0, 1, 100), BTreeMap::new()));
     assert!(index.stale().is_empty());
 }
 
 #[test]
 fn removed_entries_are_not_found() {
-    let mut index = three();
+    let mut index = three_segments();
     index.put_indexed(segment_with(0, 1, 100), 0);
     index.remove_before(Lsn(10_000));
     assert_eq!(index.first(ROOT), LogIndex(101));
-    assert_eq!(look(&index, 100, 9), Lookup::Nothing);
-    assert_eq!(look(&index, 101, 1), Lookup::Places(vec![Lsn(10_080)]));
+    assert_eq!(lookup(&index, 100, 9), Lookup::Nothing);
+    assert_eq!(lookup(&index, 101, 1), Lookup::Places(vec![Lsn(10_080)]));
     assert_eq!(index.segments(), [segment(1), segment(2)]);
     // Removal also works without an index file.
     index.remove_before(Lsn(20_000));
     assert_eq!(index.first(ROOT), LogIndex(201));
-    assert_eq!(look(&index, 200, 9), Lookup::Nothing);
-    assert_eq!(look(&index, 201, 1), Lookup::Places(vec![Lsn(20_080)]));
+    assert_eq!(lookup(&index, 200, 9), Lookup::Nothing);
+    assert_eq!(lookup(&index, 201, 1), Lookup::Places(vec![Lsn(20_080)]));
     index.remove_before(Lsn(30_000));
     assert_eq!(index.first(ROOT), LogIndex(301));
-    assert_eq!(look(&index, 300, 9), Lookup::Nothing);
+    assert_eq!(lookup(&index, 300, 9), Lookup::Nothing);
     index.put(ROOT, LogIndex(301), Lsn(30_000));
-    assert_eq!(look(&index, 301, 9), Lookup::Places(vec![Lsn(30_000)]));
+    assert_eq!(lookup(&index, 301, 9), Lookup::Places(vec![Lsn(30_000)]));
 }
 
 #[test]
 fn restart_after_checkpoint_drops_earlier_entries() {
-    let mut index = three();
+    let mut index = three_segments();
     index.put_indexed(segment_with(0, 1, 100), 0);
-    index.begin(ROOT, LogIndex(5000));
+    index.restart(ROOT, LogIndex(5000));
     assert_eq!((index.first(ROOT), index.last_indexed(ROOT)), (LogIndex(5001), None));
-    assert_eq!(look(&index, 50, 9), Lookup::Nothing);
+    assert_eq!(lookup(&index, 50, 9), Lookup::Nothing);
     // An index file that finishes after the restart is ignored.
     index.put_indexed(segment_with(1, 101, 200), 0);
     assert_eq!((index.first(ROOT), index.last_indexed(ROOT)), (LogIndex(5001), None));
     index.put(ROOT, LogIndex(5001), Lsn(30_000));
     index.remove_before(Lsn(30_000));
-    assert_eq!(look(&index, 5001, 9), Lookup::Places(vec![Lsn(30_000)]));
+    assert_eq!(lookup(&index, 5001, 9), Lookup::Places(vec![Lsn(30_000)]));
     assert_eq!(index.first(ROOT), LogIndex(5001));
 }
 
 #[test]
 fn a_segment_without_live_entries_changes_nothing() {
-    let mut index = three();
+    let mut index = three_segments();
     index.put_indexed(segment_with(0, 1, 100), 0);
     index.put_indexed(segment_with(1, 101, 100), 0);
-    assert_eq!(look(&index, 100, 9), Lookup::InFile(segment_with(0, 1, 100), BTreeMap::new()));
+    assert_eq!(lookup(&index, 100, 9), Lookup::InFile(segment_with(0, 1, 100), BTreeMap::new()));
     assert_eq!(index.last_indexed(ROOT), Some(LogIndex(100)));
     assert_eq!(index.find(ROOT, LogIndex(300)), Some(Lsn(28_000)));
     index.remove_before(Lsn(20_000));
@@ -198,14 +198,14 @@ fn a_segment_without_live_entries_changes_nothing() {
 
 #[test]
 fn lost_index_file_is_tracked_until_rebuilt() {
-    let shared = SharedIndex::new(three());
-    shared.lost_index(segment(0));
-    assert!(shared.indexes_lost().is_empty(), "the segment has no index file");
+    let shared = SharedIndex::new(three_segments());
+    shared.mark_index_lost(segment(0));
+    assert!(shared.lost_indexes().is_empty(), "the segment has no index file");
     shared.write().put_indexed(segment_with(0, 1, 100), 0);
-    shared.lost_index(segment(0));
-    assert_eq!(shared.indexes_lost(), [segment(0)]);
+    shared.mark_index_lost(segment(0));
+    assert_eq!(shared.lost_indexes(), [segment(0)]);
     shared.write().put_indexed(segment_with(0, 1, 100), 0);
-    assert!(shared.indexes_lost().is_empty());
+    assert!(shared.lost_indexes().is_empty());
 }
 
 #[test]
@@ -221,7 +221,7 @@ fn memory_does_not_grow_with_history() {
         first += 1000;
     }
     // A million entries in a thousand segments.
-    assert!(index.memory() < 150_000, "{} bytes", index.memory());
+    assert!(index.memory_usage() < 150_000, "{} bytes", index.memory_usage());
 }
 
 #[test]

@@ -27,59 +27,59 @@ mod writer;
 #[cfg(test)]
 mod tests;
 
-pub use renewal::renew;
+pub use renewal::rewrite_index_file;
 pub use writer::IndexFileWriter;
 
-use super::blocks::{BLOCK, BLOCK_HEAD, Blocks, head_check};
+use super::blocks::{BLOCK, BLOCK_HEADER_BYTES, Blocks, header_checksum};
 use super::entries::IndexedSegment;
 use super::rooms::unpack;
 use crate::limits::RECORD_HEADER_BYTES;
 use crate::log::checked_file::{FileError, u32_at, u64_at};
 use crate::log::disk::{Disk, DiskFile};
 use crate::log::segment::record::ALIGNMENT;
-use crate::log::segment::{FOLDER, Segment};
+use crate::log::segment::{DIR_NAME, Segment};
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Part, Position, RoomId, Seq};
 
 /// The current file format version.
 pub const VERSION: u32 = 2;
 /// Version 1 is still readable. All its events come from the first command of their entry.
-const ONE_COMMAND: u32 = 1;
+const VERSION_1: u32 = 1;
 
 const MAGIC: &[u8; 8] = b"SYNCIDX\n";
 const SUFFIX: &str = ".idx";
-const PLACE: usize = 4;
-const PLACES: u64 = ((BLOCK - BLOCK_HEAD) / PLACE) as u64;
-const ELSEWHERE: usize = 16;
-const ELSEWHERES: u64 = ((BLOCK - BLOCK_HEAD) / ELSEWHERE) as u64;
-const ROOM: usize = 32;
-const ROOMS: u64 = ((BLOCK - BLOCK_HEAD) / ROOM) as u64;
-const ITEM: usize = 4;
-const ITEMS: u64 = ((BLOCK - BLOCK_HEAD) / ITEM) as u64;
+const POSITION_BYTES: usize = 4;
+const POSITIONS_PER_BLOCK: u64 = ((BLOCK - BLOCK_HEADER_BYTES) / POSITION_BYTES) as u64;
+const RELOCATION_BYTES: usize = 16;
+const RELOCATIONS_PER_BLOCK: u64 = ((BLOCK - BLOCK_HEADER_BYTES) / RELOCATION_BYTES) as u64;
+const ROOM_BYTES: usize = 32;
+const ROOMS_PER_BLOCK: u64 = ((BLOCK - BLOCK_HEADER_BYTES) / ROOM_BYTES) as u64;
+const EVENT_BYTES: usize = 4;
+const EVENTS_PER_BLOCK: u64 = ((BLOCK - BLOCK_HEADER_BYTES) / EVENT_BYTES) as u64;
 /// Marks an entry that a fill relocated to another segment.
-const MARK: u32 = u32::MAX;
+const RELOCATED: u32 = u32::MAX;
 
 /// Returns the path, relative to the data directory, of the index file for the segment at `base`.
 #[must_use]
 pub fn file_name(base: Lsn) -> String {
-    format!("{FOLDER}/{:020}{SUFFIX}", base.0)
+    format!("{DIR_NAME}/{:020}{SUFFIX}", base.0)
 }
 
 /// Parses the segment base from a bare file name. Returns `None` if it is not an index file name.
 #[must_use]
 pub fn base_of(name: &str) -> Option<Lsn> {
     let digits = name.strip_suffix(SUFFIX)?;
-    let clean = digits.len() == 20 && digits.bytes().all(|b| b.is_ascii_digit());
-    if clean { digits.parse().ok().map(Lsn) } else { None }
+    let is_valid = digits.len() == 20 && digits.bytes().all(|b| b.is_ascii_digit());
+    if is_valid { digits.parse().ok().map(Lsn) } else { None }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct IndexFileHead {
+pub struct IndexFileHeader {
     pub indexed: IndexedSegment,
     /// The state digest after the last entry, or 0 if unknown.
     pub digest: u64,
     /// The log age at the last entry, in milliseconds.
     pub age_ms: u64,
-    elsewhere: u64,
+    relocated: u64,
     rooms: u64,
     items: u64,
     version: u32,
@@ -100,7 +100,7 @@ pub struct RoomRow {
 
 /// An event's row in an index file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct IndexFileItem {
+pub struct IndexFileEvent {
     pub index: LogIndex,
     /// The command within the entry that produced the event.
     pub part: Part,
@@ -109,42 +109,42 @@ pub struct IndexFileItem {
 
 #[derive(Debug)]
 pub struct IndexFile<F> {
-    head: IndexFileHead,
+    header: IndexFileHeader,
     blocks: Blocks<F>,
 }
 
-impl IndexFileHead {
+impl IndexFileHeader {
     fn entries(&self) -> u64 {
         (self.indexed.last.0 + 1).saturating_sub(self.indexed.first.0)
     }
 
     /// Returns the first block of each of the four kinds of rows, followed by the total number of blocks.
     fn starts(&self) -> [u64; 5] {
-        let places = 1;
-        let elsewhere = places + self.entries().div_ceil(PLACES);
-        let rooms = elsewhere + self.elsewhere.div_ceil(ELSEWHERES);
-        let items = rooms + self.rooms.div_ceil(ROOMS);
-        [places, elsewhere, rooms, items, items + self.items.div_ceil(ITEMS)]
+        let positions = 1;
+        let relocated = positions + self.entries().div_ceil(POSITIONS_PER_BLOCK);
+        let rooms = relocated + self.relocated.div_ceil(RELOCATIONS_PER_BLOCK);
+        let events = rooms + self.rooms.div_ceil(ROOMS_PER_BLOCK);
+        [positions, relocated, rooms, events, events + self.items.div_ceil(EVENTS_PER_BLOCK)]
     }
 
-    fn parse(bytes: &[u8], directory: DirectoryId, segment: Segment, size: u64) -> Result<IndexFileHead, FileError> {
+    fn parse(bytes: &[u8], directory: DirectoryId, segment: Segment, size: u64) -> Result<IndexFileHeader, FileError> {
         let name = file_name(segment.base);
         let bad = |offset, text: &str| Err(FileError::damaged(&name, offset, text));
         if bytes.get(..8) != Some(MAGIC) {
             return bad(0, "not an index file");
         }
-        if head_check(directory, segment.base, bytes) != u32_at(bytes, 12) {
+        if header_checksum(directory, segment.base, bytes) != u32_at(bytes, 12) {
             return bad(0, "invalid header");
         }
         let version = u32_at(bytes, 8);
-        if !(ONE_COMMAND..=VERSION).contains(&version) {
+        if !(VERSION_1..=VERSION).contains(&version) {
             return Err(FileError::Newer { file: name });
         }
-        let theirs = Segment { base: Lsn(u64_at(bytes, 16)), size: u64_at(bytes, 24) };
-        if theirs != segment {
+        let stored = Segment { base: Lsn(u64_at(bytes, 16)), size: u64_at(bytes, 24) };
+        if stored != segment {
             return bad(16, "the index file is for a segment of a different size");
         }
-        let head = IndexFileHead {
+        let header = IndexFileHeader {
             indexed: IndexedSegment {
                 segment,
                 group: GroupId(u32_at(bytes, 32)),
@@ -153,24 +153,24 @@ impl IndexFileHead {
             },
             digest: u64_at(bytes, 56),
             age_ms: u64_at(bytes, 64),
-            elsewhere: u64_at(bytes, 72),
+            relocated: u64_at(bytes, 72),
             rooms: u64_at(bytes, 80),
             items: u64_at(bytes, 88),
             version,
         };
-        let (first, last) = (head.indexed.first.0, head.indexed.last.0);
+        let (first, last) = (header.indexed.first.0, header.indexed.last.0);
         let possible = segment.size / RECORD_HEADER_BYTES as u64;
-        if first == 0 || last == u64::MAX || last + 1 < first || head.entries() > possible {
+        if first == 0 || last == u64::MAX || last + 1 < first || header.entries() > possible {
             return bad(40, "invalid entry range");
         }
         // These bounds ensure that no later sum overflows.
-        if head.elsewhere > head.entries() || head.rooms > size || head.items > u64::from(u32::MAX) {
+        if header.relocated > header.entries() || header.rooms > size || header.items > u64::from(u32::MAX) {
             return bad(72, "row count out of range");
         }
-        if head.starts()[4].checked_mul(BLOCK as u64) != Some(size) {
+        if header.starts()[4].checked_mul(BLOCK as u64) != Some(size) {
             return bad(size, "the file length does not match the header");
         }
-        Ok(head)
+        Ok(header)
     }
 }
 
@@ -187,13 +187,13 @@ impl<F: DiskFile> IndexFile<F> {
         let size = file.size().map_err(FileError::io(&name, 0))?;
         let mut bytes = vec![0; BLOCK];
         file.read_at(&mut bytes, 0).map_err(FileError::io(&name, 0))?;
-        let head = IndexFileHead::parse(&bytes, directory, segment, size)?;
-        Ok(IndexFile { head, blocks: Blocks::new(file, name, directory, segment.base) })
+        let header = IndexFileHeader::parse(&bytes, directory, segment, size)?;
+        Ok(IndexFile { header, blocks: Blocks::new(file, name, directory, segment.base) })
     }
 
     #[must_use]
-    pub fn head(&self) -> &IndexFileHead {
-        &self.head
+    pub fn header(&self) -> &IndexFileHeader {
+        &self.header
     }
 
     /// Reads and verifies the whole file.
@@ -201,27 +201,27 @@ impl<F: DiskFile> IndexFile<F> {
     /// # Errors
     /// [`FileError`]: the first error found.
     pub fn verify(&mut self) -> Result<(), FileError> {
-        let IndexedSegment { first, last, .. } = self.head.indexed;
+        let IndexedSegment { first, last, .. } = self.header.indexed;
         let mut from = first;
         while from <= last {
-            let places = self.places(from, PLACES as usize)?;
-            from.0 += places.len() as u64;
+            let positions = self.positions(from, POSITIONS_PER_BLOCK as usize)?;
+            from.0 += positions.len() as u64;
         }
         let (mut before, mut next) = (None, 0);
-        for number in 0..self.head.rooms {
+        for number in 0..self.header.rooms {
             let row = self.row(number)?;
             if before >= Some(row.room) || u64::from(row.start) != next {
-                return Err(self.wrong_row(number, "rooms are out of order"));
+                return Err(self.corrupt_row(number, "rooms are out of order"));
             }
             (before, next) = (Some(row.room), next + u64::from(row.items));
             let mut at = 0;
             while at < row.items {
-                let items = self.items(&row, at, ITEMS as usize)?;
-                at += items.len() as u32;
+                let events = self.events(&row, at, EVENTS_PER_BLOCK as usize)?;
+                at += events.len() as u32;
             }
         }
-        if next != self.head.items {
-            return Err(self.wrong_row(0, "events do not belong to any room"));
+        if next != self.header.items {
+            return Err(self.corrupt_row(0, "events do not belong to any room"));
         }
         Ok(())
     }
@@ -230,48 +230,48 @@ impl<F: DiskFile> IndexFile<F> {
     ///
     /// # Errors
     /// [`FileError`].
-    pub fn places(&mut self, from: LogIndex, count: usize) -> Result<Vec<Lsn>, FileError> {
-        let IndexedSegment { segment, first, last, .. } = self.head.indexed;
+    pub fn positions(&mut self, from: LogIndex, count: usize) -> Result<Vec<Lsn>, FileError> {
+        let IndexedSegment { segment, first, last, .. } = self.header.indexed;
         if from < first || from > last {
             return Ok(Vec::new());
         }
         let to = last.0.min(from.0.saturating_add(count as u64).saturating_sub(1));
-        let mut places = Vec::new();
+        let mut positions = Vec::new();
         for index in from.0..=to {
             let at = index - first.0;
-            let number = self.head.starts()[0] + at / PLACES;
-            let offset = BLOCK_HEAD + (at % PLACES) as usize * PLACE;
+            let number = self.header.starts()[0] + at / POSITIONS_PER_BLOCK;
+            let offset = BLOCK_HEADER_BYTES + (at % POSITIONS_PER_BLOCK) as usize * POSITION_BYTES;
             let place = u32_at(self.block(number)?, offset);
             let lsn = match place {
-                MARK => self.elsewhere(LogIndex(index))?,
+                RELOCATED => self.relocated(LogIndex(index))?,
                 place => {
                     let within = u64::from(place) * ALIGNMENT;
                     if within >= segment.size {
-                        return Err(self.wrong(number, "an entry offset is outside the segment"));
+                        return Err(self.corrupt(number, "an entry offset is outside the segment"));
                     }
                     Lsn(segment.base.0 + within)
                 }
             };
-            places.push(lsn);
+            positions.push(lsn);
         }
-        Ok(places)
+        Ok(positions)
     }
 
     /// Returns the position of an entry that a fill relocated to another segment.
-    fn elsewhere(&mut self, index: LogIndex) -> Result<Lsn, FileError> {
-        let start = self.head.starts()[1];
-        let (mut low, mut high) = (0, self.head.elsewhere);
+    fn relocated(&mut self, index: LogIndex) -> Result<Lsn, FileError> {
+        let start = self.header.starts()[1];
+        let (mut low, mut high) = (0, self.header.relocated);
         while low < high {
             let middle = low.midpoint(high);
-            let block = self.block(start + middle / ELSEWHERES)?;
-            let at = BLOCK_HEAD + (middle % ELSEWHERES) as usize * ELSEWHERE;
+            let block = self.block(start + middle / RELOCATIONS_PER_BLOCK)?;
+            let at = BLOCK_HEADER_BYTES + (middle % RELOCATIONS_PER_BLOCK) as usize * RELOCATION_BYTES;
             match u64_at(block, at).cmp(&index.0) {
                 std::cmp::Ordering::Less => low = middle + 1,
                 std::cmp::Ordering::Greater => high = middle,
                 std::cmp::Ordering::Equal => return Ok(Lsn(u64_at(block, at + 8))),
             }
         }
-        Err(self.wrong(start, "an entry's location is missing"))
+        Err(self.corrupt(start, "an entry's location is missing"))
     }
 
     /// Returns a room's row, or `None` if the room had no events by the end of the segment.
@@ -279,7 +279,7 @@ impl<F: DiskFile> IndexFile<F> {
     /// # Errors
     /// [`FileError`].
     pub fn room(&mut self, room: RoomId) -> Result<Option<RoomRow>, FileError> {
-        let (mut low, mut high) = (0, self.head.rooms);
+        let (mut low, mut high) = (0, self.header.rooms);
         while low < high {
             let middle = low.midpoint(high);
             let row = self.row(middle)?;
@@ -294,9 +294,9 @@ impl<F: DiskFile> IndexFile<F> {
 
     /// Returns the room row at this index. Rows are sorted by room.
     fn row(&mut self, number: u64) -> Result<RoomRow, FileError> {
-        let start = self.head.starts()[2];
-        let block = self.block(start + number / ROOMS)?;
-        let at = BLOCK_HEAD + (number % ROOMS) as usize * ROOM;
+        let start = self.header.starts()[2];
+        let block = self.block(start + number / ROOMS_PER_BLOCK)?;
+        let at = BLOCK_HEADER_BYTES + (number % ROOMS_PER_BLOCK) as usize * ROOM_BYTES;
         let row = RoomRow {
             room: RoomId(u64_at(block, at)),
             position: Position(u64_at(block, at + 8)),
@@ -304,10 +304,10 @@ impl<F: DiskFile> IndexFile<F> {
             items: u32_at(block, at + 24),
             start: u32_at(block, at + 28),
         };
-        let items = u64::from(row.start) + u64::from(row.items);
+        let events = u64::from(row.start) + u64::from(row.items);
         let end = row.position.0.checked_add(u64::from(row.items));
-        if items > self.head.items || end.is_none() || row.messages.0 > row.position.0 {
-            return Err(self.wrong_row(number, "invalid event range for a room"));
+        if events > self.header.items || end.is_none() || row.messages.0 > row.position.0 {
+            return Err(self.corrupt_row(number, "invalid event range for a room"));
         }
         Ok(row)
     }
@@ -318,7 +318,7 @@ impl<F: DiskFile> IndexFile<F> {
     /// [`FileError`].
     pub fn rooms_after(&mut self) -> Result<Vec<(RoomId, Position, Seq)>, FileError> {
         let mut rooms = Vec::new();
-        for number in 0..self.head.rooms {
+        for number in 0..self.header.rooms {
             let row = self.row(number)?;
             let messages = row.messages.0 + u64::from(self.messages_before(&row, row.items)?);
             rooms.push((row.room, Position(row.position.0 + u64::from(row.items)), Seq(messages)));
@@ -330,36 +330,36 @@ impl<F: DiskFile> IndexFile<F> {
     ///
     /// # Errors
     /// [`FileError`].
-    pub fn items(&mut self, row: &RoomRow, from: u32, count: usize) -> Result<Vec<IndexFileItem>, FileError> {
-        let mut items = Vec::new();
+    pub fn events(&mut self, row: &RoomRow, from: u32, count: usize) -> Result<Vec<IndexFileEvent>, FileError> {
+        let mut events = Vec::new();
         let Some(mut left) = row.items.checked_sub(from).map(|left| (left as usize).min(count)) else {
-            return Ok(items);
+            return Ok(events);
         };
         let mut slot = u64::from(row.start) + u64::from(from);
         while left > 0 {
-            let within = slot % ITEMS;
-            let step = left.min((ITEMS - within) as usize);
-            let number = self.head.starts()[3] + slot / ITEMS;
+            let within = slot % EVENTS_PER_BLOCK;
+            let step = left.min((EVENTS_PER_BLOCK - within) as usize);
+            let number = self.header.starts()[3] + slot / EVENTS_PER_BLOCK;
             for at in 0..step {
-                let value = u32_at(self.block(number)?, BLOCK_HEAD + (within as usize + at) * ITEM);
-                items.push(self.item(number, value)?);
+                let value = u32_at(self.block(number)?, BLOCK_HEADER_BYTES + (within as usize + at) * EVENT_BYTES);
+                events.push(self.event(number, value)?);
             }
             slot += step as u64;
             left -= step;
         }
-        Ok(items)
+        Ok(events)
     }
 
-    fn item(&self, number: u64, value: u32) -> Result<IndexFileItem, FileError> {
+    fn event(&self, number: u64, value: u32) -> Result<IndexFileEvent, FileError> {
         let place = u64::from(value >> 1);
-        let (LogIndex(within), part) = match self.head.version {
-            ONE_COMMAND => (LogIndex(place), Part(0)),
+        let (LogIndex(within), part) = match self.header.version {
+            VERSION_1 => (LogIndex(place), Part(0)),
             _ => unpack(place),
         };
-        if within >= self.head.entries() {
-            return Err(self.wrong(number, "an event refers to an entry outside this segment"));
+        if within >= self.header.entries() {
+            return Err(self.corrupt(number, "an event refers to an entry outside this segment"));
         }
-        Ok(IndexFileItem { index: LogIndex(self.head.indexed.first.0 + within), part, message: value & 1 == 1 })
+        Ok(IndexFileEvent { index: LogIndex(self.header.indexed.first.0 + within), part, message: value & 1 == 1 })
     }
 
     /// Returns the number of messages among the room's first `count` events in the segment.
@@ -373,23 +373,23 @@ impl<F: DiskFile> IndexFile<F> {
         }
         let (number, from) = self.block_of(row, count - 1);
         let before = self.carried(row, number)?;
-        let items = self.items(row, from, (count - from) as usize)?;
-        Ok(before.saturating_add(items.iter().filter(|item| item.message).count() as u32))
+        let events = self.events(row, from, (count - from) as usize)?;
+        Ok(before.saturating_add(events.iter().filter(|event| event.message).count() as u32))
     }
 
-    /// Returns the event index of the room's `which`-th message in the segment, counting from 1.
+    /// Returns the event index of the room's `nth`-th message in the segment, counting from 1.
     ///
     /// # Errors
     /// [`FileError`].
-    pub fn message(&mut self, row: &RoomRow, which: u64) -> Result<Option<u32>, FileError> {
+    pub fn message(&mut self, row: &RoomRow, nth: u64) -> Result<Option<u32>, FileError> {
         let Some((number, from)) =
-            self.last_block(row, |file, number, _| Ok(u64::from(file.carried(row, number)?) < which))?
+            self.last_block(row, |file, number, _| Ok(u64::from(file.carried(row, number)?) < nth))?
         else {
             return Ok(None);
         };
-        let mut left = which - u64::from(self.carried(row, number)?);
-        for (at, item) in (from..).zip(self.items(row, from, ITEMS as usize)?) {
-            left -= u64::from(item.message);
+        let mut left = nth - u64::from(self.carried(row, number)?);
+        for (at, event) in (from..).zip(self.events(row, from, EVENTS_PER_BLOCK as usize)?) {
+            left -= u64::from(event.message);
             if left == 0 {
                 return Ok(Some(at));
             }
@@ -401,23 +401,23 @@ impl<F: DiskFile> IndexFile<F> {
     ///
     /// # Errors
     /// [`FileError`].
-    pub fn items_up_to(&mut self, row: &RoomRow, index: LogIndex) -> Result<u32, FileError> {
+    pub fn events_up_to(&mut self, row: &RoomRow, index: LogIndex) -> Result<u32, FileError> {
         let found = self.last_block(row, |file, _, from| {
-            let first = file.items(row, from, 1)?;
-            Ok(first.first().is_some_and(|item| item.index <= index))
+            let first = file.events(row, from, 1)?;
+            Ok(first.first().is_some_and(|event| event.index <= index))
         })?;
         let Some((_, from)) = found else { return Ok(0) };
-        let items = self.items(row, from, ITEMS as usize)?;
-        let up_to = items.iter().take_while(|item| item.index <= index).count();
+        let events = self.events(row, from, EVENTS_PER_BLOCK as usize)?;
+        let up_to = events.iter().take_while(|event| event.index <= index).count();
         Ok(from + up_to as u32)
     }
 
-    /// Binary searches the room's event blocks for the last one that satisfies `holds`. Returns its number and the
+    /// Binary searches the room's event blocks for the last one that satisfies `predicate`. Returns its number and the
     /// index of the room's first event in it.
     fn last_block(
         &mut self,
         row: &RoomRow,
-        mut holds: impl FnMut(&mut Self, u64, u32) -> Result<bool, FileError>,
+        mut predicate: impl FnMut(&mut Self, u64, u32) -> Result<bool, FileError>,
     ) -> Result<Option<(u64, u32)>, FileError> {
         if row.items == 0 {
             return Ok(None);
@@ -427,7 +427,7 @@ impl<F: DiskFile> IndexFile<F> {
         while low < high {
             let middle = low.midpoint(high);
             let from = self.first_in(row, middle);
-            if holds(self, middle, from)? {
+            if predicate(self, middle, from)? {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -437,14 +437,14 @@ impl<F: DiskFile> IndexFile<F> {
     }
 
     /// Returns the block containing a room's event, and the index of the room's first event in that block.
-    fn block_of(&self, row: &RoomRow, item: u32) -> (u64, u32) {
-        let number = self.head.starts()[3] + (u64::from(row.start) + u64::from(item)) / ITEMS;
+    fn block_of(&self, row: &RoomRow, event: u32) -> (u64, u32) {
+        let number = self.header.starts()[3] + (u64::from(row.start) + u64::from(event)) / EVENTS_PER_BLOCK;
         (number, self.first_in(row, number))
     }
 
     /// Returns the index of the room's first event in a block.
     fn first_in(&self, row: &RoomRow, number: u64) -> u32 {
-        let slot = (number - self.head.starts()[3]) * ITEMS;
+        let slot = (number - self.header.starts()[3]) * EVENTS_PER_BLOCK;
         slot.saturating_sub(u64::from(row.start)) as u32
     }
 
@@ -460,11 +460,11 @@ impl<F: DiskFile> IndexFile<F> {
         self.blocks.get(number)
     }
 
-    fn wrong(&self, number: u64, text: &str) -> FileError {
-        self.blocks.wrong(number, text)
+    fn corrupt(&self, number: u64, text: &str) -> FileError {
+        self.blocks.corrupt(number, text)
     }
 
-    fn wrong_row(&self, number: u64, text: &str) -> FileError {
-        self.wrong(self.head.starts()[2] + number / ROOMS, text)
+    fn corrupt_row(&self, number: u64, text: &str) -> FileError {
+        self.corrupt(self.header.starts()[2] + number / ROOMS_PER_BLOCK, text)
     }
 }

@@ -1,7 +1,7 @@
 //! Tests for index files: format stability, lookups and corruption detection.
 
 use super::*;
-use crate::log::ItemRef;
+use crate::log::EventRef;
 use crate::log::disk::simulated::SimDisk;
 use crate::rng::Rng;
 
@@ -10,12 +10,12 @@ const SEGMENT: Segment = Segment { base: Lsn(4096), size: 65_536 };
 
 fn disk() -> SimDisk {
     let disk = SimDisk::new();
-    disk.create_folder(FOLDER).unwrap();
+    disk.create_folder(DIR_NAME).unwrap();
     disk
 }
 
-fn item(room: u64, position: u64, seq: u64, index: u64) -> ItemRef {
-    ItemRef {
+fn event(room: u64, position: u64, seq: u64, index: u64) -> EventRef {
+    EventRef {
         room: RoomId(room),
         position: Position(position),
         seq: Seq(seq),
@@ -31,9 +31,9 @@ fn small(disk: &SimDisk) -> IndexedSegment {
     writer.entry(LogIndex(10), Lsn(4096 + 64));
     writer.entry(LogIndex(11), Lsn(200_000));
     writer.entry(LogIndex(12), Lsn(4096 + 800));
-    writer.item(&item(1, 6, 4, 10));
-    writer.item(&item(8, 1, 1, 11));
-    writer.item(&item(1, 7, 0, 12));
+    writer.event(&event(1, 6, 4, 10));
+    writer.event(&event(8, 1, 1, 11));
+    writer.event(&event(1, 7, 0, 12));
     writer.finish(disk, DIRECTORY, 0xD1_6E57, 77).unwrap()
 }
 
@@ -61,8 +61,8 @@ fn file_format_matches_golden_bytes() {
     ];
     assert_eq!(bytes.len(), golden.len() * BLOCK);
     for (block, golden) in bytes.chunks(BLOCK).zip(golden) {
-        let (head, rest) = block.split_at(golden.len() / 2);
-        assert_eq!(hex::encode(head), golden);
+        let (header, rest) = block.split_at(golden.len() / 2);
+        assert_eq!(hex::encode(header), golden);
         assert!(rest.iter().all(|&b| b == 0));
     }
 }
@@ -73,17 +73,17 @@ fn reads_version_1_file() {
     small(&disk);
     let file = disk.open(&file_name(SEGMENT.base)).unwrap();
     // The start of the header and the events, as written by version 1.
-    let was: [(u64, [u8; 16]); 2] = [
+    let version_1: [(u64, [u8; 16]); 2] = [
         (0, *b"SYNCIDX\n\x01\0\0\0\x3e\x2e\x84\xb3"),
         (4 * BLOCK as u64, *b"\x6f\x69\xea\x3d\0\0\0\0\x01\0\0\0\x04\0\0\0"),
     ];
-    was.iter().for_each(|(at, bytes)| file.write_at(bytes, *at).unwrap());
+    version_1.iter().for_each(|(at, bytes)| file.write_at(bytes, *at).unwrap());
     file.write_at(&[3, 0, 0, 0], 4 * BLOCK as u64 + 16).unwrap();
     let mut file = IndexFile::open(&disk, DIRECTORY, SEGMENT).unwrap();
     file.verify().unwrap();
     let row = file.room(RoomId(1)).unwrap().unwrap();
-    let item = |index, message| IndexFileItem { index: LogIndex(index), part: Part(0), message };
-    assert_eq!(file.items(&row, 0, 9).unwrap(), [item(10, true), item(12, false)]);
+    let event = |index, message| IndexFileEvent { index: LogIndex(index), part: Part(0), message };
+    assert_eq!(file.events(&row, 0, 9).unwrap(), [event(10, true), event(12, false)]);
 }
 
 #[test]
@@ -92,19 +92,19 @@ fn round_trips() {
     let indexed = small(&disk);
     assert_eq!((indexed.first, indexed.last), (LogIndex(10), LogIndex(12)));
     let mut file = IndexFile::open(&disk, DIRECTORY, SEGMENT).unwrap();
-    let head = *file.head();
-    assert_eq!((head.indexed, head.digest, head.age_ms), (indexed, 0xD1_6E57, 77));
+    let header = *file.header();
+    assert_eq!((header.indexed, header.digest, header.age_ms), (indexed, 0xD1_6E57, 77));
     file.verify().unwrap();
-    let places = [Lsn(4160), Lsn(200_000), Lsn(4896)];
-    assert_eq!(file.places(LogIndex(10), 99).unwrap(), places);
-    assert_eq!(file.places(LogIndex(11), 1).unwrap(), places[1..2]);
-    assert!(file.places(LogIndex(13), 1).unwrap().is_empty());
-    assert!(file.places(LogIndex(9), 1).unwrap().is_empty());
+    let positions = [Lsn(4160), Lsn(200_000), Lsn(4896)];
+    assert_eq!(file.positions(LogIndex(10), 99).unwrap(), positions);
+    assert_eq!(file.positions(LogIndex(11), 1).unwrap(), positions[1..2]);
+    assert!(file.positions(LogIndex(13), 1).unwrap().is_empty());
+    assert!(file.positions(LogIndex(9), 1).unwrap().is_empty());
     assert_eq!(file.room(RoomId(6)).unwrap(), None);
     let silent = file.room(RoomId(7)).unwrap().unwrap();
     assert_eq!((silent.position, silent.messages, silent.items), (Position(9), Seq(9), 0));
     assert_eq!(file.message(&silent, 1).unwrap(), None);
-    assert_eq!(file.items_up_to(&silent, LogIndex(12)).unwrap(), 0);
+    assert_eq!(file.events_up_to(&silent, LogIndex(12)).unwrap(), 0);
     let after = [(RoomId(1), Position(7), Seq(4)), (RoomId(7), Position(9), Seq(9)), (RoomId(8), Position(1), Seq(1))];
     assert_eq!(file.rooms_after().unwrap(), after);
     assert_eq!(base_of("00000000000000004096.idx"), Some(SEGMENT.base));
@@ -118,56 +118,56 @@ fn finds_every_row_of_a_large_file() {
     let segment = Segment { base: Lsn(1 << 20), size: 1 << 22 };
     let rooms: Vec<_> = (0..700).map(|room| (RoomId(room * 3 + 1), Position(room + 1), Seq(room))).collect();
     let mut writer = IndexFileWriter::new(segment, GroupId::ROOT, LogIndex(1000), rooms);
-    let (mut places, mut items, mut seq) = (Vec::new(), Vec::new(), 0);
+    let (mut positions, mut events, mut seq) = (Vec::new(), Vec::new(), 0);
     for n in 0..5000 {
         let lsn = if rng.chance(20) { Lsn(rng.below(1000) * 8) } else { Lsn(segment.base.0 + n * 72) };
         writer.entry(LogIndex(1000 + n), lsn);
-        places.push(lsn);
+        positions.push(lsn);
         // A quarter of the entries with events have more than one.
         let several = if rng.chance(25) { rng.between(2, 5) } else { 1 };
         for part in 0..if rng.chance(70) { several as u8 } else { 0 } {
             let message = rng.chance(60);
             seq += u64::from(message);
-            items.push(ItemRef {
+            events.push(EventRef {
                 part: Part(part * 2),
-                ..item(2, items.len() as u64 + 1, if message { seq } else { 0 }, 1000 + n)
+                ..event(2, events.len() as u64 + 1, if message { seq } else { 0 }, 1000 + n)
             });
-            writer.item(&items[items.len() - 1]);
+            writer.event(&events[events.len() - 1]);
         }
         if n < 700 {
             // Keeps the busy room from starting on a block boundary.
-            writer.item(&item(n * 3 + 1, n + 2, n + 1, 1000 + n));
+            writer.event(&event(n * 3 + 1, n + 2, n + 1, 1000 + n));
         }
     }
     assert_eq!(writer.entries(), 5000);
     writer.finish(&disk, DIRECTORY, 0, 0).unwrap();
     let mut file = IndexFile::open(&disk, DIRECTORY, segment).unwrap();
     file.verify().unwrap();
-    assert_eq!(file.places(LogIndex(1000), 9999).unwrap(), places);
+    assert_eq!(file.positions(LogIndex(1000), 9999).unwrap(), positions);
     for n in 0..700 {
         let row = file.room(RoomId(n * 3 + 1)).unwrap().unwrap();
         assert_eq!((row.position, row.messages, row.items), (Position(n + 1), Seq(n), 1));
-        assert_eq!(file.items(&row, 0, 9).unwrap()[0].index, LogIndex(1000 + n));
+        assert_eq!(file.events(&row, 0, 9).unwrap()[0].index, LogIndex(1000 + n));
         assert_eq!(file.room(RoomId(n * 3 + 3)).unwrap(), None);
     }
     let row = file.room(RoomId(2)).unwrap().unwrap();
-    assert_eq!(row.items as usize, items.len());
-    for (at, item) in items.iter().enumerate() {
-        let found = file.items(&row, at as u32, 3).unwrap();
-        let message = item.seq != Seq(0);
-        assert_eq!(found[0], IndexFileItem { index: item.index, part: item.part, message });
-        for index in [item.index.previous(), item.index] {
-            let up_to = items.partition_point(|item| item.index <= index);
-            assert_eq!(file.items_up_to(&row, index).unwrap() as usize, up_to);
+    assert_eq!(row.items as usize, events.len());
+    for (at, event) in events.iter().enumerate() {
+        let found = file.events(&row, at as u32, 3).unwrap();
+        let message = event.seq != Seq(0);
+        assert_eq!(found[0], IndexFileEvent { index: event.index, part: event.part, message });
+        for index in [event.index.previous(), event.index] {
+            let up_to = events.partition_point(|event| event.index <= index);
+            assert_eq!(file.events_up_to(&row, index).unwrap() as usize, up_to);
         }
-        let before = items[..at].iter().filter(|item| item.seq != Seq(0)).count();
+        let before = events[..at].iter().filter(|event| event.seq != Seq(0)).count();
         assert_eq!(file.messages_before(&row, at as u32).unwrap() as usize, before);
         if message {
-            assert_eq!(file.message(&row, item.seq.0).unwrap(), Some(at as u32));
+            assert_eq!(file.message(&row, event.seq.0).unwrap(), Some(at as u32));
         }
     }
     assert_eq!(file.message(&row, seq + 1).unwrap(), None);
-    assert!(file.blocks.count() <= crate::limits::INDEX_BLOCKS_KEPT);
+    assert!(file.blocks.count() <= crate::limits::INDEX_BLOCKS_CACHED);
 }
 
 #[test]
@@ -224,7 +224,7 @@ fn newer_version_is_not_reported_as_corrupt() {
     let mut block = vec![0; BLOCK];
     file.read_at(&mut block, 0).unwrap();
     block[8] = VERSION as u8 + 1;
-    let check = head_check(DIRECTORY, SEGMENT.base, &block);
+    let check = header_checksum(DIRECTORY, SEGMENT.base, &block);
     crate::log::checked_file::put_u32(&mut block, 12, check);
     file.write_at(&block, 0).unwrap();
     let error = IndexFile::open(&disk, DIRECTORY, SEGMENT).unwrap_err();
@@ -233,7 +233,7 @@ fn newer_version_is_not_reported_as_corrupt() {
 
 #[test]
 fn creation_is_atomic_across_power_cuts() {
-    let mut whole = 0;
+    let mut completed = 0;
     for seed in 0..300 {
         let (disk, mut rng) = (disk(), Rng::new(seed));
         disk.sync_dir("").unwrap();
@@ -241,23 +241,23 @@ fn creation_is_atomic_across_power_cuts() {
             // An existing file must stay until the new one replaces it.
             small(&disk);
         }
-        let had = disk.open(&file_name(SEGMENT.base)).is_ok();
+        let existed = disk.open(&file_name(SEGMENT.base)).is_ok();
         disk.stop_after(rng.below(9));
         let mut writer = IndexFileWriter::new(SEGMENT, GroupId::ROOT, LogIndex(10), []);
         writer.entry(LogIndex(10), Lsn(4096 + 64));
-        let ended = writer.finish(&disk, DIRECTORY, 1, 2).is_ok();
+        let finished = writer.finish(&disk, DIRECTORY, 1, 2).is_ok();
         disk.power_cut(&mut rng);
         match IndexFile::open(&disk, DIRECTORY, SEGMENT) {
             Ok(mut file) => {
                 file.verify().unwrap();
-                assert!(had || ended || file.head().digest == 1);
-                assert!(!ended || file.head().digest == 1);
-                whole += 1;
+                assert!(existed || finished || file.header().digest == 1);
+                assert!(!finished || file.header().digest == 1);
+                completed += 1;
             }
-            Err(error) => assert!(error.is_missing() && !had && !ended, "seed {seed}: {error}"),
+            Err(error) => assert!(error.is_missing() && !existed && !finished, "seed {seed}: {error}"),
         }
         // Leftovers of the failed attempt do not block a new one.
         small(&disk);
     }
-    assert!(whole > 100 && whole < 300, "{whole} of 300");
+    assert!(completed > 100 && completed < 300, "{completed} of 300");
 }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::programs::render::clean;
+use crate::programs::render::sanitize;
 use crate::types::ServerId;
 
 /// The server that the client is connected to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct At {
+pub(super) struct ConnectedServer {
     pub server: ServerId,
     pub address: String,
     /// Empty if the server withheld the cluster name from an unauthenticated client.
@@ -16,8 +16,8 @@ pub(super) struct At {
 
 /// Connection state. The methods that record a change return the line to show for it, if any.
 #[derive(Clone, Debug)]
-pub(super) struct Connection {
-    at: Option<At>,
+pub(super) struct ChatConnection {
+    current: Option<ConnectedServer>,
     was_connected: bool,
     /// Unreachable addresses already reported during this outage.
     failures: BTreeSet<String>,
@@ -26,32 +26,36 @@ pub(super) struct Connection {
     quorum: bool,
 }
 
-impl Connection {
-    pub fn new() -> Connection {
-        Connection { at: None, was_connected: false, failures: BTreeSet::new(), leader: None, quorum: true }
+impl ChatConnection {
+    pub fn new() -> ChatConnection {
+        ChatConnection { current: None, was_connected: false, failures: BTreeSet::new(), leader: None, quorum: true }
     }
 
     /// Returns the current server, or `None` while disconnected.
     pub fn server(&self) -> Option<ServerId> {
-        self.at.as_ref().map(|at| at.server)
+        self.current.as_ref().map(|endpoint| endpoint.server)
     }
 
     pub fn has_quorum(&self) -> bool {
         self.quorum
     }
 
-    pub fn connected(&mut self, at: At, leader: Option<ServerId>, quorum: bool) -> Option<String> {
-        let verb = match (&self.at, self.was_connected) {
-            (Some(old), _) if *old == at => None,
+    pub fn connected(&mut self, endpoint: ConnectedServer, leader: Option<ServerId>, quorum: bool) -> Option<String> {
+        let verb = match (&self.current, self.was_connected) {
+            (Some(old), _) if *old == endpoint => None,
             (Some(_), _) => Some("switched to"),
             (None, true) => Some("reconnected to"),
             (None, false) => Some("connected to"),
         };
         let change = verb.map(|verb| {
-            let of = if at.cluster.is_empty() { String::new() } else { format!(" of {}", clean(&at.cluster)) };
-            format!("{verb} {} ({}){of}", at.server, clean(&at.address))
+            let of = if endpoint.cluster.is_empty() {
+                String::new()
+            } else {
+                format!(" of {}", sanitize(&endpoint.cluster))
+            };
+            format!("{verb} {} ({}){of}", endpoint.server, sanitize(&endpoint.address))
         });
-        self.at = Some(at);
+        self.current = Some(endpoint);
         self.was_connected = true;
         self.leader = leader.or(self.leader);
         if quorum {
@@ -61,14 +65,14 @@ impl Connection {
     }
 
     pub fn disconnected(&mut self, reason: &str) -> String {
-        let from = self.at.take().map_or_else(String::new, |at| format!(" to {}", at.server));
-        format!("connection{from} lost ({}); trying the other servers", clean(reason))
+        let from = self.current.take().map_or_else(String::new, |endpoint| format!(" to {}", endpoint.server));
+        format!("connection{from} lost ({}); trying the other servers", sanitize(reason))
     }
 
     /// Records a failed connection attempt. Each address is reported once per outage.
     pub fn unreachable(&mut self, address: &str, reason: &str) -> Option<String> {
         let is_new = self.failures.insert(address.to_string());
-        is_new.then(|| format!("cannot reach {} ({}); retrying", clean(address), clean(reason)))
+        is_new.then(|| format!("cannot reach {} ({}); retrying", sanitize(address), sanitize(reason)))
     }
 
     pub fn quorum_lost(&mut self) {
@@ -87,14 +91,14 @@ impl Connection {
 
     /// Describes the server and the leader for `/whereami`.
     pub fn describe(&self) -> String {
-        let at = match &self.at {
-            Some(at) => format!("on {} ({}) of {}", at.server, at.address, at.cluster),
+        let endpoint = match &self.current {
+            Some(endpoint) => format!("on {} ({}) of {}", endpoint.server, endpoint.address, endpoint.cluster),
             None => "not connected".to_string(),
         };
         match self.leader {
-            _ if !self.quorum => format!("{at}, without a quorum"),
-            Some(leader) => format!("{at}, leader is {leader}"),
-            None => at,
+            _ if !self.quorum => format!("{endpoint}, without a quorum"),
+            Some(leader) => format!("{endpoint}, leader is {leader}"),
+            None => endpoint,
         }
     }
 }

@@ -4,16 +4,16 @@ use crate::doors::web::hooks::payload::{first, list, text};
 use crate::doors::web::hooks::text::link;
 use crate::doors::web::json::Json;
 
-/// Strips the markup from a text. If `page` is empty, the first named link is stored there and only its name is kept in
+/// Strips the markup from a text. If `main_link` is empty, the first named link is stored there and only its name is kept in
 /// the text.
-pub fn plain(markup: &str, page: &mut String) -> String {
+pub fn plain(markup: &str, main_link: &mut String) -> String {
     let mut plain = String::with_capacity(markup.len());
     let mut rest = markup;
-    while let Some((before, behind)) = rest.split_once('<') {
+    while let Some((before, tail)) = rest.split_once('<') {
         plain.push_str(before);
-        let Some((inside, behind)) = behind.split_once('>') else {
+        let Some((inside, tail)) = tail.split_once('>') else {
             plain.push('<');
-            rest = behind;
+            rest = tail;
             break;
         };
         // A reference cannot contain `<`, so everything before the last one is literal text.
@@ -25,15 +25,15 @@ pub fn plain(markup: &str, page: &mut String) -> String {
             }
             None => inside,
         };
-        refer(inside, &mut plain, page);
-        rest = behind;
+        append_reference(inside, &mut plain, main_link);
+        rest = tail;
     }
     plain.push_str(rest);
     unescaped(&plain)
 }
 
 /// Appends the plain text of a reference, which is the part between `<` and `>`.
-fn refer(inside: &str, plain: &mut String, page: &mut String) {
+fn append_reference(inside: &str, plain: &mut String, main_link: &mut String) {
     let (target, name) = inside.split_once('|').unwrap_or((inside, ""));
     let is_address = ["http://", "https://", "mailto:", "tel:"].iter().any(|scheme| target.starts_with(scheme));
     match target.chars().next() {
@@ -43,21 +43,21 @@ fn refer(inside: &str, plain: &mut String, page: &mut String) {
         _ if is_address => {
             plain.push_str(name);
             let address = unescaped(target);
-            if page.is_empty() {
-                *page = link([&*address]).to_string();
+            if main_link.is_empty() {
+                *main_link = link([&*address]).to_string();
             }
-            if *page != address {
+            if *main_link != address {
                 plain.push_str(&format!(" ({target})"));
             }
         }
         // `<@U1>`, `<#C1|ops>`, `<!here>`, `<!subteam^S1|@ops>`, `<!date^…|today>`.
         Some(sign @ ('@' | '#' | '!')) => {
-            let said = if name.is_empty() { &target[1..] } else { name };
+            let label = if name.is_empty() { &target[1..] } else { name };
             let sign = if sign == '!' { '@' } else { sign };
-            if !said.starts_with(sign) && !target.starts_with("!date") {
+            if !label.starts_with(sign) && !target.starts_with("!date") {
                 plain.push(sign);
             }
-            plain.push_str(said);
+            plain.push_str(label);
         }
         // Not a reference: the sender did not escape its angle brackets.
         _ => plain.push_str(&format!("<{inside}>")),

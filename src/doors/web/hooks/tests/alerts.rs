@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Sample, check, notice};
-use crate::doors::web::hooks::Sender;
+use crate::doors::web::hooks::WebhookSender;
 
 pub const ALERTMANAGER: &[Sample] = &[
     // A single alert, the most common case.
@@ -95,8 +95,8 @@ pub const GRAFANA: &[Sample] = &[
 
 #[test]
 fn a_group_of_alerts_is_one_notice() {
-    check(Sender::Alertmanager, ALERTMANAGER);
-    check(Sender::Grafana, GRAFANA);
+    check(WebhookSender::Alertmanager, ALERTMANAGER);
+    check(WebhookSender::Grafana, GRAFANA);
 }
 
 /// Builds a group with the given numbers of firing and resolved alerts, each on its own instance.
@@ -112,7 +112,7 @@ fn group(key: &str, firing: usize, resolved: usize) -> Value {
 
 #[test]
 fn a_resolved_alert_replaces_the_firing_one() {
-    let notice = |json: Value| notice(Sender::Alertmanager, "", &json);
+    let notice = |json: Value| notice(WebhookSender::Alertmanager, "", &json);
     let (firing, some, resolved) = (notice(group("a", 3, 0)), notice(group("a", 1, 2)), notice(group("a", 0, 3)));
     let told = [&firing, &some, &resolved].map(|notice| (&*notice.title, notice.priority));
     assert_eq!(
@@ -127,7 +127,7 @@ fn a_resolved_alert_replaces_the_firing_one() {
 fn large_groups_are_summarized() {
     let mut json = group("a", 100, 0);
     json["truncatedAlerts"] = json!(20);
-    let notice = notice(Sender::Alertmanager, "", &json);
+    let notice = notice(WebhookSender::Alertmanager, "", &json);
     assert_eq!(notice.title, "FIRING: Down (100+)");
     assert_eq!(notice.text, "db0; db1; db2; db3; db4; and 115 more");
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Sample, check, notice};
-use crate::doors::web::hooks::Sender;
+use crate::doors::web::hooks::WebhookSender;
 
 pub const GITHUB: &[Sample] = &[
     ("ping", r#"{"zen": "Keep it simple.", "hook_id": 1, "hook": {"type": "Repository"}}"#, ""),
@@ -203,8 +203,8 @@ pub const GITLAB: &[Sample] = &[
 
 #[test]
 fn code_host_events_are_rendered() {
-    check(Sender::Github, GITHUB);
-    check(Sender::Gitlab, GITLAB);
+    check(WebhookSender::Github, GITHUB);
+    check(WebhookSender::Gitlab, GITLAB);
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn a_build_updates_one_notice() {
     let run = |id: u32, action: &str, status: &str, conclusion: Value| {
         let run = json!({"id": id, "name": "test", "head_branch": "fix", "status": status, "conclusion": conclusion});
         notice(
-            Sender::Github,
+            WebhookSender::Github,
             "workflow_run",
             &json!({"action": action, "repository": {"full_name": "acme/shop"}, "workflow_run": run}),
         )
@@ -233,7 +233,7 @@ fn a_build_updates_one_notice() {
         let project = json!({"path_with_namespace": "acme/shop", "web_url": format!("https://{host}/acme/shop")});
         let attributes = json!({"id": 31, "ref": "fix", "status": status});
         notice(
-            Sender::Gitlab,
+            WebhookSender::Gitlab,
             "",
             &json!({"object_kind": "pipeline", "project": project, "object_attributes": attributes}),
         )

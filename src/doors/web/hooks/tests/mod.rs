@@ -7,38 +7,38 @@ mod slack;
 
 use serde_json::{Value, json};
 
-use super::{Hooked, Sender, read};
+use super::{WebhookDelivery, WebhookSender, read};
 use crate::chat::admission::check_notice;
 use crate::limits;
 use crate::programs::render::Style;
 use crate::rng::Rng;
-use crate::talk::{Item, Notice, What};
+use crate::talk::{EventKind, Notice, RoomEvent};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 
 /// The event (GitHub's header), the body, and the expected terminal output.
 type Sample = (&'static str, &'static str, &'static str);
 
 /// The smallest message size limit at which notices must still get through.
-const MESSAGE_BYTES_FEW: usize = 4096;
+const SMALL_MESSAGE_LIMIT: usize = 4096;
 
-fn hooked(sender: Sender, event: &str, body: &[u8]) -> Result<Hooked, String> {
+fn deliver(sender: WebhookSender, event: &str, body: &[u8]) -> Result<WebhookDelivery, String> {
     let header =
         |name: &str| (name.eq_ignore_ascii_case("x-github-event") && !event.is_empty()).then(|| event.to_string());
-    read(sender, &header, body, MESSAGE_BYTES_FEW)
+    read(sender, &header, body, SMALL_MESSAGE_LIMIT)
 }
 
-fn notice(sender: Sender, event: &str, json: &Value) -> Notice<'static> {
-    hooked(sender, event, json.to_string().as_bytes()).unwrap().notice.expect("a notice")
+fn notice(sender: WebhookSender, event: &str, json: &Value) -> Notice<'static> {
+    deliver(sender, event, json.to_string().as_bytes()).unwrap().notice.expect("a notice")
 }
 
 /// Renders the resulting notice as the CLI does. Returns an empty string if there is none.
-fn shown(sender: Sender, event: &str, body: &str) -> String {
-    let Some(notice) = hooked(sender, event, body.as_bytes()).unwrap_or_else(|error| panic!("{error}: {body}")).notice
+fn render(sender: WebhookSender, event: &str, body: &str) -> String {
+    let Some(notice) = deliver(sender, event, body.as_bytes()).unwrap_or_else(|error| panic!("{error}: {body}")).notice
     else {
         return String::new();
     };
-    assert_eq!(check_notice(&notice, MESSAGE_BYTES_FEW), Ok(()), "{notice:?}");
-    let item = Item {
+    assert_eq!(check_notice(&notice, SMALL_MESSAGE_LIMIT), Ok(()), "{notice:?}");
+    let item = RoomEvent {
         room: RoomId(1),
         position: Position(1),
         seq: Seq(1),
@@ -47,26 +47,26 @@ fn shown(sender: Sender, event: &str, body: &str) -> String {
         session: SessionId(1),
         client_seq: ClientSeq(1),
         user: sender.name().into(),
-        what: What::Notice(notice.into()),
+        what: EventKind::Notice(notice.into()),
     };
-    let line = Style { colour: false }.item(String::new(), &item);
+    let line = Style { colour: false }.event_line(String::new(), &item);
     line.trim_start().trim_start_matches(sender.name()).trim_start_matches(": ").replace("\n         | ", "\n")
 }
 
-fn check(sender: Sender, samples: &[Sample]) {
+fn check(sender: WebhookSender, samples: &[Sample]) {
     for (event, body, wanted) in samples {
-        assert_eq!(shown(sender, event, body), *wanted, "{event} {body}");
+        assert_eq!(render(sender, event, body), *wanted, "{event} {body}");
     }
 }
 
 /// All samples of all senders.
-fn samples() -> Vec<(Sender, Sample)> {
-    let all: [(Sender, &[Sample]); 5] = [
-        (Sender::Alertmanager, alerts::ALERTMANAGER),
-        (Sender::Grafana, alerts::GRAFANA),
-        (Sender::Github, code_hosts::GITHUB),
-        (Sender::Gitlab, code_hosts::GITLAB),
-        (Sender::Slack, slack::SLACK),
+fn samples() -> Vec<(WebhookSender, Sample)> {
+    let all: [(WebhookSender, &[Sample]); 5] = [
+        (WebhookSender::Alertmanager, alerts::ALERTMANAGER),
+        (WebhookSender::Grafana, alerts::GRAFANA),
+        (WebhookSender::Github, code_hosts::GITHUB),
+        (WebhookSender::Gitlab, code_hosts::GITLAB),
+        (WebhookSender::Slack, slack::SLACK),
     ];
     all.into_iter().flat_map(|(sender, samples)| samples.iter().map(move |sample| (sender, *sample))).collect()
 }
@@ -74,44 +74,44 @@ fn samples() -> Vec<(Sender, Sample)> {
 #[test]
 fn unexpected_payloads_are_rejected_with_a_hint() {
     for (sender, event, wanted) in [
-        (Sender::Alertmanager, "", "Alertmanager"),
-        (Sender::Grafana, "", "Grafana"),
-        (Sender::Github, "", "X-GitHub-Event"),
-        (Sender::Github, "push", "`push`"),
-        (Sender::Gitlab, "", "GitLab"),
-        (Sender::Slack, "", "Slack"),
+        (WebhookSender::Alertmanager, "", "Alertmanager"),
+        (WebhookSender::Grafana, "", "Grafana"),
+        (WebhookSender::Github, "", "X-GitHub-Event"),
+        (WebhookSender::Github, "push", "`push`"),
+        (WebhookSender::Gitlab, "", "GitLab"),
+        (WebhookSender::Slack, "", "Slack"),
     ] {
         for body in ["{}", "[]", "7", r#"{"hello": "world", "alerts": null, "text": 5}"#] {
-            let error = hooked(sender, event, body.as_bytes()).unwrap_err();
+            let error = deliver(sender, event, body.as_bytes()).unwrap_err();
             assert!(error.contains(wanted), "{sender:?} {body}: {error}");
         }
-        assert!(hooked(sender, event, b"hello").unwrap_err().contains("JSON"));
+        assert!(deliver(sender, event, b"hello").unwrap_err().contains("JSON"));
     }
 }
 
 #[test]
 fn retries_share_a_delivery_id_but_reminders_have_none() {
-    let once = |sender: Sender, headers: &[(&str, &str)], body: &str| {
+    let once = |sender: WebhookSender, headers: &[(&str, &str)], body: &str| {
         let header = |name: &str| {
             let found = headers.iter().find(|(header, _)| header.eq_ignore_ascii_case(name));
             found.map(|(_, value)| value.to_string())
         };
-        read(sender, &header, body.as_bytes(), MESSAGE_BYTES_FEW).unwrap().once
+        read(sender, &header, body.as_bytes(), SMALL_MESSAGE_LIMIT).unwrap().once
     };
     let github = [("x-github-event", "ping"), ("x-github-delivery", "d1")];
-    assert_eq!(once(Sender::Github, &github, "{}").as_deref(), Some("d1"));
+    assert_eq!(once(WebhookSender::Github, &github, "{}").as_deref(), Some("d1"));
     let (push, tag) = (r#"{"object_kind": "push"}"#, r#"{"object_kind": "tag_push"}"#);
     let gitlab = [("x-gitlab-event-uuid", "e1"), ("idempotency-key", "d1")];
-    assert_eq!(once(Sender::Gitlab, &gitlab, push).as_deref(), Some("d1"));
+    assert_eq!(once(WebhookSender::Gitlab, &gitlab, push).as_deref(), Some("d1"));
     // Older GitLab versions use one ID for all events caused by a request.
-    assert!(once(Sender::Gitlab, &gitlab[..1], push).is_some());
-    assert_eq!(once(Sender::Gitlab, &gitlab[..1], push), once(Sender::Gitlab, &gitlab[..1], push));
-    assert_ne!(once(Sender::Gitlab, &gitlab[..1], push), once(Sender::Gitlab, &gitlab[..1], tag));
-    assert_eq!(once(Sender::Alertmanager, &gitlab, r#"{"alerts": []}"#), None);
+    assert!(once(WebhookSender::Gitlab, &gitlab[..1], push).is_some());
+    assert_eq!(once(WebhookSender::Gitlab, &gitlab[..1], push), once(WebhookSender::Gitlab, &gitlab[..1], push));
+    assert_ne!(once(WebhookSender::Gitlab, &gitlab[..1], push), once(WebhookSender::Gitlab, &gitlab[..1], tag));
+    assert_eq!(once(WebhookSender::Alertmanager, &gitlab, r#"{"alerts": []}"#), None);
 }
 
 /// Returns a value of an unexpected type or with awkward content.
-fn odd(rng: &mut Rng) -> Value {
+fn odd_value(rng: &mut Rng) -> Value {
     let texts = [
         "",
         " ",
@@ -139,7 +139,7 @@ fn odd(rng: &mut Rng) -> Value {
 }
 
 /// Mutates a random nested value.
-fn twist(json: &mut Value, rng: &mut Rng) {
+fn mutate(json: &mut Value, rng: &mut Rng) {
     let inner = match json {
         Value::Object(fields) if !fields.is_empty() => {
             let at = rng.below(fields.len() as u64) as usize;
@@ -156,8 +156,8 @@ fn twist(json: &mut Value, rng: &mut Rng) {
         _ => None,
     };
     match inner {
-        Some(inner) if rng.chance(85) => twist(inner, rng),
-        _ => *json = odd(rng),
+        Some(inner) if rng.chance(85) => mutate(inner, rng),
+        _ => *json = odd_value(rng),
     }
 }
 
@@ -171,7 +171,7 @@ fn fuzzed_payloads_yield_only_valid_notices() {
         let body = if rng.chance(70) {
             let mut json: Value = serde_json::from_str(body).unwrap();
             for _ in 0..=rng.below(4) {
-                twist(&mut json, &mut rng);
+                mutate(&mut json, &mut rng);
             }
             json.to_string().into_bytes()
         } else {
@@ -186,10 +186,10 @@ fn fuzzed_payloads_yield_only_valid_notices() {
             if rng.chance(20) { [b"payload=", &bytes[..]].concat() } else { bytes }
         };
         // Occasionally use another sender's parser.
-        let sender = if rng.chance(90) { sender } else { Sender::ALL[rng.below(5) as usize] };
-        let Ok(Hooked { notice: Some(notice), .. }) = hooked(sender, event, &body) else { continue };
+        let sender = if rng.chance(90) { sender } else { WebhookSender::ALL[rng.below(5) as usize] };
+        let Ok(WebhookDelivery { notice: Some(notice), .. }) = deliver(sender, event, &body) else { continue };
         notices += 1;
-        let verdict = check_notice(&notice, MESSAGE_BYTES_FEW);
+        let verdict = check_notice(&notice, SMALL_MESSAGE_LIMIT);
         assert_eq!(
             verdict,
             Ok(()),
@@ -208,25 +208,25 @@ fn the_largest_request_is_read_quickly() {
     let list = |piece: &str| fill(&format!("{piece},")).trim_end_matches(',').to_string();
     let alert = r#"{"status": "firing", "labels": {"instance": "db1", "a": "b"}, "annotations": {"summary": "full"}}"#;
     let bodies = [
-        (Sender::Alertmanager, format!(r#"{{"alerts": [{}]}}"#, list(alert))),
-        (Sender::Grafana, format!(r#"{{"alerts": [{}]}}"#, list("{}"))),
-        (Sender::Slack, format!(r#"{{"text": "{}"}}"#, fill("<"))),
-        (Sender::Slack, format!(r#"{{"text": "{}"}}"#, fill("<http://db1/|db1> &lt;"))),
-        (Sender::Slack, format!(r#"{{"text": "a", "attachments": [{}]}}"#, list(r#"{"text":"a"}"#))),
-        (Sender::Slack, format!(r#"{{"text": "{}\ud83d"}}"#, fill(r"\n\u00e9"))),
-        (Sender::Slack, format!("payload={}", fill("%7B"))),
+        (WebhookSender::Alertmanager, format!(r#"{{"alerts": [{}]}}"#, list(alert))),
+        (WebhookSender::Grafana, format!(r#"{{"alerts": [{}]}}"#, list("{}"))),
+        (WebhookSender::Slack, format!(r#"{{"text": "{}"}}"#, fill("<"))),
+        (WebhookSender::Slack, format!(r#"{{"text": "{}"}}"#, fill("<http://db1/|db1> &lt;"))),
+        (WebhookSender::Slack, format!(r#"{{"text": "a", "attachments": [{}]}}"#, list(r#"{"text":"a"}"#))),
+        (WebhookSender::Slack, format!(r#"{{"text": "{}\ud83d"}}"#, fill(r"\n\u00e9"))),
+        (WebhookSender::Slack, format!("payload={}", fill("%7B"))),
         (
-            Sender::Gitlab,
+            WebhookSender::Gitlab,
             format!(
                 r#"{{"object_kind": "issue", "object_attributes": {{"action": "open", "description": "{}"}}}}"#,
                 fill("<!--")
             ),
         ),
-        (Sender::Github, "[".repeat(limits::HTTP_BODY_BYTES_MAX)),
+        (WebhookSender::Github, "[".repeat(limits::HTTP_BODY_BYTES_MAX)),
     ];
     for (sender, body) in bodies {
         let start = std::time::Instant::now();
-        let _ = hooked(sender, "push", body.as_bytes());
+        let _ = deliver(sender, "push", body.as_bytes());
         let took = start.elapsed();
         assert!(took.as_secs() < 8, "{sender:?} took {took:?} for {}…", body.get(..80).unwrap_or_default());
     }

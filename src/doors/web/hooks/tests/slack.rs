@@ -1,7 +1,7 @@
 //! Slack-format payloads as tools and scripts send them.
 
-use super::{Sample, check, notice, shown};
-use crate::doors::web::hooks::Sender;
+use super::{Sample, check, notice, render};
+use crate::doors::web::hooks::WebhookSender;
 use serde_json::json;
 
 pub const SLACK: &[Sample] = &[
@@ -55,13 +55,13 @@ pub const SLACK: &[Sample] = &[
 
 #[test]
 fn slack_messages_are_rendered_as_plain_text() {
-    check(Sender::Slack, SLACK);
+    check(WebhookSender::Slack, SLACK);
 }
 
 #[test]
 fn form_encoded_payloads_are_accepted() {
-    assert_eq!(shown(Sender::Slack, "", "payload=%7B%22text%22%3A%22a+b%22%7D"), "a b");
-    assert_eq!(shown(Sender::Slack, "", r#"payload={"text": "1 + 1 & more"}"#), "1 + 1 & more");
+    assert_eq!(render(WebhookSender::Slack, "", "payload=%7B%22text%22%3A%22a+b%22%7D"), "a b");
+    assert_eq!(render(WebhookSender::Slack, "", r#"payload={"text": "1 + 1 & more"}"#), "1 + 1 & more");
 }
 
 #[test]
@@ -78,6 +78,6 @@ fn references_are_resolved_and_other_brackets_preserved() {
         ("<>", "<>"),
         ("&amp;lt;", "&lt;"),
     ] {
-        assert_eq!(notice(Sender::Slack, "", &json!({"text": markup})).text, wanted, "{markup}");
+        assert_eq!(notice(WebhookSender::Slack, "", &json!({"text": markup})).text, wanted, "{markup}");
     }
 }
