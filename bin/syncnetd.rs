@@ -7,9 +7,9 @@ use std::process::ExitCode;
 use syncnet::cli::{Parsed, syncnetd};
 use syncnet::config::{self, Config};
 use syncnet::machine;
+use syncnet::server::event_loop::{ExitReason, Server};
 use syncnet::server::logging::Logging;
-use syncnet::server::poll::{ExitReason, Server};
-use syncnet::server::start;
+use syncnet::server::startup;
 use syncnet::server::{ServerError, certificates};
 use syncnet::types::ServerId;
 
@@ -60,7 +60,7 @@ fn run(args: &syncnetd::Args) -> Result<(), ServerError> {
         let text = summarize(&config, warnings);
         let identity = match me {
             Ok(me) => {
-                start::check(&config, me)?;
+                startup::check(&config, me)?;
                 format!("this server: {me}")
             }
             Err(text) if args.server_id.is_some() => return Err(ServerError::Misconfigured(text)),

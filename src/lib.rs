@@ -45,7 +45,7 @@
 //! [`type_text`] and [`limits`] for the words. [`node`] for the seam: what happens comes in as an `Input`, what should happen goes out
 //! as an `Effect`, and nothing else passes. Then down one way of a message: [`doors`] (an act arrives), [`cluster`] (it
 //! becomes an entry, is replicated and committed), [`log`] (it is durable), [`chat`] (it is applied), [`node::fanout`] (it reaches the
-//! readers). [`server::poll`] puts a thread and sockets under it; `tests/sim` puts a simulator there instead.
+//! readers). [`server::event_loop`] puts a thread and sockets under it; `tests/sim` puts a simulator there instead.
 //!
 //! The programs in `bin/` are arguments, wiring and exit codes. The formats on the wire and on disk are in
 //! `man/syncnet-protocol.7`.

@@ -244,7 +244,7 @@ fn every_kind_of_message_and_record_stands_in_the_manual() {
             assert!(section(&page, heading).contains(&item), "{heading}, of {name}: {item:?}");
         }
     }
-    for path in ["src/doors/native/asks.rs", "src/doors/native/answers.rs"] {
+    for path in ["src/doors/native/requests.rs", "src/doors/native/responses.rs"] {
         let source = read(path);
         let kinds =
             source.lines().filter_map(|line| line.strip_prefix("const ")?.strip_suffix(';')?.split_once(": u8 = "));
@@ -264,7 +264,7 @@ fn every_kind_of_message_and_record_stands_in_the_manual() {
         ("src/cluster/message.rs", "PreVoteRefusal", "SERVERS"),
         ("src/cluster/message.rs", "Datagram", "DATAGRAMS"),
         ("src/log/segment/record.rs", "RecordKind", "LOG"),
-        ("src/chat/image.rs", "Row", "CHECKPOINTS"),
+        ("src/chat/snapshot/mod.rs", "Row", "CHECKPOINTS"),
     ];
     let other_words = [("HasLeader", "has a leader"), ("LogBehind", "log behind"), ("TermBehind", "term behind")];
     for (path, name, heading) in named {

@@ -8,7 +8,7 @@ mod sim;
 use std::time::Instant;
 
 use sim::clock::{Clock, NOMINAL_RATE};
-use sim::minimums::minimums;
+use sim::coverage_minimums::minimums;
 use sim::mixes::Mix;
 use sim::run::{Case, Failure, Summary, run_many};
 use sim::sabotage::Sabotage;

@@ -112,10 +112,10 @@ const PURE: &[&str] = &[
     "src/doors/",
     "src/node/",
     "src/wire/",
-    "src/types.rs",
+    "src/types/mod.rs",
     "src/types/",
     "src/tick.rs",
-    "src/limits.rs",
+    "src/limits/mod.rs",
     "src/limits/",
     "src/rng.rs",
     "src/ordered_table.rs",
@@ -291,7 +291,7 @@ fn an_arrow_that_points_up_is_noticed() {
         ("src/cluster/mod.rs", "use crate::chat::State;"),
         ("src/chat/mod.rs", "use crate::{limits, cluster::Cluster};"),
         ("src/chat/state/x.rs", "use super::super::super::cluster::Cluster;"),
-        ("src/types.rs", "fn f() -> crate::wire::Error {}"),
+        ("src/types/mod.rs", "fn f() -> crate::wire::Error {}"),
         ("src/log/writer/mod.rs", "use crate::cluster::Cluster;"),
         ("src/wire/mod.rs", "use crate::node::Node;"),
         ("src/node/mod.rs", "use super::server::Server;"),
@@ -425,7 +425,7 @@ const MAY_PANIC: &[(&str, usize, &str)] = &[
     ("src/log/segment/payload.rs", 1, "numbers and ids of ours always have an encoding"),
     ("src/log/writer/prewriter.rs", 1, "the writer wants a segment before it takes one; nothing else calls it"),
     ("src/log/segment/record.rs", 1, "a batch is bounded far below the 4 GiB that the field holds"),
-    ("src/server/turns.rs", 1, "the bounds of a histogram are constants that it takes, as its test shows"),
+    ("src/server/loop_stats.rs", 1, "the bounds of a histogram are constants that it takes, as its test shows"),
 ];
 
 fn panics(file: &File) -> Vec<usize> {

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use syncnet::doors::web::HttpProtocol;
-use syncnet::doors::web::page::{WebSocketState, asked};
+use syncnet::doors::web::page::{WebSocketState, requests};
 use syncnet::limits;
 use syncnet::talk::AuthMode;
 use syncnet::types::Origin;
@@ -67,7 +67,7 @@ pub fn measure(scale: &Scale, samples: &mut Samples) {
     ] {
         let request = fill(template, element, bytes.min(limits::CLIENT_FRAME_BYTES_MAX));
         sample(&format!("WebSocket: {label}"), &|| {
-            drop(black_box(asked::read(request.as_bytes(), &WebSocketState::default())))
+            drop(black_box(requests::read(request.as_bytes(), &WebSocketState::default())))
         });
     }
 }

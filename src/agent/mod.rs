@@ -3,12 +3,12 @@
 //! input. After feeding inputs, drain all outputs before feeding more.
 
 pub mod calls;
+mod keepalive;
 pub mod outbox;
-mod pulse;
-mod questions;
+pub mod proxy_pool;
+pub mod proxy_session;
+mod queries;
 mod quorum;
-pub mod resident;
-pub mod residents;
 mod servers;
 mod session;
 pub mod subscriptions;
@@ -20,9 +20,9 @@ use crate::rng::Rng;
 use crate::talk::{Ack, AuthMode, ErrorCode, KeySecret, Operation, Outcome, Request, Response, StartAt};
 use crate::types::{ClientSeq, Lamport, RoomId, Seq, ServerId, SessionId, Span, Tick};
 use calls::{Call, DeliveryStatus, Event, Input, Options, Output, Ticket};
+use keepalive::{Expectation, Keepalive, Liveness};
 use outbox::Outbox;
-use pulse::{Expectation, Keepalive, Liveness};
-use questions::{ClientQueries, QueryResult};
+use queries::{ClientQueries, QueryResult};
 use quorum::QuorumSearch;
 use servers::ServerList;
 use session::ClientSession;

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, Sender, after, bounded, select};
 
 use super::gaps::Gaps;
-use super::own::{LEADER, LocalCluster};
-use super::pace::{RateSchedule, SECOND};
+use super::local_cluster::{LEADER, LocalCluster};
 use super::report::BenchReport;
+use super::schedule::{RateSchedule, SECOND};
 use super::{BenchContext, BenchError, print_error, seconds};
 use crate::agent::calls::{Event, Options, Ticket, room_name};
 use crate::cli::bench::Failover;

@@ -1,12 +1,12 @@
 //! The fan-out benchmark: one writer and many readers in one room. Messages are posted at a fixed rate, or as fast as
 //! they reach all readers.
 
-use super::crew::{TargetCluster, subscribe, unsubscribe};
+use super::connections::{TargetCluster, subscribe, unsubscribe};
 use super::frames::Delivered;
 use super::meter::Meter;
 use super::net::{Load, Net, decode};
-use super::pace::{Interruption, RateSchedule, SECOND};
 use super::report::{BenchReport, Latencies};
+use super::schedule::{Interruption, RateSchedule, SECOND};
 use super::window::{DeliveryError, DeliveryWindow};
 use super::writers::{MessageSpec, WINDOW_MAX, Writers, stamp_of};
 use super::{BenchContext, BenchError};

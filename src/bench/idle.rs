@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::crew::{BenchSession, TargetCluster, close, find_or_create_rooms, join, subscribe, unsubscribe};
+use super::connections::{BenchSession, TargetCluster, close, find_or_create_rooms, join, subscribe, unsubscribe};
 use super::meter::Meter;
 use super::net::{Load, Net};
 use super::report::BenchReport;

@@ -3,9 +3,9 @@
 
 use std::time::Instant;
 
-use super::crew::TargetCluster;
+use super::connections::TargetCluster;
 use crate::machine;
-use crate::status::ask::{StatusClient, query_usage};
+use crate::status::query::{StatusClient, query_usage};
 use crate::tls::trust::TlsConnector;
 use crate::types::{Span, Usage};
 

@@ -1,6 +1,6 @@
 //! `syncnetctl bench` puts load on a cluster and reports throughput, latency and the servers' self-reported resource
 //! usage. One thread with its own poll loop drives all connections and implements the protocol directly, because the
-//! client library ([`link`](super::link)) uses a thread per connection and would become the bottleneck. The failover
+//! client library ([`link`](crate::link)) uses a thread per connection and would become the bottleneck. The failover
 //! benchmark does use that client, because its reconnect time is part of the measurement.
 //!
 //! Results are verified even at full speed: acknowledgments and deliveries must arrive in order without gaps, and a
@@ -11,18 +11,18 @@
 //! benchmarks `publish`, `fanout`, `idle` and `failover` with `own` (its local cluster); the I/O-free helpers `pace`,
 //! `window` and `gaps`; and `meter` and `report` for the output.
 
-mod crew;
+mod connections;
 mod failover;
 mod fanout;
 mod frames;
 mod gaps;
 mod idle;
+mod local_cluster;
 mod meter;
 mod net;
-mod own;
-mod pace;
 mod publish;
 mod report;
+mod schedule;
 mod window;
 mod writers;
 

@@ -1,10 +1,10 @@
 //! The publish benchmark posts messages as fast as they are acknowledged, or at a fixed rate.
 
-use super::crew::TargetCluster;
+use super::connections::TargetCluster;
 use super::meter::Meter;
 use super::net::{Load, Net};
-use super::pace::{Interruption, RateSchedule, SECOND};
 use super::report::BenchReport;
+use super::schedule::{Interruption, RateSchedule, SECOND};
 use super::writers::{MessageSpec, Writers};
 use super::{BenchContext, BenchError};
 use crate::cli::bench::Publish;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
-use super::crew::TargetCluster;
+use super::connections::TargetCluster;
 use super::gaps::median;
 use super::meter::{ProcessUsage, RunUsage};
 use crate::programs;

@@ -2,11 +2,11 @@
 
 use std::collections::VecDeque;
 
-use super::crew::{BenchSession, TargetCluster, close, find_or_create_rooms};
+use super::connections::{BenchSession, TargetCluster, close, find_or_create_rooms};
 use super::frames::{PostAck, for_each_ack};
 use super::net::{Net, decode};
-use super::pace::RateSchedule;
 use super::report::Latencies;
+use super::schedule::RateSchedule;
 use super::{BenchContext, BenchError};
 use crate::limits;
 use crate::talk::{Outcome, Response};

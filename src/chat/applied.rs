@@ -1,7 +1,7 @@
 //! The result of applying a command.
 
 use super::command::SecretHash;
-use super::items::EventLocations;
+use super::event_locations::EventLocations;
 use crate::talk::{ErrorCode, Outcome};
 use crate::types::{ClientSeq, SessionId};
 

@@ -10,26 +10,26 @@
 pub mod accounts;
 pub mod admission;
 mod applied;
+pub mod authorization;
 pub mod bans;
 pub mod command;
 pub mod dedup;
 mod deletions;
 pub mod digest;
 mod editable;
+mod event_locations;
 mod grants;
 pub mod groups;
-pub mod image;
-mod items;
-pub mod marks;
 pub mod names;
 mod private_names;
+pub mod read_markers;
 pub mod recent;
 pub mod reminders;
-pub mod rights;
 mod room;
 pub mod rooms;
 pub mod sessions;
 pub(crate) mod shares;
+pub mod snapshot;
 pub mod state;
 
 #[cfg(test)]
@@ -37,8 +37,8 @@ mod tests;
 mod versions;
 
 pub use applied::{Applied, OperationStatus, Reply};
-pub use image::{SnapshotBuilder, SnapshotError, SnapshotRow};
-pub use items::{EventLocation, EventLocations};
+pub use event_locations::{EventLocation, EventLocations};
 pub use rooms::Room;
 pub use sessions::Session;
+pub use snapshot::{SnapshotBuilder, SnapshotError, SnapshotRow};
 pub use state::State;

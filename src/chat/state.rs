@@ -10,9 +10,9 @@
 //! Otherwise its operations are rejected with `NameTaken`, except for renaming and closing the session.
 
 mod accounts;
-mod acts;
 mod amendments;
 mod commands;
+mod operations;
 mod posts;
 mod rooms;
 mod tokens;
@@ -28,9 +28,9 @@ use super::dedup::IdempotencyKeys;
 use super::deletions::Deletions;
 use super::digest::Digest;
 use super::editable::Editable;
-use super::items::EventLocations;
-use super::marks::ReadMarkers;
+use super::event_locations::EventLocations;
 use super::names::Names;
+use super::read_markers::ReadMarkers;
 use super::recent::RecentMessages;
 use super::reminders::Reminders;
 use super::rooms::{Room, Rooms};

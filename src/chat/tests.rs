@@ -2,11 +2,11 @@
 
 mod accounts;
 mod identities;
-mod image;
 mod outsiders;
 mod random;
 mod rooms;
 mod shares;
+mod snapshot;
 
 use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
 use crate::talk::{ErrorCode, IdempotencyKey, Name, OperationHeader, Outcome};

@@ -7,7 +7,7 @@ pub mod web;
 
 use std::borrow::Cow;
 
-use crate::agent::resident::ProxyMessage;
+use crate::agent::proxy_session::ProxyMessage;
 use crate::limits;
 use crate::talk::{Request, Response, RoomEvent, SequencedOperation};
 use crate::types::Span;
@@ -40,7 +40,7 @@ impl Codec {
         match self {
             Codec::Native(version) => native::encode_event(version, event, out),
             Codec::Web(form) => form.encode_event(room, event, out),
-            Codec::WebUi => web::page::told::encode_event(event, out),
+            Codec::WebUi => web::page::responses::encode_event(event, out),
         }
     }
 
@@ -50,7 +50,7 @@ impl Codec {
             Codec::Native(version) => native::encode_response(version, response, out),
             // HTTP streams have no way to report gaps.
             Codec::Web(_) => {}
-            Codec::WebUi => web::page::told::encode_response(response, &[], out),
+            Codec::WebUi => web::page::responses::encode_response(response, &[], out),
         }
     }
 }

@@ -6,10 +6,10 @@
 use std::io;
 
 use super::MaintenanceReport;
-use super::keeper::MaintenanceWorker;
 use super::progress::{Build, BuildGoal};
 use super::replay::{Replay, load};
 use super::segment_rescan::entry_positions;
+use super::worker::MaintenanceWorker;
 use crate::cluster::message::Entry;
 use crate::limits;
 use crate::log::checkpoint::{CheckpointInfo, CheckpointSummary};

@@ -14,19 +14,19 @@
 //! running checksum.
 
 mod build;
-pub mod keeper;
 pub mod offline;
 pub mod open;
 mod progress;
 mod replay;
 mod retention;
 mod scrub;
+mod search_index;
 mod segment_rescan;
 #[cfg(test)]
 mod tests;
 pub mod thread;
 mod transfer;
-mod words;
+pub mod worker;
 
 use crate::chat::State;
 use crate::cluster::message::{CheckpointId, Entry, Hole};

@@ -3,8 +3,8 @@
 
 use std::io;
 
-use super::keeper::MaintenanceWorker;
 use super::replay::{Replay, load};
+use super::worker::MaintenanceWorker;
 use crate::chat::State;
 use crate::cluster::message::Recovered;
 use crate::log::CORRUPTION_PREFIX;

@@ -8,7 +8,7 @@ use crate::limits;
 use crate::log::checkpoint::CheckpointInfo;
 use crate::log::disk::Disk;
 use crate::log::index::entries::IndexedSegment;
-use crate::log::index::words::SearchIndexWriter;
+use crate::log::index::search::SearchIndexWriter;
 use crate::log::scrubber::Scrubber;
 use crate::log::segment::Segment;
 use crate::types::{LogIndex, Lsn, RoomId, Span};

@@ -4,7 +4,7 @@
 
 use std::io;
 
-use super::keeper::MaintenanceWorker;
+use super::worker::MaintenanceWorker;
 use super::{RetainedCheckpoint, RetentionStatus};
 use crate::limits;
 use crate::log::disk::Disk;

@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use std::io;
 
 use super::MaintenanceReport;
-use super::keeper::MaintenanceWorker;
 use super::progress::ScrubQueue;
+use super::worker::MaintenanceWorker;
 use crate::cluster::message::Hole;
 use crate::limits;
 use crate::log::CORRUPTION_PREFIX;

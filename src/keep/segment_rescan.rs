@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io;
 
 use super::MaintenanceReport;
-use super::keeper::MaintenanceWorker;
 use super::progress::SegmentEntries;
+use super::worker::MaintenanceWorker;
 use crate::cluster::chain::chain;
 use crate::cluster::message::{Entry, Hole};
 use crate::log::CORRUPTION_PREFIX;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel as channel;
 
-use super::keeper::{MaintenanceStep, MaintenanceWorker};
+use super::worker::{MaintenanceStep, MaintenanceWorker};
 use super::{MaintenanceJob, MaintenanceReport};
 use crate::limits::{DISK_CHECK_INTERVAL, LOG_RESPONSES_MAX, MAINTENANCE_JOBS_MAX, MAINTENANCE_POLL_INTERVAL};
 use crate::log::disk::Disk;

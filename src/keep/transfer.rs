@@ -3,9 +3,9 @@
 use std::io;
 
 use super::MaintenanceReport;
-use super::keeper::MaintenanceWorker;
 use super::progress::Build;
 use super::replay::decode_snapshot;
+use super::worker::MaintenanceWorker;
 use crate::cluster::message::CheckpointId;
 use crate::limits;
 use crate::log::checked_file::FileError;

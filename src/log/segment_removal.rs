@@ -4,7 +4,7 @@ use std::io;
 
 use super::disk::{Disk, DiskFile};
 use super::index::entries::SharedIndex;
-use super::index::{file, words};
+use super::index::{file, search};
 use super::segment::{DIR_NAME, base_of, file_name};
 use crate::types::Lsn;
 
@@ -24,7 +24,7 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
     let oldest = names.iter().find_map(|name| base_of(name));
     let orphans = names
         .iter()
-        .filter(|name| file::base_of(name).or(words::base_of(name)).is_some_and(|base| Some(base) < oldest));
+        .filter(|name| file::base_of(name).or(search::base_of(name)).is_some_and(|base| Some(base) < oldest));
     for orphan in orphans {
         disk.remove(&format!("{DIR_NAME}/{orphan}"))?;
     }
@@ -38,7 +38,7 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
         index.write().remove_before(end);
         disk.remove(&name)?;
         disk.sync_dir(DIR_NAME)?;
-        for index_name in [file::file_name(base), words::file_name(base)] {
+        for index_name in [file::file_name(base), search::file_name(base)] {
             match disk.remove(&index_name) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}

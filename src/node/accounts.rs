@@ -2,7 +2,7 @@
 //! it is applied or the client stops waiting, which is safe because changes are idempotent. [`reads`] has the handler
 //! for each request.
 
-mod asks;
+mod handlers;
 mod passwords;
 mod rate_limits;
 mod tickets;
@@ -14,8 +14,8 @@ use super::connections::Caller;
 use super::identity::ACCOUNTS_LEVEL;
 use super::requests::FreshQuery;
 use crate::chat::accounts::Principal;
+use crate::chat::authorization::Permission;
 use crate::chat::command::{AccountCommand, Actor, Change, Command, KeyId, PasswordHash};
-use crate::chat::rights::Permission;
 use crate::limits;
 use crate::rng::Rng;
 use crate::talk::{
@@ -145,13 +145,13 @@ impl Node {
         let requester = AccountCaller { conn, id, origin: self.origin_of(conn), ticket };
         // Check sizes first, so that a deferred request holds little memory.
         let checked = match &request {
-            AccountRequest::Login { .. } | AccountRequest::Register { .. } => asks::validate_request(&request),
+            AccountRequest::Login { .. } | AccountRequest::Register { .. } => handlers::validate_request(&request),
             AccountRequest::Administer(AdminRequest::Add { .. }) => {
-                self.authorize(conn, Permission::Administer).and(asks::validate_request(&request))
+                self.authorize(conn, Permission::Administer).and(handlers::validate_request(&request))
             }
             AccountRequest::RemoveKey { .. }
             | AccountRequest::Administer(AdminRequest::Change { .. } | AdminRequest::Uninvite { .. })
-                if asks::is_deferrable(&request) =>
+                if handlers::is_deferrable(&request) =>
             {
                 Ok(())
             }

@@ -4,8 +4,8 @@
 //! a restart that time counts from the last timestamp in its log, which an idle cluster therefore keeps current.
 
 use super::{APPLY_STALL_TIMEOUT, LogLevel, Node};
+use crate::chat::authorization::Permission;
 use crate::chat::command::{Command, ServerCommand};
-use crate::chat::rights::Permission;
 use crate::limits;
 use crate::talk::{ErrorCode, Response};
 use crate::types::{ConnId, LogIndex, Span, Tick};

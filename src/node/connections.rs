@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::pace::RateLimiter;
+use super::rate_limiter::RateLimiter;
 use crate::chat::command::{KeyId, OpenCommand, SecretHash};
 use crate::doors::Codec;
 use crate::limits;

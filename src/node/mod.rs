@@ -22,7 +22,7 @@
 //! - [`fanout`]: delivery to subscribers.
 
 mod accounts;
-mod applying;
+mod apply;
 mod auth_mode;
 mod availability;
 mod commands;
@@ -30,26 +30,26 @@ mod confusables;
 mod connections;
 mod fairness;
 pub mod fanout;
-mod figures;
+mod feature_levels;
+mod history;
 mod identity;
-mod keeping;
-mod levels;
-pub mod pace;
-mod past;
+mod interface;
+mod maintenance;
+mod metrics;
 mod presence;
 mod proposer;
+pub mod rate_limiter;
 mod rejections;
 mod requests;
 mod revocation;
 mod rooms;
-mod seam;
 mod search;
 
 pub use crate::types::LogLevel;
 pub use accounts::{HashJob, HashResult};
 pub use identity::BANNED_MESSAGE;
+pub use interface::{Effect, Input, LogEvent, Setup};
 pub(crate) use rejections::CredentialKind;
-pub use seam::{Effect, Input, LogEvent, Setup};
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -98,10 +98,10 @@ pub struct Node {
     connections: connections::Connections,
     fanout: fanout::Fanout,
     proposer: proposer::Proposer,
-    maintenance: keeping::MaintenanceState,
+    maintenance: maintenance::MaintenanceState,
     /// The retained log range and checkpoints.
     holdings: RetentionStatus,
-    apply_progress: applying::ApplyProgress,
+    apply_progress: apply::ApplyProgress,
     queries: requests::PendingQueries,
     searches: BTreeMap<ConnId, search::ActiveSearch>,
     pending_auth: accounts::PendingAuth,
@@ -138,8 +138,8 @@ pub struct Node {
     stopping: bool,
     stopped: bool,
     partial_event: Vec<u8>,
-    counters: figures::NodeCounters,
-    history: past::HistoryRecorder,
+    counters: metrics::NodeCounters,
+    history: history::HistoryRecorder,
     presence: presence::Presence,
     access: identity::AccessControl,
 }
@@ -167,9 +167,9 @@ impl Node {
             connections: connections::Connections::default(),
             fanout: fanout::Fanout::default(),
             proposer: proposer::Proposer::default(),
-            maintenance: keeping::MaintenanceState::default(),
+            maintenance: maintenance::MaintenanceState::default(),
             holdings: RetentionStatus::default(),
-            apply_progress: applying::ApplyProgress::default(),
+            apply_progress: apply::ApplyProgress::default(),
             queries: requests::PendingQueries::default(),
             pending_auth: accounts::PendingAuth::new(seed),
             commands: BlobBuilder::default(),
@@ -195,8 +195,8 @@ impl Node {
             stopping: false,
             stopped: false,
             partial_event: Vec::new(),
-            counters: figures::NodeCounters::default(),
-            history: past::HistoryRecorder::default(),
+            counters: metrics::NodeCounters::default(),
+            history: history::HistoryRecorder::default(),
             presence: presence::Presence::default(),
             access: identity::AccessControl { contact, ..Default::default() },
         })

@@ -1,7 +1,7 @@
 //! Counts and logs rejected credentials. Only the kind and the source are recorded: even a user name may be a
 //! mistyped password.
 
-use super::pace::RateLimiter;
+use super::rate_limiter::RateLimiter;
 use super::{LogLevel, Node};
 use crate::figures::MetricsPage;
 use crate::limits;

@@ -9,10 +9,10 @@ use super::accounts::DeferredRequest;
 use super::connections::Caller;
 use super::fairness::ReadSlots;
 use super::identity::ACCOUNTS_LEVEL;
-use super::{CredentialKind, Effect, Node, levels};
+use super::{CredentialKind, Effect, Node, feature_levels};
 use crate::chat::accounts::Principal;
+use crate::chat::authorization::{AUDIT_ROOM, Permission, authorize};
 use crate::chat::command::{Command, KeyId, OpenCommand, ServerCommand};
-use crate::chat::rights::{AUDIT_ROOM, Permission, authorize};
 use crate::chat::{Room, admission};
 use crate::cluster::ReplicaRole;
 use crate::config::Routing;
@@ -378,7 +378,7 @@ impl Node {
             repairing: self.halted.is_some() || self.cluster.is_repairing(),
             address: me.map_or_else(String::new, |me| me.address(me.client_port)),
             level: self.state.level(),
-            supports: levels::SUPPORTED_LEVEL,
+            supports: feature_levels::SUPPORTED_LEVEL,
             serves: self.is_serving(),
             configured_auth: Some(self.config.chat.auth),
         }

@@ -13,9 +13,9 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::EXIT_REJECTED;
-use super::asking::{Failure, Requester};
 use super::json::to_json;
 use super::render::{columns, sanitize};
+use super::requester::{Failure, Requester};
 use super::time::{now_ms, rfc3339};
 use crate::agent::calls::{Event, Options, Query, user_name};
 use crate::cli::accounts::{AccountCommand, AdminCommand, PasswordSource};

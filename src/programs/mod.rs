@@ -1,15 +1,15 @@
 //! The client commands and their shared parts: exit codes, signal handling, connection status and output.
 
 pub mod accounts;
-pub mod asking;
+pub mod backlog;
 pub mod chat;
 pub mod json;
 pub mod lines;
-pub mod past;
+pub mod recent;
 pub mod render;
+pub mod requester;
 pub mod search;
 pub mod send;
-pub mod shown;
 pub mod tail;
 pub mod time;
 

@@ -4,14 +4,14 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 
+use super::backlog::Backlog;
 use super::json;
-use super::past::Backlog;
+use super::recent::ShownMessages;
 use super::render::{self, Style};
-use super::shown::ShownMessages;
 use super::time::LocalClock;
 use crate::agent::calls::{Event, Options, Query, Ticket};
 use crate::agent::subscriptions;
-use crate::chat::rights::AUDIT_ROOM;
+use crate::chat::authorization::AUDIT_ROOM;
 use crate::client::link::Client;
 use crate::limits;
 use crate::programs::{self, ConnectionStatus, Output, OutputError, print_error};

@@ -2,10 +2,10 @@
 //! stops reading from a client that does not consume its responses or whose commands the node cannot accept yet, so the
 //! kernel's socket buffers apply backpressure.
 
-mod allowance;
-mod hearing;
-mod pacing;
+mod budget;
+mod dispatch;
 mod proxied;
+mod rate_limit;
 
 use std::net::{IpAddr, Shutdown, SocketAddr};
 use std::sync::Arc;
@@ -16,24 +16,24 @@ use mio::{Interest, Token};
 use socket2::{SockRef, TcpKeepalive};
 
 use super::certificates::Certificates;
-use super::complaints::WarningLimiter;
 use super::connection::{Connection, ConnectionState, EventSource, ReadStatus, SendStatus, TlsRequired};
 use super::listener::ConnectionCounter;
-use super::ready::ReadyList;
+use super::ready_list::ReadyList;
 use super::stream::DetectingStream;
+use super::warnings::WarningLimiter;
 use super::{LoopContext, TimerKey};
-use crate::agent::resident::ProxyMessage;
+use crate::agent::proxy_session::ProxyMessage;
 use crate::doors::{self, ClientProtocol, TimeoutAction, web};
 use crate::limits;
 use crate::node::{BANNED_MESSAGE, Input, Node};
 use crate::ordered_table::OrderedTable;
 use crate::talk::{AuthMode, Response};
 use crate::types::{ConnId, Now, Origin, Tick};
-pub use allowance::SendBudget;
-use allowance::{ClientQuota, ReadBudget};
-use hearing::{Dispatch, dispatch_next};
-use pacing::ClientRateLimiter;
+pub use budget::SendBudget;
+use budget::{ClientQuota, ReadBudget};
+use dispatch::{Dispatch, dispatch_next};
 use proxied::{ProxiedClients, RequestGate};
+use rate_limit::ClientRateLimiter;
 
 /// TCP keepalive: probes an idle client after one minute and drops it two minutes later.
 const KEEPALIVE: TcpKeepalive =

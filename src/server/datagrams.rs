@@ -11,9 +11,9 @@ use mio::net::UdpSocket;
 use mio::{Interest, Registry, Token};
 use socket2::{Domain, Protocol, Socket, Type};
 
-use super::complaints::WarningLimiter;
 use super::handshake::check_same_cluster;
 use super::replay::ReplayWindow;
+use super::warnings::WarningLimiter;
 use crate::cluster::message::{Datagram, SenderIdentity};
 use crate::config::Secret;
 use crate::limits;

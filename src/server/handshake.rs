@@ -23,7 +23,7 @@ use crate::wire::frame::LENGTH_BYTES;
 use crate::wire::peer::{ENCRYPTED_SINCE, Handshake, MAGIC, decode_handshake, encode_handshake};
 use crate::wire::{Error, common_version};
 
-use super::sealing::{LinkCipher, NoiseOffers, accept};
+use super::encryption::{LinkCipher, NoiseOffers, accept};
 
 /// This server's identity and what it requires of its peers.
 #[derive(Clone, Debug)]

@@ -7,8 +7,8 @@ use mio::net::TcpStream;
 
 use super::buffer::Buffer;
 use super::connection::{ReadStatus, SendStatus, write};
+use super::encryption::LinkCipher;
 use super::handshake::PeerHandshake;
-use super::sealing::LinkCipher;
 use crate::limits;
 use crate::types::{Boot, ConnId, DirectoryId, ServerId, Tick};
 

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 use mio::{Events, Poll, Token};
 
 use super::clock::Clock;
+use super::event_loop::{LAST_FIXED_TOKEN, PEER_LISTENER};
 use super::listener::{Accepted, Listener};
 use super::peers::{PeerAddress, Peers};
-use super::poll::{LAST_FIXED_TOKEN, PEER_LISTENER};
 use super::timers::Timers;
 use super::{ConnIdAllocator, LoopContext, TimerKey};
 use crate::cluster::message::{ClusterMessage, SenderIdentity};

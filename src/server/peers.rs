@@ -10,11 +10,11 @@ use mio::net::TcpStream;
 use mio::{Interest, Token};
 use socket2::SockRef;
 
-use super::complaints::WarningLimiter;
 use super::connection::{ReadStatus, SendStatus};
 use super::handshake::{EstablishedLink, HandshakeParams, PeerHandshake};
 use super::link::{LinkState, PeerLink};
-use super::ready::ReadyList;
+use super::ready_list::ReadyList;
+use super::warnings::WarningLimiter;
 use super::{LoopContext, TimerKey};
 use crate::cluster::message::SenderIdentity;
 use crate::config::{Secret, Timing};

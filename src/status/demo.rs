@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use super::ask::{StatusClient, survey};
 use super::health::Health;
+use super::query::{StatusClient, survey};
 use super::report::ClusterReport;
 use crate::config;
 use crate::programs::time::now_ms;

@@ -1,7 +1,7 @@
 //! Cluster status: queries all servers in parallel, evaluates their health and formats the result. Also the local demo
 //! cluster.
 
-pub mod ask;
 pub mod demo;
 pub mod health;
+pub mod query;
 pub mod report;

@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
-use super::ask::Survey;
 use super::health::{ServerRow, Verdict, evaluate};
+use super::query::Survey;
 use crate::programs::render::{columns, sanitize};
 use crate::programs::time;
 use crate::talk::{ClusterEvent, Role, StatusRow};
@@ -281,7 +281,7 @@ impl<'a> JsonRow<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::status::ask::QueryError;
+    use crate::status::query::QueryError;
     use crate::talk::ServerAddress;
     use crate::types::ServerId;
 

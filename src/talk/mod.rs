@@ -14,14 +14,14 @@
 //! - [`ClusterHistory`]: a server's recent cluster history.
 
 mod account;
-mod act;
-mod answer;
-mod ask;
-mod code;
-mod item;
+mod error_code;
+mod event;
+mod history;
 mod name;
 mod notice;
-mod past;
+mod operation;
+mod request;
+mod response;
 mod room;
 mod search;
 
@@ -29,13 +29,13 @@ pub use account::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
     InvitationInfo, KeyInfo, KeySecret, KeySpec, Scope, SecretString, TokenScope,
 };
-pub use act::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
-pub use answer::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow};
-pub use ask::{Request, StartAt, StopAt};
-pub use code::ErrorCode;
-pub use item::{EventKind, RoomEvent};
+pub use error_code::ErrorCode;
+pub use event::{EventKind, RoomEvent};
+pub use history::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerActivity};
 pub use name::Name;
 pub use notice::Notice;
-pub use past::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerActivity};
+pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
+pub use request::{Request, StartAt, StopAt};
+pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow};
 pub use room::{Amendment, Privacy, RoomChange, RoomRole};
 pub use search::{Hit, Hits, Search};

@@ -8,12 +8,12 @@
 
 mod append;
 pub mod auth;
-mod careful;
 pub mod checkpoint;
 pub mod command;
 pub mod datagram;
 pub mod entry;
 pub mod frame;
+mod no_prealloc;
 pub mod peer;
 pub mod search;
 pub(crate) mod varint;
@@ -21,7 +21,7 @@ pub(crate) mod varint;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-use careful::NoPrealloc;
+use no_prealloc::NoPrealloc;
 
 /// A decoding error, which is always caused by the sender.
 #[derive(Clone, Debug, PartialEq, Eq)]

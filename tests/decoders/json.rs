@@ -5,7 +5,7 @@ use std::sync::{Arc, PoisonError};
 
 use stats_alloc::Region;
 use syncnet::doors::web::HttpProtocol;
-use syncnet::doors::web::page::{WebSocketState, asked};
+use syncnet::doors::web::page::{WebSocketState, requests};
 use syncnet::doors::{ClientMessage, DecodeResult};
 use syncnet::limits::{CLIENT_FRAME_BYTES_MAX, HTTP_BODY_BYTES_MAX};
 use syncnet::talk::AuthMode;
@@ -92,7 +92,7 @@ fn websocket_requests_allocate_a_small_multiple_of_their_size() {
     let is_accepted = |template: &str, element: &str| {
         let request = fill(template, element, CLIENT_FRAME_BYTES_MAX);
         let region = Region::new(ALLOCATOR);
-        let result = asked::read(request.as_bytes(), &WebSocketState::default());
+        let result = requests::read(request.as_bytes(), &WebSocketState::default());
         let allocated = region.change().bytes_allocated;
         assert!(allocated <= 6 * request.len(), "{template} with {element}: {allocated}");
         result.is_ok()

@@ -11,7 +11,7 @@ use syncnet::cluster::message::{
 };
 use syncnet::config::Secret;
 use syncnet::limits;
-use syncnet::server::sealing::NoiseOffers;
+use syncnet::server::encryption::NoiseOffers;
 use syncnet::types::{Boot, ClusterId, DirectoryId, GroupId, LogIndex, RingPosition, ServerId, Term};
 use syncnet::wire::auth::{LinkSide, link_proof};
 use syncnet::wire::datagram::{DatagramEnvelope, decode_datagram, encode_datagram};

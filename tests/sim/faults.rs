@@ -8,8 +8,8 @@ use syncnet::rng::{Rng, mix};
 use syncnet::types::{Span, Tick};
 
 use super::clock::NOMINAL_RATE;
+use super::fault_sequences::FIRST_SEQUENCE_NUMBER;
 use super::plan::{Fault, format_time, server_id};
-use super::recipes::FIRST_SEQUENCE_NUMBER;
 use super::world::{SimEvent, World};
 
 /// Salt that separates the fault RNGs from all others.

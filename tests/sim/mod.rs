@@ -52,7 +52,7 @@
 //! | the truncated tail is not zeroed | same | seed 4: a segment has data after its end |
 //! | the error of a sync is ignored | `log::writer`, `sync_file` | seed 1: the server keeps running after a failed sync |
 //! | a checkpoint's digest isn't compared | `keep::making` | the `OtherStates` sabotage: no server reports the mismatch |
-//! | a trim doesn't wait until a majority agrees | `keep::keeper` | seed 9: entries are removed before a majority announces their digest |
+//! | a trim doesn't wait until a majority agrees | `keep::worker` | seed 9: entries are removed before a majority announces their digest |
 //! | a hole counts as durable | `cluster::replication::repair`, `durable` | seed 4: a server acknowledges an unreadable entry |
 //! | a server with holes becomes a candidate | `cluster::election::nomination`, `may_campaign` | seed 4: a candidate has an unreadable entry |
 //! | a vote from a non-member data directory counts | `cluster::election::votes`, `on_vote_response` | seed 5: a leader without a majority's votes |
@@ -65,34 +65,34 @@
 // Two test binaries share this module, and each uses only part of it.
 #![allow(dead_code)]
 
-pub mod absences;
-pub mod acts;
-pub mod ages;
-pub mod ambushes;
+pub mod accounts;
 pub mod authorization;
-pub mod callers;
+pub mod client_hangs;
+pub mod clients;
 pub mod clock;
-pub mod counts;
+pub mod coverage;
+pub mod coverage_minimums;
 pub mod disk;
+pub mod durability;
+pub mod expiry;
+pub mod fault_sequences;
 pub mod faults;
-pub mod held;
-pub mod members;
-pub mod minimums;
+pub mod http_clients;
+pub mod leadership_transfer;
 pub mod mixes;
 pub mod more_faults;
 pub mod net;
-pub mod numbers;
 pub mod oracle;
-pub mod people;
 pub mod plan;
 pub mod quorums;
-pub mod recipes;
 pub mod run;
 pub mod sabotage;
 pub mod script;
+pub mod sequences;
 pub mod server;
 pub mod shrink;
-pub mod steering;
+pub mod storage_workers;
 pub mod streams;
-pub mod threads;
+pub mod triggers;
+pub mod workload;
 pub mod world;

@@ -15,11 +15,11 @@ use syncnet::types::{ClientSeq, Lamport, LogIndex, Position, RoomId, Seq, Server
 use syncnet::wire::entry;
 use syncnet::wire::peer::PeerMessage;
 
-use super::ages::{self, ExpiryChecker};
-use super::counts::Coverage;
-use super::members::{PrivateRoomAccess, check_author};
-use super::numbers::SequenceChecker;
+use super::accounts::{PrivateRoomAccess, check_author};
+use super::coverage::Coverage;
+use super::expiry::{self, ExpiryChecker};
 use super::plan::server_id;
+use super::sequences::SequenceChecker;
 
 /// A room event according to the committed log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -337,7 +337,7 @@ impl Oracle {
         self.expiry.after(&before, (stamp, command), &self.model, logged, coverage)?;
         self.sequences.check_applied((index, command), has_session, logged, &self.model)?;
         let keyed = match command {
-            Command::Act(numbered) => ages::key_of(&numbered.act).is_some(),
+            Command::Act(numbered) => expiry::key_of(&numbered.act).is_some(),
             // Other commands, such as an operator's, may be repeated.
             _ => true,
         };

@@ -14,7 +14,7 @@ use syncnet::node::Input;
 use syncnet::types::{AppendId, DirectoryId, LogIndex, ServerId, Term};
 use syncnet::wire::peer::PeerMessage;
 
-use super::counts::Coverage;
+use super::coverage::Coverage;
 use super::plan::server_id;
 
 /// A term and the vote cast in it: the candidate and its data directory.

@@ -9,7 +9,7 @@ use syncnet::log::recovery::OpenError;
 use syncnet::rng::Rng;
 use syncnet::types::{LogIndex, Span};
 
-use super::counts::Coverage;
+use super::coverage::Coverage;
 use super::faults::InjectedFault;
 use super::mixes::{Mix, STANDARD_OPERATIONS_MIN, STANDARD_SPAN};
 use super::plan::{Fault, server_id};

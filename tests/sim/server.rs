@@ -4,11 +4,11 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use syncnet::agent::residents::ProxyPool;
+use syncnet::agent::proxy_pool::ProxyPool;
 use syncnet::chat::command::PasswordHash;
 use syncnet::cluster::message::Entry;
-use syncnet::keep::keeper::MaintenanceWorker;
 use syncnet::keep::open::OpenedData;
+use syncnet::keep::worker::MaintenanceWorker;
 use syncnet::limits;
 use syncnet::log::reader::LogReader;
 use syncnet::log::reader::queue::{ReaderJob, ReaderQueue};
@@ -24,13 +24,13 @@ use syncnet::types::{
 use syncnet::wire::command::decode_operation;
 use syncnet::wire::datagram::{DatagramEnvelope, encode_datagram};
 
-use super::ambushes::Trigger;
 use super::clock::Clock;
 use super::disk::ServerDisk;
-use super::held::DurabilityModel;
+use super::durability::DurabilityModel;
 use super::net::LinkData;
 use super::plan::server_id;
-use super::threads::DiskStep;
+use super::storage_workers::DiskStep;
+use super::triggers::Trigger;
 use super::world::{SimEvent, World};
 
 /// The duration of one full scrub of a disk.

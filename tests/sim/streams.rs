@@ -9,7 +9,7 @@ use syncnet::node::Input;
 use syncnet::types::{ConnId, Origin, Tick};
 use syncnet::wire::frame::{Split, split};
 
-use super::people::Conn;
+use super::clients::Conn;
 use super::plan::server_id;
 use super::server::Arrival;
 use super::world::{SimEvent, World};

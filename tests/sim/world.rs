@@ -10,20 +10,20 @@ use syncnet::rng::Rng;
 use syncnet::talk::Response;
 use syncnet::types::{ConnId, Lsn, Span, Term, Tick};
 
+use super::accounts::Operator;
 use super::authorization::Authorization;
-use super::callers::HttpClient;
-use super::counts::Coverage;
+use super::clients::{Conn, SimClient};
+use super::coverage::Coverage;
+use super::fault_sequences::{FaultSequences, Step};
 use super::faults::{Healing, InjectedFault};
-use super::members::Operator;
+use super::http_clients::HttpClient;
 use super::net::{LinkData, Net};
 use super::oracle::Oracle;
-use super::people::{Conn, SimClient};
 use super::plan::{Plan, format_time};
 use super::quorums::QuorumChecker;
-use super::recipes::{FaultSequences, Step};
 use super::sabotage::Sabotage;
 use super::server::{Arrival, Server};
-use super::threads::DiskStep;
+use super::storage_workers::DiskStep;
 
 /// A scheduled event.
 #[derive(Clone, Debug)]

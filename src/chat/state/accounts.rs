@@ -1,9 +1,9 @@
 //! Applies changes to accounts, keys, invitations and bans.
 
 use super::super::accounts::{Account, FormerKey, Invitation, Principal, holder_of};
+use super::super::authorization::{AUDIT_ROOM, Permission, authorize};
 use super::super::bans::Ban;
 use super::super::command::{AccountCommand, Actor, Change, KeyId, NewKey, PasswordHash};
-use super::super::rights::{AUDIT_ROOM, Permission, authorize};
 use super::super::sessions::Session;
 use super::super::shares::{Owner, has_share};
 use super::super::versions::Tenure;

@@ -3,9 +3,9 @@
 use std::ops::RangeInclusive;
 
 use super::super::accounts::Principal;
+use super::super::authorization::{Permission, authorize};
 use super::super::command::{Command, LeaderCommand};
 use super::super::reminders::{Creator, Reminder};
-use super::super::rights::{Permission, authorize};
 use super::super::rooms::Room;
 use super::super::shares::{Entry, Owner, has_share};
 use super::{EventLocations, State};

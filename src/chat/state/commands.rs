@@ -1,8 +1,8 @@
 //! Applies the commands that are not session operations: opening a session, and server and leader commands.
 
 use super::super::accounts::Principal;
+use super::super::authorization::{Permission, authorize};
 use super::super::command::{LeaderCommand, OpenCommand, ServerCommand};
-use super::super::rights::{Permission, authorize};
 use super::super::shares::Quota;
 use super::{EventLocations, Reply, State};
 use crate::limits;

@@ -3,7 +3,7 @@
 use super::super::accounts::{Principal, holder_of};
 use super::super::command::{KeyId, Stamp};
 use super::super::dedup::PostedMessage;
-use super::super::marks;
+use super::super::read_markers;
 use super::super::recent::RecentMessage;
 use super::super::sessions::Session;
 use super::super::shares::{Entry, Owner};
@@ -104,7 +104,7 @@ impl State {
             let can_see = |account| {
                 !is_hardened || self.rooms.get(room).is_some_and(|room| self.rooms.is_visible(Some(account), room))
             };
-            let mentioned = marks::mentioned_names(text)
+            let mentioned = read_markers::mentioned_names(text)
                 .filter_map(|name| self.accounts.named(&name))
                 .filter(|account| can_see(account.id));
             mentioned.for_each(|account| self.read_markers.add_mention(account.id, room, seq));

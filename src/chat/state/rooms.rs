@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::super::accounts::Principal;
+use super::super::authorization;
 use super::super::command::KeyId;
 use super::super::groups::Group;
 use super::super::private_names::CONTESTED;
-use super::super::rights;
 use super::super::rooms::Room;
 use super::super::shares::{Owner, Quota};
-use super::acts::room_outcome;
+use super::operations::room_outcome;
 use super::{EventLocations, State};
 use crate::limits;
 use crate::talk::{ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
@@ -167,7 +167,7 @@ impl State {
         let user = self.accounts.named(&user.folded).ok_or(ErrorCode::NoSuchAccount)?.id;
         let group = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?.group.as_deref();
         let privacy = group.map_or(Privacy::Everybody, |group| group.privacy);
-        let own_role = rights::effective_role(self.principal_of(id)?, group).unwrap_or(RoomRole::Member);
+        let own_role = authorization::effective_role(self.principal_of(id)?, group).unwrap_or(RoomRole::Member);
         let target_role = group.and_then(|group| group.role(user));
         let outranks = own_role == RoomRole::Owner || target_role.max(role) < Some(RoomRole::Moderator);
         let is_permitted = if user == own { role < Some(own_role) } else { outranks };

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::chat::accounts::Account;
-use crate::chat::rights::AUDIT_ROOM;
+use crate::chat::authorization::AUDIT_ROOM;
 use crate::talk::{AccountRole, AuthMode, Scope, TokenScope};
 use crate::types::{AccountId, Network, Origin};
 

@@ -1,8 +1,8 @@
 //! Randomized histories, which find bugs that hand-written cases miss.
 
 use super::*;
+use crate::chat::authorization::AUDIT_ROOM;
 use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
-use crate::chat::rights::AUDIT_ROOM;
 use crate::rng::Rng;
 use crate::talk::{
     AccountRole, Amendment, AuthMode, ErrorCode, IdempotencyKey, Notice, Operation, OperationHeader, Outcome,

@@ -23,7 +23,7 @@ pub(super) fn three_users() -> (TestLog, [SessionId; 3]) {
 impl TestLog {
     pub(super) fn perform(&mut self, id: SessionId, operation: Operation<'static>) -> Outcome {
         let (outcome, _) = self.next(id, |head, user| Command::Act(SequencedOperation { head, user, act: operation }));
-        assert_eq!(super::image::build(self.state.rows()).as_ref(), Ok(&self.state), "snapshot should round-trip");
+        assert_eq!(super::snapshot::build(self.state.rows()).as_ref(), Ok(&self.state), "snapshot should round-trip");
         outcome
     }
 

@@ -139,7 +139,7 @@ fn one_network_does_not_use_up_the_accounts() {
 
 #[test]
 fn read_markers_are_shared() {
-    let mut markers = marks::ReadMarkers::default();
+    let mut markers = read_markers::ReadMarkers::default();
     let (ann, bob) = (AccountId(1), AccountId(2));
     (0..196_608).for_each(|n| markers.advance(bob, RoomId(n), Seq(1)));
     let new = RoomId(u64::MAX);

@@ -1,12 +1,12 @@
 //! Tests of the whole consensus core, with several servers running in virtual time.
 
 mod admission;
-mod by_hand;
-mod checks;
+mod arbitrary;
 mod disk;
 mod harness;
-mod nonsense;
+mod invariants;
+mod outputs;
 mod random;
 mod repair;
 mod scenarios;
-mod wants;
+mod scripted;

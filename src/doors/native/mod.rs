@@ -7,14 +7,14 @@
 //! new version.
 
 mod accounts;
-mod answers;
-mod asks;
-mod conversation;
+mod connection;
 mod fields;
+mod requests;
+mod responses;
 
-pub use answers::{ResponseFrame, decode_response, encode_event, encode_response};
-pub use asks::{RequestFrame, decode_request, encode_request};
-pub use conversation::NativeProtocol;
+pub use connection::NativeProtocol;
+pub use requests::{RequestFrame, decode_request, encode_request};
+pub use responses::{ResponseFrame, decode_response, encode_event, encode_response};
 
 /// The supported protocol versions: (lowest, highest).
 pub const VERSIONS: (u16, u16) = (1, 2);

@@ -1,10 +1,10 @@
 //! Holds back the status line of a read until the node has authorized every room in the request.
 
-use super::follow::{self, HttpSubscriber};
-use super::refusal::HttpError;
+use super::error::HttpError;
 use super::reply::Responder;
 use super::request::HttpRequest;
 use super::stream::StreamFormat;
+use super::subscribe::{self, HttpSubscriber};
 use super::{HttpStage, socket, stage_after};
 use crate::talk::{Request, Response};
 
@@ -43,11 +43,11 @@ impl Authorizing {
 
     /// Prepares the response to `/ROOMS/auth`. Also returns the lookups to send.
     pub fn probe(responder: Responder, rooms: &str) -> Result<(Authorizing, Vec<Request>), HttpError> {
-        let lookups = follow::count_rooms(rooms)?;
+        let lookups = subscribe::count_rooms(rooms)?;
         let mut response = Vec::new();
         responder.json(200, r#"{"success":true}"#, &mut response);
         let requests =
-            follow::room_names(rooms).map(|name| Request::Lookup { id: 0, name: name.to_string(), fresh: false });
+            subscribe::room_names(rooms).map(|name| Request::Lookup { id: 0, name: name.to_string(), fresh: false });
         Ok((
             Authorizing { responder, response, next: stage_after(responder), lookups, rooms: Vec::new() },
             requests.collect(),

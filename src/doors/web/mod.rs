@@ -5,26 +5,26 @@
 //! [`stream`] write the responses.
 
 mod authorizing;
-mod follow;
+mod error;
 pub mod hooks;
+mod hosts;
 mod json;
 mod monitoring;
-mod names;
 pub mod page;
+mod pending;
 mod publish;
-mod refusal;
 mod reply;
 mod request;
-mod results;
 mod routes;
 mod socket;
 mod source;
 mod stream;
+mod subscribe;
 mod tokens;
 
-pub use names::AllowedHosts;
+pub(crate) use error::HttpError;
+pub use hosts::AllowedHosts;
 pub(crate) use publish::AUTHOR;
-pub(crate) use refusal::HttpError;
 pub(crate) use source::{Gate, RequestSource};
 pub use stream::StreamFormat;
 pub use tokens::Tokens;
@@ -33,20 +33,20 @@ use core::net::IpAddr;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::agent::resident::ProxyMessage;
+use crate::agent::proxy_session::ProxyMessage;
 use crate::config::HttpTrust;
 use crate::doors::{ClientMessage, Codec, DecodeResult, TimeoutAction};
 use crate::limits;
 use crate::talk::{AccountInfo, AccountRequest, AccountResponse, AuthMode, ErrorCode, KeySecret, Request, Response};
 use crate::types::{Origin, ServerId};
 use authorizing::Authorizing;
-use follow::HttpSubscriber;
 use page::WebSocketState;
+use pending::PendingResponse;
 use reply::Responder;
 use request::{HttpParser, HttpRequest, ParseResult};
-use results::PendingResponse;
 use routes::{METHODS, Route, route};
 use socket::Incoming;
+use subscribe::HttpSubscriber;
 use tokens::TokenId;
 
 /// Access control settings and the message size limit of the HTTP API.
@@ -302,14 +302,14 @@ impl HttpProtocol {
             }
             HttpStage::Chatting(state) => match socket::read_message(bytes) {
                 Ok(Incoming::Incomplete) => DecodeResult::Incomplete,
-                Ok(Incoming::Text(text, used)) => match page::asked::read(&text, state) {
+                Ok(Incoming::Text(text, used)) => match page::requests::read(&text, state) {
                     Ok(message) => {
                         state.on_request(&message);
                         DecodeResult::Complete(Some(message), used)
                     }
                     Err(text) => {
                         let refused = Response::Refused { id: 0, code: ErrorCode::Malformed, text };
-                        page::told::encode_response(&refused, &[], out);
+                        page::responses::encode_response(&refused, &[], out);
                         DecodeResult::Complete(None, used)
                     }
                 },
@@ -559,7 +559,7 @@ impl HttpProtocol {
             }
             HttpStage::Chatting(mut state) => {
                 state.on_response(response);
-                page::told::encode_response(response, &self.access.servers, out);
+                page::responses::encode_response(response, &self.access.servers, out);
                 let is_finished = matches!(response, Response::Fatal { .. });
                 if is_finished {
                     out.extend_from_slice(&socket::close_frame(socket::NORMAL));

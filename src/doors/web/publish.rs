@@ -7,10 +7,10 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 
+use super::error::HttpError;
 use super::json::{Document, Json};
-use super::refusal::HttpError;
 use super::request::HttpRequest;
-use crate::agent::resident::ProxyMessage;
+use crate::agent::proxy_session::ProxyMessage;
 use crate::limits;
 use crate::plain::PlainText;
 use crate::talk::{IdempotencyKey, KeySecret, Notice};

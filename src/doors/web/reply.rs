@@ -1,6 +1,6 @@
 //! Writes fixed-length responses: text, JSON, or a minimal HTML page for browsers.
 
-use super::refusal::HttpError;
+use super::error::HttpError;
 use super::request::HttpRequest;
 
 /// Writes a response in the form that the request calls for.

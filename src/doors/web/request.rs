@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::refusal::HttpError;
+use super::error::HttpError;
 use crate::limits;
 
 /// A complete HTTP request.

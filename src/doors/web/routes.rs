@@ -1,8 +1,8 @@
 //! Maps request paths to routes, and defines which routes need credentials.
 
+use super::error::HttpError;
 use super::hooks::WebhookSender;
 use super::page::files;
-use super::refusal::HttpError;
 use super::request::HttpRequest;
 use super::stream::StreamFormat;
 use super::{OK, PendingResponse};

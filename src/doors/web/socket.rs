@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha1::{Digest, Sha1};
 
-use super::refusal::HttpError;
+use super::error::HttpError;
 use super::request::HttpRequest;
 use crate::limits;
 

@@ -6,7 +6,7 @@ use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
 
-use super::refusal::HttpError;
+use super::error::HttpError;
 use super::request::HttpRequest;
 use crate::config::Secret;
 use crate::talk::KeySecret;

@@ -1,15 +1,15 @@
 //! Tests for the maintenance worker: checkpoints are validated against the disk, only unneeded data is removed,
 //! corruption is reported and repaired, and the directory reopens after a crash at any point.
 
-mod damage;
+mod corruption;
 mod search;
 mod transfer;
 
 use std::collections::BTreeMap;
 
-use super::keeper::{MaintenanceStep, MaintenanceWorker};
 use super::open::OpenedData;
 use super::replay::load;
+use super::worker::{MaintenanceStep, MaintenanceWorker};
 use super::{MaintenanceJob, MaintenanceReport, RetentionStatus};
 use crate::chat::command::{Command, KeyId, OpenCommand, SecretHash, Stamp};
 use crate::chat::{OperationStatus, Reply, State};

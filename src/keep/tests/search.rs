@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::*;
 use crate::log::disk::DiskFile;
-use crate::log::index::words::file_name as words_of;
+use crate::log::index::search::file_name as words_of;
 use crate::talk::Search;
 use crate::wire::search::PreparedQuery;
 

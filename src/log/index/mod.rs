@@ -9,4 +9,4 @@ pub mod entries;
 pub mod file;
 pub mod packed;
 pub mod rooms;
-pub mod words;
+pub mod search;

@@ -10,7 +10,7 @@ use crate::limits::{
 use crate::log::FoundEvent;
 use crate::log::disk::Disk;
 use crate::log::index::entries::IndexedSegment;
-use crate::log::index::words::{SearchIndexFile, file_name};
+use crate::log::index::search::{SearchIndexFile, file_name};
 use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 use crate::wire::search::PreparedQuery;
 

@@ -24,7 +24,7 @@
 //!
 //! Depends on the writer, the reader and the index. Only maintenance and server startup use it.
 
-mod damage;
+mod corruption;
 pub mod dry_run;
 mod leftover;
 mod report;

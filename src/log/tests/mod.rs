@@ -1,7 +1,7 @@
 //! Shared fixtures for the log's tests: a small log that can be written, reopened and compared with a reference model.
 
+mod corruption;
 mod crashes;
-mod damage;
 
 use super::disk::Disk;
 use super::disk::simulated::SimDisk;

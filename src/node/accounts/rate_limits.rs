@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::limits;
-use crate::node::pace::RateLimiter;
+use crate::node::rate_limiter::RateLimiter;
 use crate::talk::{ErrorCode, Name};
 use crate::types::{AccountId, Origin, Span, Tick};
 

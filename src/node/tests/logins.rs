@@ -204,7 +204,7 @@ fn confusable_and_reserved_names_are_rejected() {
 #[test]
 fn read_marker_that_cannot_be_stored_is_not_proposed_forever() {
     let mut server = server_with_ann();
-    let audit = server.node.state().room_named(None, crate::chat::rights::AUDIT_ROOM).unwrap().id;
+    let audit = server.node.state().room_named(None, crate::chat::authorization::AUDIT_ROOM).unwrap().id;
     let deleted_account = AccountId(u64::MAX);
     server.node.read_markers.insert((deleted_account, audit), Seq(1));
     server.node.read_markers_due = Some(server.now().tick);

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::agent::calls::{Options, Query};
 use crate::client::key::Replacement;
-use crate::programs::asking::{Failure, Requester};
+use crate::programs::requester::{Failure, Requester};
 use crate::programs::{print_error, rejection_code};
 use crate::talk::{AccountRequest, AccountResponse, ErrorCode, KeySecret};
 use crate::tls::trust::TlsConnector;

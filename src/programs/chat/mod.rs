@@ -1,7 +1,7 @@
 //! The interactive chat of `syncnet`.
 
 pub mod commands;
+mod completion;
 pub mod model;
-mod names;
 mod screen;
 pub mod terminal;

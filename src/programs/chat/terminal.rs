@@ -15,8 +15,8 @@ use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{Editor, ExternalPrinter};
 
+use super::completion::Completions;
 use super::model::{ChatModel, Effect};
-use super::names::Completions;
 use super::screen::AbovePrompt;
 use crate::agent::calls::{Call, Event, Options};
 use crate::client::link::Client;

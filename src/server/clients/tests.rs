@@ -15,7 +15,7 @@ use crate::doors::native::decode_response;
 use crate::doors::web;
 use crate::node::Setup;
 use crate::server::ConnIdAllocator;
-use crate::server::poll::LAST_FIXED_TOKEN;
+use crate::server::event_loop::LAST_FIXED_TOKEN;
 use crate::server::timers::Timers;
 use crate::talk::AuthMode;
 use crate::tls::tests::issued;

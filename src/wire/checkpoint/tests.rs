@@ -3,7 +3,7 @@
 use super::*;
 use crate::chat::command::{Command, KeyId, LeaderCommand, OpenCommand, SecretHash, Settings, Stamp};
 use crate::chat::dedup::PostedMessage;
-use crate::chat::image::StoredOutcome;
+use crate::chat::snapshot::StoredOutcome;
 use crate::cluster::message::EntryKind;
 use crate::talk;
 use crate::talk::{ErrorCode, IdempotencyKey, Name, Operation, Outcome, SequencedOperation};

@@ -16,7 +16,7 @@ use super::operations::{self, Actor};
 use super::requests::{Requests, SentText, Target, key_number};
 use super::timeline::{Author, Message, Timeline};
 use super::{credentials, names};
-use crate::sim::counts::Coverage;
+use crate::sim::coverage::Coverage;
 
 pub struct Checker {
     pub requests: Requests,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::programs::past::{Backlog, replaces};
+use syncnet::programs::backlog::{Backlog, replaces};
 use syncnet::talk::{Amendment, RoomEvent};
 use syncnet::types::{AccountId, LogIndex, Position, Seq};
 

@@ -5,9 +5,9 @@
 //! `messages/`, `around/` (sidebar, dialogs, search) and `cluster/` are the views; `base/` has DOM, time and storage
 //! utilities.
 
-pub mod asked;
 pub mod files;
-pub mod told;
+pub mod requests;
+pub mod responses;
 
 use crate::doors::ClientMessage;
 use crate::talk::{Operation, Outcome, Response};

@@ -21,13 +21,13 @@
 //! the previous block, it is the number of that room's messages in earlier blocks. A checksum covers the rest of its
 //! block; see [`crate::log::checked_file`].
 
-mod renewal;
+mod rewrite;
 mod writer;
 
 #[cfg(test)]
 mod tests;
 
-pub use renewal::rewrite_index_file;
+pub use rewrite::rewrite_index_file;
 pub use writer::IndexFileWriter;
 
 use super::blocks::{BLOCK, BLOCK_HEADER_BYTES, Blocks, header_checksum};

@@ -1,7 +1,7 @@
 //! The chat's state for each room that it follows.
 
-use crate::programs::past::Backlog;
-use crate::programs::shown::ShownMessages;
+use crate::programs::backlog::Backlog;
+use crate::programs::recent::ShownMessages;
 use crate::types::Position;
 
 /// A room that the user follows.

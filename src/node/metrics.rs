@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Node, levels};
+use super::{Node, feature_levels};
 use crate::cluster::ReplicaRole;
 use crate::figures::{DurationHistogram, MetricsPage};
 use crate::limits;
@@ -97,7 +97,7 @@ impl Node {
         metrics.gauge(
             "syncnet_feature_level_supported",
             "Highest feature level that this binary supports.",
-            levels::SUPPORTED_LEVEL.0,
+            feature_levels::SUPPORTED_LEVEL.0,
         );
         metrics.gauge("syncnet_log_last_index", "Index of the last log entry.", cluster.last().index);
         metrics.gauge("syncnet_log_commit_index", "Index of the last entry known to be committed.", cluster.commit());

@@ -1,9 +1,9 @@
 //! The HTTP response that a request is waiting for, and how it is built from the node's response.
 
-use super::refusal::HttpError;
+use super::error::HttpError;
 use super::reply::Responder;
 use super::{OK, PLAIN, monitoring, stream};
-use crate::agent::resident::ProxyMessage;
+use crate::agent::proxy_session::ProxyMessage;
 use crate::talk::{Ack, EventKind, Notice, Outcome, Response, RoomEvent, StatusRow};
 use crate::types::{ClientSeq, SessionId};
 

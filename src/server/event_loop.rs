@@ -13,21 +13,21 @@ use mio::{Events, Poll, Token};
 
 use super::clients::{Clients, LocalRequest, SendBudget};
 use super::clock::Clock;
-use super::complaints::WarningLimiter;
 use super::datagrams::{HeartbeatSocket, ReceivedDatagram};
-use super::disk::{StorageResult, StorageWorkers};
 use super::hashing::HashWorker;
 use super::listener::{Accepted, Listeners};
 use super::logging::Logging;
+use super::loop_stats::LoopStats;
 use super::peers::Peers;
 use super::resolve::ResolvedHost;
 use super::secrets::{ReloadedSecrets, SecretReloader};
 use super::signals::{SignalAction, Signals};
+use super::storage::{StorageResult, StorageWorkers};
 use super::timers::Timers;
-use super::turns::LoopStats;
+use super::warnings::WarningLimiter;
 use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey};
-use crate::agent::resident::ProxyAction;
-use crate::agent::residents::ProxyPool;
+use crate::agent::proxy_pool::ProxyPool;
+use crate::agent::proxy_session::ProxyAction;
 use crate::doors::{ClientProtocol, native, web};
 use crate::figures::{MetricsPage, seconds};
 use crate::limits;
@@ -127,7 +127,7 @@ impl std::fmt::Debug for Server {
     }
 }
 
-/// The components of a [`Server`], created by [`start`](super::start).
+/// The components of a [`Server`], created by [`start`](super::startup).
 pub(super) struct ServerParts {
     pub(super) poll: Poll,
     pub(super) clock: Clock,

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::super::accounts::{Account, AccountKey, Accounts};
+use super::super::authorization::AUDIT_ROOM;
 use super::super::command::KeyId;
 use super::super::dedup::{IdempotencyKeys, PostedMessage};
 use super::super::digest::Digest;
@@ -10,7 +11,6 @@ use super::super::groups::Group;
 use super::super::names::Names;
 use super::super::recent::RecentMessage;
 use super::super::reminders::Reminder;
-use super::super::rights::AUDIT_ROOM;
 use super::super::rooms::{Room, Rooms};
 use super::super::sessions::{Session, Sessions};
 use super::super::shares::Owner;

@@ -411,7 +411,7 @@ fn arbitrary_peer_messages_do_not_panic() {
     for _ in 0..300 {
         let mut scripted = ScriptedServer::new(&world, id(1));
         for _ in 0..20 {
-            let message = super::nonsense::message(&mut rng);
+            let message = super::arbitrary::message(&mut rng);
             let from = 2 + rng.below(2) as usize;
             scripted.now.tick = scripted.now.tick.after(Span::from_ms(rng.below(200)));
             scripted.deliver(from, message);

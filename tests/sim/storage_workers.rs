@@ -2,7 +2,7 @@
 //! reader runs one job at a time. They do the same work as the real threads, with random durations.
 
 use syncnet::cluster::message::Record;
-use syncnet::keep::keeper::MaintenanceStep;
+use syncnet::keep::worker::MaintenanceStep;
 use syncnet::keep::{MaintenanceJob, MaintenanceReport};
 use syncnet::limits;
 use syncnet::log::Append;

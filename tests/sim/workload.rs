@@ -5,7 +5,7 @@ use syncnet::agent::calls::{Call, Input, Query, room_name, user_name};
 use syncnet::talk::{ErrorCode, IdempotencyKey, Notice, Operation, StartAt, StopAt};
 use syncnet::types::{Position, RoomId, Seq, Span};
 
-use super::people::{PendingRequest, Subscription};
+use super::clients::{PendingRequest, Subscription};
 use super::world::{SimEvent, World};
 
 /// How long a message with an idempotency key may be resent. Short enough that the key cannot have expired.

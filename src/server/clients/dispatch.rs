@@ -3,9 +3,9 @@
 use mio::net::TcpStream;
 
 use super::LocalRequest;
-use super::allowance::ClientQuota;
-use super::pacing::{ClientRateLimiter, weight, weight_of_text};
+use super::budget::ClientQuota;
 use super::proxied::RequestGate;
+use super::rate_limit::{ClientRateLimiter, weight, weight_of_text};
 use crate::doors::{self, ClientMessage, ClientProtocol};
 use crate::limits;
 use crate::node::Input;

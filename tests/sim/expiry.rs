@@ -8,7 +8,7 @@ use syncnet::chat::command::{Command, KeyId, LeaderCommand, ServerCommand, Stamp
 use syncnet::talk::{IdempotencyKey, Operation, Outcome, SequencedOperation};
 use syncnet::types::SessionId;
 
-use super::counts::Coverage;
+use super::coverage::Coverage;
 
 #[derive(Clone, Debug, Default)]
 pub struct ExpiryChecker {

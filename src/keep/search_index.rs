@@ -2,13 +2,13 @@
 
 use std::io;
 
-use super::keeper::MaintenanceWorker;
 use super::replay::decode_snapshot;
+use super::worker::MaintenanceWorker;
 use crate::cluster::message::EntryKind;
 use crate::limits;
 use crate::log::disk::{Disk, is_full};
 use crate::log::index::entries::IndexedSegment;
-use crate::log::index::words::{SearchIndexFile, SearchIndexWriter, file_name};
+use crate::log::index::search::{SearchIndexFile, SearchIndexWriter, file_name};
 use crate::log::segment::DIR_NAME;
 use crate::log::{ReadRequest, ReadResponse};
 use crate::talk::Privacy;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::Node;
 use super::identity::ACCOUNTS_LEVEL;
 use crate::chat::accounts::Principal;
-use crate::chat::rights::Permission;
+use crate::chat::authorization::Permission;
 use crate::cluster::{PeerStatus, ReplicaRole};
 use crate::config::LeaderMode;
 use crate::limits;

@@ -6,8 +6,8 @@ use super::{BenchContext, BenchError};
 use crate::client::key;
 use crate::limits;
 use crate::machine;
-use crate::status::ask::{StatusClient, survey};
 use crate::status::health::ServerRow;
+use crate::status::query::{StatusClient, survey};
 use crate::talk::{Operation, OperationHeader, Outcome, Request, Response, Role, SequencedOperation, StartAt, StopAt};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, SessionId};
 

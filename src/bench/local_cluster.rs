@@ -12,9 +12,9 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::BenchError;
 use crate::machine;
-use crate::status::ask::{StatusClient, survey};
 use crate::status::demo::daemon_path;
 use crate::status::health::{Health, evaluate};
+use crate::status::query::{StatusClient, survey};
 use crate::tls::trust::TlsConnector;
 use crate::types::Span;
 

@@ -15,16 +15,18 @@ use super::certificates::Certificates;
 use super::clients::Clients;
 use super::clock::Clock;
 use super::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
-use super::disk::StorageWorkers;
+use super::event_loop::{
+    CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, SIGNALS, Server, ServerParts, WAKER,
+};
 use super::hashing::HashWorker;
 use super::listener::{Listener, Listeners, connections_max};
 use super::logging::Logging;
 use super::peers::{PeerAddress, Peers};
-use super::poll::{CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, SIGNALS, Server, ServerParts, WAKER};
 use super::resolve::{HostWatcher, resolve, resolve_all};
 use super::secrets::SecretReloader;
 use super::signals::{SignalAction, Signals};
-use crate::agent::residents::ProxyPool;
+use super::storage::StorageWorkers;
+use crate::agent::proxy_pool::ProxyPool;
 use crate::config::{Config, ServerConfig};
 use crate::doors::web;
 use crate::keep::open::OpenedData;

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use sha2::{Digest, Sha256};
 
-use super::resident::{ProxyAction, ProxyMessage, ProxySession};
+use super::proxy_session::{ProxyAction, ProxyMessage, ProxySession};
 use crate::limits;
 use crate::talk::{ErrorCode, Response};
 use crate::types::{AccountId, ConnId, LogIndex, Origin, Tick};

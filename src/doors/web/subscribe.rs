@@ -1,7 +1,7 @@
 //! Room subscriptions over HTTP: parses their parameters and tracks the lookups and subscriptions still to be made.
 
+use super::error::HttpError;
 use super::publish::{self, parameter};
-use super::refusal::HttpError;
 use super::request::HttpRequest;
 use super::stream::StreamFormat;
 use crate::limits;

@@ -3,7 +3,7 @@
 
 use core::net::IpAddr;
 
-use super::refusal::HttpError;
+use super::error::HttpError;
 use super::request::HttpRequest;
 
 /// The host names and origins of this cluster's servers.

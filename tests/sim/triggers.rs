@@ -9,7 +9,7 @@ use syncnet::types::Span;
 
 use super::faults::{FAULT_SALT, Healing};
 use super::plan::{Fault, server_id};
-use super::threads::DiskStep;
+use super::storage_workers::DiskStep;
 use super::world::{SimEvent, World};
 
 /// The first number for triggered faults. The offset keeps the numbers of the plan's faults stable.

@@ -3,9 +3,9 @@
 
 mod http;
 mod quantity;
+mod schema;
 mod secret;
 mod tls;
-mod written;
 
 #[cfg(test)]
 mod tests;
@@ -20,11 +20,11 @@ use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub use http::HttpTrust;
 use quantity::format_duration;
+pub use schema::{ParsedConfig, parse};
+pub(crate) use schema::{decode_utf8, edit_distance, toml_error};
 pub(crate) use secret::load as load_secret;
 pub use secret::secrets as decode_secrets;
 pub use tls::{PlainFrom, TlsConfig, TlsFiles};
-pub use written::{ParsedConfig, parse};
-pub(crate) use written::{decode_utf8, edit_distance, toml_error};
 
 /// A validated cluster configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

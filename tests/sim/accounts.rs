@@ -14,7 +14,7 @@ use syncnet::talk::{
 use syncnet::types::{AccountId, Position, RoomId, Seq, Span, Tick};
 use syncnet::wire::auth::{key_id, operator_key};
 
-use super::people::PendingRequest;
+use super::clients::PendingRequest;
 use super::world::{SimEvent, World};
 
 /// The pause between operator actions, and between login attempts.

@@ -5,9 +5,9 @@ use super::AccountCaller;
 use super::passwords::AfterHash;
 use crate::chat::accounts::{Account, AccountKey, Principal};
 use crate::chat::admission;
+use crate::chat::authorization::Permission;
 use crate::chat::bans::Ban;
 use crate::chat::command::{Actor, Change, KeyId, NewKey};
-use crate::chat::rights::Permission;
 use crate::limits;
 use crate::talk::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,

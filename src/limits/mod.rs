@@ -3,14 +3,14 @@
 
 mod access;
 mod client;
-mod people;
 mod requests;
+mod users;
 
 use crate::tick::Span;
 pub(crate) use access::*;
 pub use client::*;
-pub use people::*;
 pub(crate) use requests::*;
+pub use users::*;
 
 /// Maximum servers per cluster. More voters make every commit wait for more disks, and five already tolerate two
 /// failures.

@@ -1,9 +1,9 @@
 //! Applies session operations: sequencing, authorization and dispatch, and the basic room operations.
 
 use super::super::accounts::Principal;
+use super::super::authorization::{Permission, RoomRef, authorize};
 use super::super::command::Stamp;
 use super::super::groups::Group;
-use super::super::rights::{Permission, RoomRef, authorize};
 use super::super::rooms::{Room, Rooms};
 use super::posts::Author;
 use super::{EventLocations, OperationStatus, Reply, State};

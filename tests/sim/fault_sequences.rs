@@ -16,8 +16,8 @@ use syncnet::types::{Boot, DirectoryId, LogIndex, Lsn, RoomId, ServerId, Span, T
 use syncnet::wire::peer::PeerMessage;
 
 use super::disk::ServerDisk;
+use super::durability::DurabilityModel;
 use super::faults::Healing;
-use super::held::DurabilityModel;
 use super::plan::{Fault, server_id};
 use super::server::open_log;
 use super::world::{SimEvent, World};

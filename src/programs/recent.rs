@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use super::past::{edit, replaces};
+use super::backlog::{edit, replaces};
 use super::render::{self, Style};
 use crate::talk::{Amendment, EventKind, Notice, RoomEvent};
 use crate::types::Seq;

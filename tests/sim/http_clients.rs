@@ -2,7 +2,7 @@
 //! post is acknowledged, they retry it on a random server with the same idempotency key. Each message must be stored
 //! exactly once and in order.
 
-use syncnet::agent::resident::{ProxyAction, ProxyMessage};
+use syncnet::agent::proxy_session::{ProxyAction, ProxyMessage};
 use syncnet::node::Input;
 use syncnet::rng::Rng;
 use syncnet::talk::{IdempotencyKey, KeySecret, Notice, Outcome, Response};
